@@ -7,7 +7,7 @@ use std::path::Path;
 use divan::Bencher;
 use divan::counter::BytesCount;
 use provender_foundation::archive::{hash_directory, hash_zip, inspect, unpack};
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use tempfile::TempDir;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
@@ -44,7 +44,7 @@ fn measure(bencher: Bencher, run: impl Fn(&Path, &Path) + Sync) {
 
     write(&archive).expect("the archive can be written");
     fs::create_dir(&unpacked).expect("a directory can be made");
-    unpack(&archive, &RootedPath::new(&unpacked), "net").expect("it is a package");
+    unpack(&archive, &ConfinedPath::new(&unpacked), "net").expect("it is a package");
 
     bencher.counter(BytesCount::new(SIZE)).bench(|| run(&archive, &unpacked));
 }

@@ -9,7 +9,9 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_mirror::catalog::{ProviderPackage, ProviderRelease};
 use provender_mirror::layout::provider_archive;
-use provender_mirror::{Catalog, CatalogId, CatalogSnapshot, Contents, Entry, IndexCheck, Mirror};
+use provender_mirror::{
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, IndexCheck, Mirror,
+};
 use provender_protocols::signature::Verdict;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -47,7 +49,7 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, CatalogSnapshot), Box<dyn Error>
             };
             release.packages.insert(id.platform, package);
         }
-        catalog.insert(Entry::new(Contents::Provider(release)));
+        catalog.insert(Entry::new(EntryContents::Provider(release)));
     }
 
     let mirror = Mirror::in_directory(dir.path());

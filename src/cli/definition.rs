@@ -7,7 +7,9 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use provender_foundation::diagnostic::Diagnostic;
 
-use crate::args::{GlobalArgs, Group, SharedArgs, no_report, shared_options, third_format};
+use crate::args::{
+    GlobalArgs, SharedArgGroup, SharedArgs, no_report, shared_options, third_format,
+};
 use crate::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
     LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs, ServeArgs, TreeArgs,
@@ -118,7 +120,7 @@ pub(crate) enum Command {
     /// be empty or not exist yet. Other modules in the same package are left out.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(args = shared_options(Group::INSTALL))]
+    #[command(args = shared_options(SharedArgGroup::INSTALL))]
     #[command(short_help_adds = &["mirror", "chdir", "tool", "offline", "verbose", "json"])]
     #[command(example = "install --recursive --locked")]
     Install(InstallArgs),
@@ -138,7 +140,7 @@ pub(crate) enum Command {
     /// are downloaded to a temporary directory, because they may require providers.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(args = shared_options(Group::DOWNLOAD))]
+    #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
     #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
     Lock(LockArgs),
@@ -156,7 +158,7 @@ pub(crate) enum Command {
     /// The mirror records `deny`, `allow` and `deprecate` blocks for all its clients only if
     /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but rules.
     /// The rules of other project files only select what this run adds.
-    #[command(args = shared_options(Group::DOWNLOAD))]
+    #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool"])]
     #[command(example = "mirror hashicorp/aws --to DIR")]
     #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
@@ -167,7 +169,7 @@ pub(crate) enum Command {
     /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
     /// a token on the host's web page and paste it. The token is stored by the credentials helper
     /// if one is configured, or else in `credentials.tfrc.json`. Does not ask for confirmation.
-    #[command(args = shared_options(&[Group::Tls]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["tool"])]
     #[command(example = "login app.terraform.io")]
     Login(LoginArgs),
@@ -177,7 +179,7 @@ pub(crate) enum Command {
     /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
     /// Lists every problem with its kind, and the actual and expected values. Changes nothing
     /// without `--fix`. For a mirror, use `provender mirror verify`.
-    #[command(args = shared_options(Group::INSTALL))]
+    #[command(args = shared_options(SharedArgGroup::INSTALL))]
     #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
     #[command(example = "verify --recursive --registry")]
     Verify(VerifyArgs),
@@ -197,7 +199,7 @@ pub(crate) enum Command {
     /// warning, unless there is a module lock, a mirror, a release policy or `--offline`.
     ///
     /// Warns if the command bypasses the shims.
-    #[command(args = no_report(), args = shared_options(Group::INSTALL))]
+    #[command(args = no_report(), args = shared_options(SharedArgGroup::INSTALL))]
     #[command(short_help_adds = &["mirror", "chdir", "offline", "verbose"])]
     #[command(example = "exec -- terragrunt run --all plan")]
     Exec(ExecArgs),
@@ -211,7 +213,7 @@ pub(crate) enum Command {
     ///
     /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
     /// flag to `true` or `false`, and separate repeated values by commas.
-    #[command(args = no_report(), args = shared_options(&[Group::Tls, Group::MinAge, Group::Filenames, Group::Hosts]))]
+    #[command(args = no_report(), args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::MinAge, SharedArgGroup::Filenames, SharedArgGroup::Hosts]))]
     #[command(example = "serve mirror --pull-through")]
     Serve(Box<ServeArgs>),
     /// Publish your own module or provider
@@ -223,7 +225,7 @@ pub(crate) enum Command {
     /// A module has the files that git tracks, or all files outside a repository, less those in
     /// `.terraformignore`. What is left out is named, except for state and `.terraform`. A provider
     /// needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in `dist`.
-    #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Hosts]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Hosts]))]
     #[command(short_help_adds = &["json"])]
     #[command(example = "publish tf.example.com/acme/vpc/aws@1.4.0 modules/vpc")]
     #[command(example = "publish tf.example.com/acme/net@2.0.0 dist --key release.asc")]
@@ -236,7 +238,7 @@ pub(crate) enum Command {
     /// clone, and changes nothing in it.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(args = shared_options(Group::DOWNLOAD))]
+    #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
     #[command(short_help_adds = &["mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "outdated --recursive")]
     Outdated(OutdatedArgs),
@@ -248,7 +250,7 @@ pub(crate) enum Command {
     /// `--major` or name a version. An obstacle holds back one dependency, and the others move.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(arg = third_format(Format::Markdown), args = shared_options(Group::DOWNLOAD))]
+    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]
     #[command(example = "upgrade --recursive --dry-run")]
     Upgrade(UpgradeArgs),
@@ -260,7 +262,7 @@ pub(crate) enum Command {
     ///
     /// With `--invert`, prints the modules that require one package, each with file and line, and
     /// marks the constraints that exclude its newest version.
-    #[command(arg = third_format(Format::Mermaid), args = shared_options(Group::RESOLVE))]
+    #[command(arg = third_format(Format::Mermaid), args = shared_options(SharedArgGroup::RESOLVE))]
     #[command(short_help_adds = &["mirror", "chdir", "tool"])]
     #[command(example = "tree --invert hashicorp/aws")]
     Tree(TreeArgs),
@@ -271,7 +273,7 @@ pub(crate) enum Command {
     ///
     /// With `--recursive`, it counts the root modules. Add `-v` to see the role of each directory,
     /// and the reason for it.
-    #[command(arg = third_format(Format::Cyclonedx), args = shared_options(Group::RESOLVE))]
+    #[command(arg = third_format(Format::Cyclonedx), args = shared_options(SharedArgGroup::RESOLVE))]
     #[command(short_help_adds = &["chdir", "tool", "verbose"])]
     #[command(example = "list --recursive")]
     List(ListArgs),
@@ -279,7 +281,7 @@ pub(crate) enum Command {
     ///
     /// Prints one line per version, newest first, with plugin protocols and platforms. With a
     /// constraint, lists only matching versions; without one, prereleases are listed too.
-    #[command(args = shared_options(&[Group::Tls]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["mirror", "tool", "json"])]
     #[command(example = "versions hashicorp/aws")]
     Versions(VersionsArgs),
@@ -288,7 +290,7 @@ pub(crate) enum Command {
     /// Checks all installation methods of the CLI configuration. Shows which of them `install`
     /// would query, which one would supply the package, how the registry's host is discovered, and
     /// which credentials would be used.
-    #[command(args = shared_options(&[Group::Tls, Group::MinAge]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::MinAge]))]
     #[command(short_help_adds = &["mirror", "tool", "json"])]
     #[command(example = "explain hashicorp/aws")]
     Explain(ExplainArgs),

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
-use provender_configuration::{ChosenBy, VariableArg};
+use provender_configuration::{ToolChoiceOrigin, VariableArg};
 use provender_foundation::diagnostic::{is_printable_word, shell_word};
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::secret::register_path_tokens;
@@ -16,7 +16,7 @@ use crate::output::{RunArguments, option};
 
 /// The arguments that only one command has.
 #[derive(Default)]
-pub(crate) struct OwnArguments {
+pub(crate) struct CommandArguments {
     subcommand: &'static str,
     words: Vec<String>,
     platforms: Vec<String>,
@@ -24,7 +24,7 @@ pub(crate) struct OwnArguments {
     roots: Vec<PathBuf>,
 }
 
-impl OwnArguments {
+impl CommandArguments {
     pub(crate) fn new(
         subcommand: &'static str,
         addresses: &[String],
@@ -51,7 +51,7 @@ impl OwnArguments {
 
 /// Variables become options, because the machine that runs a hint may not have them.
 pub(crate) fn run_arguments(
-    own: &OwnArguments,
+    own: &CommandArguments,
     options: &RunOptions<'_>,
     context: &RunContext<'_>,
 ) -> RunArguments {
@@ -109,7 +109,8 @@ fn chdir_option(options: &RunOptions<'_>, start: &Path) -> Option<String> {
 /// `--tool`, if the user has named one that the project file does not.
 fn tool_option(context: &RunContext<'_>) -> Option<String> {
     let choice = context.settings.default_tool;
-    let is_named = choice.chosen_by == ChosenBy::User && context.settings.second_tool.is_none();
+    let is_named =
+        choice.chosen_by == ToolChoiceOrigin::User && context.settings.second_tool.is_none();
     let is_configured = context.project.tool().is_some_and(|(tool, _)| tool == choice.tool);
 
     (is_named && !is_configured).then(|| option("tool", choice.tool.name()))
@@ -143,7 +144,7 @@ fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<S
 }
 
 fn selection_options(
-    own: &OwnArguments,
+    own: &CommandArguments,
     options: &RunOptions<'_>,
     context: &RunContext<'_>,
 ) -> Vec<String> {

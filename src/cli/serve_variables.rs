@@ -76,23 +76,23 @@ fn serve_command() -> Command {
     program.find_subcommand("serve").expect("`serve` is a command").clone()
 }
 
-fn variables(serve: &Command) -> impl Iterator<Item = Variable<'_>> {
+fn variables(serve: &Command) -> impl Iterator<Item = OptionEnvVar<'_>> {
     serve.get_arguments().filter_map(move |option| {
         let long = option.get_long().filter(|long| !["help", "version"].contains(long))?;
         let name = format!("{PROVENDER_SERVE_PREFIX}{}", long.to_uppercase().replace('-', "_"));
-        Some(Variable { name, long, option, serve })
+        Some(OptionEnvVar { name, long, option, serve })
     })
 }
 
 /// The variable of one option.
-struct Variable<'a> {
+struct OptionEnvVar<'a> {
     name: String,
     long: &'a str,
     option: &'a Arg,
     serve: &'a Command,
 }
 
-impl Variable<'_> {
+impl OptionEnvVar<'_> {
     /// Whether the command line has the option, or one that conflicts with it.
     fn is_overridden(&self, given: &ArgMatches) -> bool {
         let is_given = |option: &Arg| {

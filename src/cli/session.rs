@@ -13,9 +13,9 @@ use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
 use provender_settings::Environment;
 
-use crate::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
+use crate::args::{GlobalArgs, KeyArgs, RootModuleArgs, ToolName, VariableArgs};
 use crate::output::{Abbreviations, Format, Printer, ProgressReporter, RunArguments, hint_text};
-use crate::run_arguments::{OwnArguments, run_arguments};
+use crate::run_arguments::{CommandArguments, run_arguments};
 
 /// The settings and clients of a run, and its printer.
 pub(crate) struct Session<'e> {
@@ -106,7 +106,7 @@ impl Console for Printer {
 #[derive(Default)]
 pub(crate) struct CommandOptions<'a> {
     /// What a hint repeats if it suggests the same command.
-    pub(crate) own: OwnArguments,
+    pub(crate) own: CommandArguments,
     /// Values for the variables of root modules.
     pub(crate) variables: &'a [VariableArg],
     /// The environment variables that Terragrunt units may read.
@@ -132,7 +132,7 @@ pub(crate) struct CommandOptions<'a> {
 
 impl<'a> CommandOptions<'a> {
     /// The options of a command that works on the root modules that `args` select.
-    pub(crate) fn for_roots(args: &'a RootArgs, variables: &'a VariableArgs) -> Self {
+    pub(crate) fn for_roots(args: &'a RootModuleArgs, variables: &'a VariableArgs) -> Self {
         let recursion = match (args.recursive, args.no_recursive) {
             (true, _) => Recursion::On,
             (false, true) => Recursion::Off,

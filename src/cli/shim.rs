@@ -12,8 +12,8 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::resolve_mirror;
 use provender_project::{
-    Checkpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram, WorkingDir,
-    install_for_call,
+    InstallCheckpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram,
+    WorkingDir, install_for_call,
 };
 use provender_settings::Environment;
 
@@ -152,7 +152,7 @@ impl<'s> Shim<'s> {
 
     /// Checks what the tool has added, even if it has failed. Returns an exit code to replace the
     /// tool's.
-    fn finish(&self, checkpoint: Checkpoint, status: ExitStatus) -> Option<ExitCode> {
+    fn finish(&self, checkpoint: InstallCheckpoint, status: ExitStatus) -> Option<ExitCode> {
         let violations = checkpoint.audit().map_or(Ok(Vec::new()), |audit| {
             with_session(&self.cli, &self.environment, &self.printer, async |session| {
                 audit.find_violations(session).await

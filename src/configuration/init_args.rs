@@ -132,7 +132,7 @@ fn parse_init_flags(environment: &Environment) -> Result<Vec<(String, String)>, 
 
 /// A flag of `init`, without its dashes.
 #[derive(Debug)]
-pub struct Flag {
+pub struct InitFlag {
     pub name: String,
     pub value: Option<String>,
 }
@@ -140,7 +140,7 @@ pub struct Flag {
 /// The arguments of `init`.
 #[derive(Debug, Default)]
 pub struct ParsedFlags {
-    pub flags: Vec<Flag>,
+    pub flags: Vec<InitFlag>,
     /// Whether a word is neither a flag nor a value, or a value is missing. The tools refuse both.
     pub is_malformed: bool,
     /// Whether there is a `--`, after which no flag may follow.
@@ -171,7 +171,7 @@ pub fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlags {
             None => (flag, words.next_if(|next| !next.starts_with('-'))),
         };
         parsed.is_malformed |= value.is_none() && FLAGS_WITH_VALUES.contains(&name);
-        parsed.flags.push(Flag { name: name.to_owned(), value });
+        parsed.flags.push(InitFlag { name: name.to_owned(), value });
     }
 
     parsed

@@ -34,17 +34,17 @@ mod working_copy;
 pub use backend_host::{find_backend_host, find_declared_backend_host};
 pub use discovery::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
-    RootModuleSearch, RootSearchError, find_root_modules, stale_stacks_error,
+    RootModuleSearch, RootModuleSearchError, find_root_modules, stale_stacks_error,
 };
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
-pub use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
+pub use init_args::{InitFlag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
 pub use module_call_error::{ModuleCallError, ModuleCallErrorKind};
 pub use module_walk::{
     DependencyGraph, GraphCall, GraphModule, ModuleWalk, PACKAGE_PLACEHOLDER, ParsedPackages,
     TreeModule, UnresolvedCall,
 };
 pub use root_kind::{has_configuration, has_unit_file};
-pub use root_module::{RootKind, RootModule, data_dir};
+pub use root_module::{RootModule, RootModuleKind, data_dir};
 pub use scan::{
     CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,
     ModuleKind, ModuleScan, Requirements, ScanError, ServiceBackend, StateLocation,
@@ -53,12 +53,12 @@ pub use scan::{
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
 pub use terragrunt::{
-    GENERATED_UNITS_DIR, GenerateEffect, Generation, OriginalFiles, STACK_LOCKS_DIR,
-    STACK_MANIFEST_FILE, Unit, UnitDownload, UnitEnvironment, UnitSource, UnknownPart,
+    GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, OriginalFiles, STACK_LOCKS_DIR,
+    STACK_MANIFEST_FILE, Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart,
     generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
 };
-pub use tool_choice::{ChosenBy, ToolChoice};
-pub use unread_part::{NotUnderstood, PartKind, UnreadPart};
+pub use tool_choice::{ToolChoice, ToolChoiceOrigin};
+pub use unread_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};
 pub use working_copy::{
     COPY_MANIFEST_FILE, DownloadedSource, SOURCE_VERSION_FILE, enclosing_unit, is_working_copy,
 };

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ModuleSourceError, Tool};
 use provender_foundation::diagnostic::{
-    Citation, Classification, Classify, Diagnostic, ExitCode, Location, Suggestion, UserDisplay,
-    hint,
+    Classification, Classify, Diagnostic, ExitCode, Location, LocationStyle, Suggestion,
+    UserDisplay, hint,
 };
 
 use crate::eval::EvalError;
 use crate::scan::ScanError;
-use crate::unread_part::NotUnderstood;
+use crate::unread_part::UnsupportedSyntax;
 
 /// A call whose module is not part of the tree, with the reason.
 #[derive(Debug, thiserror::Error)]
@@ -36,7 +36,7 @@ pub enum ModuleCallErrorKind {
         tool: Tool,
     },
     #[error(transparent)]
-    NotUnderstood(NotUnderstood),
+    NotUnderstood(UnsupportedSyntax),
     #[error(transparent)]
     Source(#[from] ModuleSourceError),
     #[error("it calls itself: `{}` is already one of its callers", .0.user_display())]
@@ -113,7 +113,7 @@ impl Classify for ModuleCallError {
         let error =
             self.problem.to_diagnostic().context(format!("cannot use module `{}`", self.key));
         error
-            .citing(&self.location, Citation::Parentheses)
+            .citing(&self.location, LocationStyle::Parentheses)
             .with_snippet(self.location.snippet.clone())
     }
 }

@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::fs;
-use provender_foundation::fs::{Durability, ReadRoot, RootedPath};
+use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot};
 
 use crate::eval::EvalError;
-use crate::root_module::{RootKind, RootModule};
+use crate::root_module::{RootModule, RootModuleKind};
 use crate::scan::{ScanError, is_configuration_file, is_stack};
-use crate::terragrunt::{Unit, UnitDownload, UnitEnvironment, UnitSource, UnknownPart, unit_file};
+use crate::terragrunt::{
+    Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart, unit_file,
+};
 use crate::working_copy::{DOWNLOAD_DIR, DownloadedSource, is_working_copy, path_hash};
 
 /// The directory in the user's data directory that has the path of each unit's last working copy.
@@ -24,28 +26,28 @@ impl RootModule {
     #[must_use]
     pub fn with_detected_kind(mut self, environment: &UnitEnvironment) -> Self {
         if unit_file(&self.dir).is_some() && !is_working_copy(&self.dir) {
-            self.kind = RootKind::Unit(environment.clone());
+            self.kind = RootModuleKind::Unit(environment.clone());
         } else if is_stack(&self.dir) {
-            self.kind = RootKind::Stack;
+            self.kind = RootModuleKind::Stack;
         }
         self
     }
 
     /// Whether Terragrunt runs this root module.
     pub fn is_unit(&self) -> bool {
-        matches!(self.kind, RootKind::Unit(_))
+        matches!(self.kind, RootModuleKind::Unit(_))
     }
 
     /// Whether `install` only fills the cache for it, as for Terragrunt units and for stacks.
     pub fn is_cache_only(&self) -> bool {
-        self.kind != RootKind::Plain
+        self.kind != RootModuleKind::Plain
     }
 
     /// Reads the unit; `None` if the root module is not one. Blocks.
     ///
     /// Fails if the unit's own file is unreadable or invalid.
     pub fn read_unit(&self) -> Result<Option<Unit>, ScanError> {
-        let RootKind::Unit(environment) = &self.kind else {
+        let RootModuleKind::Unit(environment) = &self.kind else {
             return Ok(None);
         };
 
@@ -56,7 +58,7 @@ impl RootModule {
         let nested = nested.filter(|file| file.path.contains(".tf") || file.path.contains(".tofu"));
         unit.unknown.extend(nested.map(|file| {
             let reason = EvalError::Invalid("it writes to a subdirectory".to_owned());
-            UnknownPart::block("generate", &file.name, reason)
+            UnresolvedUnitPart::block("generate", &file.name, reason)
         }));
 
         Ok(Some(unit))
@@ -64,14 +66,14 @@ impl RootModule {
 
     /// What Terragrunt downloads for it, as far as that is known. Blocks.
     pub fn read_download(&self) -> UnitDownload {
-        let RootKind::Unit(environment) = &self.kind else { return UnitDownload::default() };
+        let RootModuleKind::Unit(environment) = &self.kind else { return UnitDownload::default() };
         Unit::read_download(&self.dir, &self.repository, environment)
     }
 
     /// The root module that has the installed packages: this one, or for a unit, the working copy
     /// that Terragrunt has used last. `None` if `init` has not run in any, and for a stack. Blocks.
     pub fn working_copy(&self) -> Option<Self> {
-        if self.kind == RootKind::Plain {
+        if self.kind == RootModuleKind::Plain {
             return Some(self.clone());
         }
 
@@ -88,8 +90,8 @@ impl RootModule {
     }
 
     /// The newest working copy of a unit that `is_match` accepts.
-    fn last_copy(&self, is_match: impl Fn(&Path) -> bool) -> Option<RootedPath> {
-        let RootKind::Unit(environment) = &self.kind else { return None };
+    fn last_copy(&self, is_match: impl Fn(&Path) -> bool) -> Option<ConfinedPath> {
+        let RootModuleKind::Unit(environment) = &self.kind else { return None };
 
         let subdir = match self.read_unit().ok().flatten()?.source {
             UnitSource::None | UnitSource::Unknown => PathBuf::new(),
@@ -97,7 +99,7 @@ impl RootModule {
             UnitSource::Package { source, .. } => source.directory().ok()?.as_str().into(),
         };
 
-        let newest = |dirs: Vec<RootedPath>| {
+        let newest = |dirs: Vec<ConfinedPath>| {
             let dirs = dirs.into_iter().filter(|dir| is_match(dir.unchecked()));
             dirs.max_by_key(|dir| dir.unchecked().metadata().and_then(|dir| dir.modified()).ok())
         };
@@ -105,7 +107,7 @@ impl RootModule {
         let configured = environment.download_dir.clone().or_else(|| self.read_download().dir);
         let dirs =
             configured.map_or_else(|| self.default_downloads(), |dir| self.downloads_in(&dir));
-        let copies = |downloads: Vec<RootedPath>| {
+        let copies = |downloads: Vec<ConfinedPath>| {
             downloads.into_iter().map(|dir| {
                 subdir.iter().filter(|name| *name != ".").fold(dir, |dir, name| dir.join(name))
             })
@@ -117,9 +119,9 @@ impl RootModule {
 
     /// The plain root module in `dir`, with the lock files of this one. `None` if a symlink leads to
     /// its data directory (promise 2).
-    fn moved_to(&self, dir: &RootedPath, data_dir: &Path) -> Option<Self> {
+    fn moved_to(&self, dir: &ConfinedPath, data_dir: &Path) -> Option<Self> {
         let mut copy = self.clone();
-        copy.kind = RootKind::Plain;
+        copy.kind = RootModuleKind::Plain;
         copy.dir = dir.unchecked().into();
         copy.working_dir = fs::real_path(&copy.dir).ok()?;
         copy.data_dir = dir.join(data_dir);
@@ -133,13 +135,13 @@ impl RootModule {
         Some(copy)
     }
 
-    fn default_downloads(&self) -> Vec<RootedPath> {
-        let units = subdirs(&RootedPath::new(&self.dir).join(DOWNLOAD_DIR));
+    fn default_downloads(&self) -> Vec<ConfinedPath> {
+        let units = subdirs(&ConfinedPath::new(&self.dir).join(DOWNLOAD_DIR));
         units.iter().flat_map(subdirs).collect()
     }
 
     /// The unit's downloads in `dir`. That may be relative to any directory in which Terragrunt starts.
-    fn downloads_in(&self, dir: &Path) -> Vec<RootedPath> {
+    fn downloads_in(&self, dir: &Path) -> Vec<ConfinedPath> {
         let spellings = fs::canonicalize(&self.dir).into_iter().chain([self.working_dir.clone()]);
 
         let mut dirs = BTreeSet::new();
@@ -148,7 +150,7 @@ impl RootModule {
             dirs.extend(tops.map(|top| (top, path_hash(&unit))));
         }
 
-        dirs.iter().flat_map(|(top, unit)| subdirs(&RootedPath::new(top).join(unit))).collect()
+        dirs.iter().flat_map(|(top, unit)| subdirs(&ConfinedPath::new(top).join(unit))).collect()
     }
 
     /// Remembers that the tool runs in the canonical directory `copy`, for [`Self::working_copy`].
@@ -164,17 +166,17 @@ impl RootModule {
         }
     }
 
-    fn recorded_copy(&self) -> Option<RootedPath> {
+    fn recorded_copy(&self) -> Option<ConfinedPath> {
         let text = fs::read_capped(self.copy_record()?.unchecked(), MAX_PATH_BYTES).ok()?;
         let dir = PathBuf::from(String::from_utf8(text).ok()?);
 
         // A later checkout may have put a symlink there (promise 2).
-        (fs::canonicalize(&dir).ok()? == dir).then(|| RootedPath::new(dir))
+        (fs::canonicalize(&dir).ok()? == dir).then(|| ConfinedPath::new(dir))
     }
 
-    fn copy_record(&self) -> Option<RootedPath> {
+    fn copy_record(&self) -> Option<ConfinedPath> {
         let name = fs::sha256_path_text(&fs::canonicalize(&self.dir).ok()?).to_string();
-        Some(RootedPath::new(self.user_data_dir.as_ref()?).join(COPY_RECORDS_DIR).join(name))
+        Some(ConfinedPath::new(self.user_data_dir.as_ref()?).join(COPY_RECORDS_DIR).join(name))
     }
 }
 
@@ -191,6 +193,6 @@ pub fn has_unit_file(dir: &Path) -> bool {
 }
 
 /// The entries of `dir`; none if it cannot be listed.
-fn subdirs(dir: &RootedPath) -> Vec<RootedPath> {
+fn subdirs(dir: &ConfinedPath) -> Vec<ConfinedPath> {
     fs::file_names(dir.unchecked()).unwrap_or_default().iter().map(|name| dir.join(name)).collect()
 }

@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use provender_foundation::address::{Platform, Tool};
 use provender_foundation::fs;
-use provender_foundation::fs::{ReadRoot, RootedPath, normalize_path};
+use provender_foundation::fs::{ConfinedPath, ReadRoot, normalize_path};
 use provender_settings::{Environment, environment, find_repository_root, home_dir, user_data_dir};
 
 use crate::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
@@ -14,7 +14,7 @@ use crate::lockfile::LockFiles;
 use crate::state_address_mode::StateAddressMode;
 use crate::terragrunt::UnitEnvironment;
 use crate::tfvars::{load_auto_tfvars, load_var_file};
-use crate::tool_choice::{ChosenBy, ToolChoice};
+use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};
 
 /// The file in the data directory with the name of the selected workspace.
 const WORKSPACE_FILE: &str = "environment";
@@ -29,13 +29,13 @@ const DATA_DIR: &str = ".terraform";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RootModule {
     pub dir: PathBuf,
-    pub kind: RootKind,
+    pub kind: RootModuleKind,
     /// The absolute path of `dir`, as a tool that runs there sees it.
     pub(super) working_dir: PathBuf,
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
-    pub data_dir: RootedPath,
+    pub data_dir: ConfinedPath,
     pub tool: Tool,
-    chosen_by: ChosenBy,
+    chosen_by: ToolChoiceOrigin,
     /// How provider addresses in its state are read.
     pub state_addresses: StateAddressMode,
     /// This user's data directory, if the home directory is known.
@@ -71,7 +71,7 @@ pub struct RootModule {
 
 /// Where the configuration of a root module comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum RootKind {
+pub enum RootModuleKind {
     /// The files in its directory.
     Plain,
     /// A Terragrunt unit: its source, its own files and its generated files. Only lock files are
@@ -112,11 +112,11 @@ impl RootModule {
             repository.with_denied(denied_data_dirs(&dir, data_dir.unchecked(), environment));
 
         let root = Self {
-            kind: RootKind::Plain,
+            kind: RootModuleKind::Plain,
             working_dir: working_dir(&dir, environment),
             repository,
             is_first_party: true,
-            lock_files: LockFiles::in_dir(&RootedPath::new(&dir)),
+            lock_files: LockFiles::in_dir(&ConfinedPath::new(&dir)),
             test_dir: test_dir(environment),
             cloud_hostname: environment
                 .non_empty(environment::TF_CLOUD_HOSTNAME)
@@ -179,7 +179,7 @@ impl RootModule {
 
         match self.purpose {
             ReadPurpose::Use => {
-                let is_allowed = self.is_first_party && self.chosen_by == ChosenBy::User;
+                let is_allowed = self.is_first_party && self.chosen_by == ToolChoiceOrigin::User;
                 (!is_allowed).then_some(ValueRestriction::Environment { variable })
             }
             ReadPurpose::Review => Some(ValueRestriction::NotAllowed { variable }),
@@ -304,7 +304,7 @@ impl RootModule {
     }
 
     /// The file in which `init` records the selected workspace.
-    pub(crate) fn workspace_file(&self) -> RootedPath {
+    pub(crate) fn workspace_file(&self) -> ConfinedPath {
         self.data_dir.join(WORKSPACE_FILE)
     }
 }
@@ -336,18 +336,20 @@ fn resolve_data_dir(
     dir: &Path,
     repository: Option<&Path>,
     environment: &Environment,
-) -> RootedPath {
+) -> ConfinedPath {
     let configured = data_dir(environment);
     let (parents, rest) = split_parent_dirs(&configured);
     if configured.is_relative() && (configured == Path::new(DATA_DIR) || repository.is_some()) {
         let root: PathBuf = dir.components().chain(parents.components()).collect();
-        return RootedPath::new(root).join(rest);
+        return ConfinedPath::new(root).join(rest);
     }
 
     let is_top = |dir: &&Path| fs::canonicalize(dir).is_ok_and(|dir| Some(&*dir) == repository);
     match configured.ancestors().find(is_top) {
-        Some(top) => RootedPath::new(top).join(configured.strip_prefix(top).unwrap_or(&configured)),
-        None => RootedPath::new(dir.join(configured)),
+        Some(top) => {
+            ConfinedPath::new(top).join(configured.strip_prefix(top).unwrap_or(&configured))
+        }
+        None => ConfinedPath::new(dir.join(configured)),
     }
 }
 
@@ -422,7 +424,7 @@ mod tests {
             std::fs::write(dir.join("main.tf"), call).unwrap();
             let mut walk = crate::module_walk::ModuleWalk::start(&root, &root.inputs()).unwrap();
             assert_eq!(
-                walk.advance()[0].origin == provender_foundation::address::Origin::FirstParty,
+                walk.advance()[0].origin == provender_foundation::address::SourceAuthor::FirstParty,
                 expected,
                 "{}",
                 dir.display()

@@ -26,7 +26,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use provender_foundation::address::{ProviderAddr, ProviderSource, Tool, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{ReadRoot, ReadRootError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, ReadRoot, ReadRootError};
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
 
@@ -271,7 +271,7 @@ fn path_in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
 }
 
 /// Where the local state is according to the backend that `init` has saved in `data_dir`.
-fn saved_state_location(data_dir: &RootedPath) -> Result<Option<StateLocation>, Diagnostic> {
+fn saved_state_location(data_dir: &ConfinedPath) -> Result<Option<StateLocation>, Diagnostic> {
     let path = data_dir.join(STATE_FILE);
     if path.unchecked().symlink_metadata().is_err() {
         return Ok(None);
@@ -288,7 +288,7 @@ fn saved_state_location(data_dir: &RootedPath) -> Result<Option<StateLocation>, 
 }
 
 /// The `hostname` of the backend that `init` has saved in `data_dir`, if that can be read.
-pub(crate) fn saved_backend_hostname(data_dir: &RootedPath) -> Option<String> {
+pub(crate) fn saved_backend_hostname(data_dir: &ConfinedPath) -> Option<String> {
     let path = data_dir.join(STATE_FILE);
     path.check_no_symlinks().ok()?;
     let bytes = fs::read_capped(path.unchecked(), MAX_BYTES).ok()?;

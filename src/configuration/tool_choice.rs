@@ -5,7 +5,7 @@
 //! the CLI configuration, and the installed programs. If hints of one kind disagree, the next kind
 //! decides.
 //!
-//! The repository may be untrusted, so only [`ChosenBy::User`] lets module sources use values from
+//! The repository may be untrusted, so only [`ToolChoiceOrigin::User`] lets module sources use values from
 //! the environment (promise 5).
 
 use std::collections::BTreeMap;
@@ -29,12 +29,12 @@ const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ToolChoice {
     pub tool: Tool,
-    pub chosen_by: ChosenBy,
+    pub chosen_by: ToolChoiceOrigin,
 }
 
 /// Where the choice of the tool comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ChosenBy {
+pub enum ToolChoiceOrigin {
     /// The user, with `--tool` or `PROVENDER_TOOL`.
     User,
     /// `tool` in the project file, which may be untrusted.
@@ -48,21 +48,21 @@ pub enum ChosenBy {
 impl ToolChoice {
     /// The user's choice.
     pub fn explicit(tool: Tool) -> Self {
-        Self { tool, chosen_by: ChosenBy::User }
+        Self { tool, chosen_by: ToolChoiceOrigin::User }
     }
 
     /// The choice of the project file at `path`.
     pub fn from_project_file(tool: Tool, path: &Path) -> Self {
         tracing::info!("using `{tool}` because of `{}`", path.display());
-        Self { tool, chosen_by: ChosenBy::ProjectFile }
+        Self { tool, chosen_by: ToolChoiceOrigin::ProjectFile }
     }
 
     /// The tool that the project files of a directory name, unless the user has chosen one.
     #[must_use]
     pub fn with_project(self, project: &ProjectSettings) -> Self {
         match (self.chosen_by, project.tool()) {
-            (ChosenBy::User, _) | (_, None) => self,
-            (ChosenBy::ProjectFile, Some((tool, _))) if tool == self.tool => self,
+            (ToolChoiceOrigin::User, _) | (_, None) => self,
+            (ToolChoiceOrigin::ProjectFile, Some((tool, _))) if tool == self.tool => self,
             (_, Some((tool, path))) => Self::from_project_file(tool, path),
         }
     }
@@ -70,14 +70,14 @@ impl ToolChoice {
     /// Detects the tool from `TG_TF_PATH`, the CLI configuration, or else the programs in `PATH`.
     pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
         let settings = tofu_only_config_file(environment, home)
-            .map(|file| ToolHints::single(Tool::Tofu, &file));
+            .map(|file| ToolIndicators::single(Tool::Tofu, &file));
         let program = environment.non_empty(environment::TG_TF_PATH);
         let program =
-            program.and_then(|path| ToolHints::from_program(path, environment::TG_TF_PATH));
+            program.and_then(|path| ToolIndicators::from_program(path, environment::TG_TF_PATH));
 
         let hints = program.or(settings).unwrap_or_else(|| installed_program_hints(environment));
         Self::from_hints(hints, "default")
-            .unwrap_or(Self { tool: Tool::default(), chosen_by: ChosenBy::Default })
+            .unwrap_or(Self { tool: Tool::default(), chosen_by: ToolChoiceOrigin::Default })
     }
 
     /// The choice for the root module in `dir`, if its repository has hints at a tool.
@@ -92,8 +92,8 @@ impl ToolChoice {
     #[must_use]
     pub fn for_root_module(self, dir: &Path) -> Self {
         match self.chosen_by {
-            ChosenBy::User | ChosenBy::ProjectFile => self,
-            ChosenBy::Hints | ChosenBy::Default => {
+            ToolChoiceOrigin::User | ToolChoiceOrigin::ProjectFile => self,
+            ToolChoiceOrigin::Hints | ToolChoiceOrigin::Default => {
                 Self::detect_in_repository(dir).unwrap_or_else(|| self.without_hints_in(dir))
             }
         }
@@ -101,7 +101,8 @@ impl ToolChoice {
 
     /// The choice for a root module whose repository has no hints. Terragrunt's default is `tofu`.
     pub(super) fn without_hints_in(self, dir: &Path) -> Self {
-        let is_default_unit = self.chosen_by == ChosenBy::Default && unit_file(dir).is_some();
+        let is_default_unit =
+            self.chosen_by == ToolChoiceOrigin::Default && unit_file(dir).is_some();
         if is_default_unit { Self { tool: Tool::Tofu, ..self } } else { self }
     }
 
@@ -109,7 +110,7 @@ impl ToolChoice {
     /// not the tool's default registry.
     pub fn default_tool_note(self, host: &Hostname) -> Option<String> {
         let is_default_host = host.for_comparison() == self.tool.default_host();
-        if !is_default_host || self.chosen_by != ChosenBy::Default {
+        if !is_default_host || self.chosen_by != ToolChoiceOrigin::Default {
             return None;
         }
 
@@ -120,18 +121,18 @@ impl ToolChoice {
         ))
     }
 
-    fn from_hints(hints: ToolHints, subject: &str) -> Option<Self> {
+    fn from_hints(hints: ToolIndicators, subject: &str) -> Option<Self> {
         let (tool, hint) = hints.unanimous()?;
         tracing::info!("{subject}: using `{tool}` because of `{hint}`");
-        Some(Self { tool, chosen_by: ChosenBy::Hints })
+        Some(Self { tool, chosen_by: ToolChoiceOrigin::Hints })
     }
 }
 
 /// Hints of one kind, with one example for each tool.
 #[derive(Debug, Default)]
-struct ToolHints(BTreeMap<Tool, String>);
+struct ToolIndicators(BTreeMap<Tool, String>);
 
-impl ToolHints {
+impl ToolIndicators {
     fn single(tool: Tool, file: &Path) -> Self {
         Self(BTreeMap::from([(tool, file.display().to_string())]))
     }
@@ -150,7 +151,7 @@ impl ToolHints {
     }
 }
 
-impl FromIterator<(Tool, String)> for ToolHints {
+impl FromIterator<(Tool, String)> for ToolIndicators {
     fn from_iter<I: IntoIterator<Item = (Tool, String)>>(hints: I) -> Self {
         Self(hints.into_iter().collect())
     }
@@ -158,15 +159,15 @@ impl FromIterator<(Tool, String)> for ToolHints {
 
 /// Files, blocks and arguments that only one tool reads. Called modules are ignored, because they
 /// may support both.
-fn configuration_hints(dir: &Path) -> ToolHints {
+fn configuration_hints(dir: &Path) -> ToolIndicators {
     scan::find_tool_hints(dir).into_iter().collect()
 }
 
-fn lock_file_hints(dir: &Path) -> ToolHints {
+fn lock_file_hints(dir: &Path) -> ToolIndicators {
     let read = |dir: &Path| fs::read_capped(&dir.join(LOCK_FILE_NAME), MAX_HCL_BYTES).ok();
     let kept = || stack_lock_dir(dir).and_then(|dir| read(dir.unchecked()));
     let Some(bytes) = read(dir).or_else(kept) else {
-        return ToolHints::default();
+        return ToolIndicators::default();
     };
 
     let text = String::from_utf8_lossy(&bytes);
@@ -179,21 +180,21 @@ fn lock_file_hints(dir: &Path) -> ToolHints {
 }
 
 /// The program that a Terragrunt unit runs.
-fn unit_hints(dir: &Path) -> ToolHints {
+fn unit_hints(dir: &Path) -> ToolIndicators {
     if unit_file(dir).is_none() {
-        return ToolHints::default();
+        return ToolIndicators::default();
     }
 
     let top = find_repository_root(dir, None);
     let repository = ReadRoot::for_checkout(top.as_deref().unwrap_or(dir));
     Unit::read_program(dir, &repository)
-        .and_then(|program| ToolHints::from_program(&program, "terraform_binary"))
+        .and_then(|program| ToolIndicators::from_program(&program, "terraform_binary"))
         .unwrap_or_default()
 }
 
 /// Files that select tool versions, from the nearest directory that has any, up to the root of the
 /// repository.
-fn version_file_hints(dir: &Path) -> ToolHints {
+fn version_file_hints(dir: &Path) -> ToolIndicators {
     let top = find_repository_root(dir, None);
     let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
     let top = top.unwrap_or_else(|| dir.clone());
@@ -203,7 +204,7 @@ fn version_file_hints(dir: &Path) -> ToolHints {
     hints.find(|hints| !hints.0.is_empty()).unwrap_or_default()
 }
 
-fn version_file_hints_in_dir(dir: &Path) -> ToolHints {
+fn version_file_hints_in_dir(dir: &Path) -> ToolIndicators {
     let dedicated = [(Tool::Terraform, ".terraform-version"), (Tool::Tofu, ".opentofu-version")];
     let dedicated = dedicated.into_iter().filter(|(_, name)| dir.join(name).is_file());
 
@@ -234,7 +235,7 @@ fn parse_tool_line(line: &str) -> Option<Tool> {
 }
 
 /// The installed programs.
-fn installed_program_hints(environment: &Environment) -> ToolHints {
+fn installed_program_hints(environment: &Environment) -> ToolIndicators {
     let program = |tool: Tool| {
         Some((tool, environment.find_program(&tool.to_string())?.display().to_string()))
     };
@@ -321,20 +322,20 @@ mod tests {
         }
 
         assert_eq!(detect_with_path("one").tool, Tool::Tofu);
-        assert_eq!(detect_with_path("none").chosen_by, ChosenBy::Default);
+        assert_eq!(detect_with_path("none").chosen_by, ToolChoiceOrigin::Default);
         let both = detect_with_path("both");
-        assert_eq!((both.tool, both.chosen_by), (Tool::Terraform, ChosenBy::Default));
+        assert_eq!((both.tool, both.chosen_by), (Tool::Terraform, ToolChoiceOrigin::Default));
 
         let settings = if cfg!(windows) { return } else { ".tofurc" };
         std::fs::write(home.join(settings), "").unwrap();
         let choice = detect_with_path("both");
-        assert_eq!((choice.tool, choice.chosen_by), (Tool::Tofu, ChosenBy::Hints));
+        assert_eq!((choice.tool, choice.chosen_by), (Tool::Tofu, ToolChoiceOrigin::Hints));
     }
 
     #[test]
     fn tool_is_detected_from_the_program_of_terragrunt() {
         let variables = [("TG_TF_PATH".to_owned(), "/opt/bin/tofu".to_owned())];
         let choice = ToolChoice::detect_on_machine(&variables.into_iter().collect(), None);
-        assert_eq!(choice, ToolChoice { tool: Tool::Tofu, chosen_by: ChosenBy::Hints });
+        assert_eq!(choice, ToolChoice { tool: Tool::Tofu, chosen_by: ToolChoiceOrigin::Hints });
     }
 }

@@ -5,7 +5,7 @@
 
 use provender_foundation::address::{ProviderAddr, RemoteModule, Tool};
 use provender_foundation::diagnostic::{
-    Citation, Classification, Classify, Diagnostic, ExitCode, Location,
+    Classification, Classify, Diagnostic, ExitCode, Location, LocationStyle,
 };
 
 use crate::eval::EvalError;
@@ -15,9 +15,9 @@ use crate::scan::escape_for_message;
 /// `convert`".
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0} is not understood; `provender` knows the stable features of {known}", known = Tool::NEWEST_KNOWN)]
-pub struct NotUnderstood(pub String);
+pub struct UnsupportedSyntax(pub String);
 
-impl NotUnderstood {
+impl UnsupportedSyntax {
     /// The kind of a source that is left to the tool: it has an unknown getter, or needs the git
     /// helper of AWS, which this program does not start. `None` for other sources.
     pub(crate) fn from_source(module: &RemoteModule, tool: Tool) -> Option<Self> {
@@ -39,7 +39,7 @@ impl NotUnderstood {
     }
 }
 
-impl Classify for NotUnderstood {
+impl Classify for UnsupportedSyntax {
     fn classify(&self) -> Classification {
         ExitCode::Local.hint("if your tool accepts it, a newer `provender` may understand it")
     }
@@ -48,15 +48,15 @@ impl Classify for NotUnderstood {
 /// A block, a file or a provider requirement that was not read. For module calls, see
 /// [`crate::ModuleCallError`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UnreadPart {
-    pub kind: PartKind,
-    pub(crate) reason: UnreadReason,
+pub struct UnresolvedPart {
+    pub kind: UnresolvedPartKind,
+    pub(crate) reason: UnresolvedReason,
     pub location: Location,
 }
 
-/// What an [`UnreadPart`] may make the tool download.
+/// What an [`UnresolvedPart`] may make the tool download.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum PartKind {
+pub enum UnresolvedPartKind {
     /// A block or a file without a remote `source`. It may still require providers.
     Local,
     /// A block or a file with a remote `source`, for which no lock file has an entry.
@@ -66,8 +66,8 @@ pub enum PartKind {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum UnreadReason {
-    NotUnderstood(NotUnderstood),
+pub(crate) enum UnresolvedReason {
+    NotUnderstood(UnsupportedSyntax),
     /// The requirement with this local name has an expression without a value.
     Evaluation {
         name: String,
@@ -76,39 +76,43 @@ pub(crate) enum UnreadReason {
     },
 }
 
-impl UnreadPart {
+impl UnresolvedPart {
     /// `subject` names the form. It is not quoted from a linked file outside the repository
     /// (promise 5).
-    pub(crate) fn not_understood(kind: PartKind, subject: String, location: &Location) -> Self {
+    pub(crate) fn not_understood(
+        kind: UnresolvedPartKind,
+        subject: String,
+        location: &Location,
+    ) -> Self {
         let subject = if location.is_external {
             "a part of a linked file outside the repository".to_owned()
         } else {
             subject
         };
 
-        let reason = UnreadReason::NotUnderstood(NotUnderstood(subject));
+        let reason = UnresolvedReason::NotUnderstood(UnsupportedSyntax(subject));
         Self { kind, reason, location: location.clone() }
     }
 
     /// Whether the part may belong to a newer release of the tools. Otherwise it lacks a value that
     /// the user can supply.
     pub fn is_not_understood(&self) -> bool {
-        matches!(self.reason, UnreadReason::NotUnderstood(_))
+        matches!(self.reason, UnresolvedReason::NotUnderstood(_))
     }
 
     /// Says why it was not read, and where it is.
     pub fn to_diagnostic(&self) -> Diagnostic {
         let error = match &self.reason {
-            UnreadReason::NotUnderstood(cause) => {
+            UnresolvedReason::NotUnderstood(cause) => {
                 cause.to_diagnostic().context("cannot read a part of the configuration")
             }
-            UnreadReason::Evaluation { name, error, tool } => ExitCode::NotFound
+            UnresolvedReason::Evaluation { name, error, tool } => ExitCode::NotFound
                 .error(format!("cannot compute the requirement of the provider `{name}`"))
                 .caused_by(error)
                 .with_hints(error.hints(*tool)),
         };
 
         let line = Location::new(&self.location.file, self.location.line);
-        error.citing(&line, Citation::Parentheses).with_snippet(self.location.snippet.clone())
+        error.citing(&line, LocationStyle::Parentheses).with_snippet(self.location.snippet.clone())
     }
 }

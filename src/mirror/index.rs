@@ -17,7 +17,7 @@ use provender_protocols::registry::{
 };
 
 use crate::catalog::{
-    Catalog, CatalogId, Checksums, Contents, Entry, EntryId, ModulePackage, ProviderPackage,
+    Catalog, CatalogId, Checksums, Entry, EntryContents, EntryId, ModulePackage, ProviderPackage,
     ProviderRelease, Status,
 };
 use crate::layout::{
@@ -39,19 +39,22 @@ fn file(path: MirrorPath, bytes: impl Into<Vec<u8>>) -> IndexFile {
 /// The index files that an entry has while it is listed.
 pub fn entry_files(catalog: &Catalog, entry: &Entry) -> Vec<IndexFile> {
     match (&catalog.id, &entry.contents) {
-        (CatalogId::Provider(addr), Contents::Provider(release)) => {
+        (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
             let mut files = registry_files(catalog, addr, release);
             files.extend(version_document(&catalog.id, addr, release));
             files
         }
-        (_, Contents::Module(release)) => {
+        (_, EntryContents::Module(release)) => {
             let path = catalog.id.index_dir().join(&release.version).join("download");
             let body = |package: &ModulePackage| {
                 json!({ "location": module_location(package.subdir.as_deref()) }).to_string()
             };
             Vec::from_iter(release.package.as_ref().map(|package| file(path, body(package))))
         }
-        (_, Contents::Provider(_) | Contents::Repository(_) | Contents::Archive(_)) => Vec::new(),
+        (
+            _,
+            EntryContents::Provider(_) | EntryContents::Repository(_) | EntryContents::Archive(_),
+        ) => Vec::new(),
     }
 }
 
@@ -102,11 +105,11 @@ pub fn module_location(subdir: Option<&str>) -> String {
 /// The provider versions that clients see.
 pub fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
     catalog.entries().filter_map(|entry| match &entry.contents {
-        Contents::Provider(release) if entry.status.is_listed() => Some(release),
-        Contents::Provider(_)
-        | Contents::Module(_)
-        | Contents::Repository(_)
-        | Contents::Archive(_) => None,
+        EntryContents::Provider(release) if entry.status.is_listed() => Some(release),
+        EntryContents::Provider(_)
+        | EntryContents::Module(_)
+        | EntryContents::Repository(_)
+        | EntryContents::Archive(_) => None,
     })
 }
 

@@ -16,7 +16,7 @@ use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr}
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ForeignName};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ForeignArchiveName};
 
 /// The directory of all catalogs. Web servers must not serve it.
 pub const CATALOGS_DIR: &str = "catalogs";
@@ -155,7 +155,8 @@ impl PackageFile {
 impl Catalog {
     /// Removes a package, and its entry unless that has other platforms.
     pub(crate) fn remove_package(&mut self, file: &PackageFile) {
-        if let Some(Entry { contents: Contents::Provider(release), .. }) = self.get_mut(&file.entry)
+        if let Some(Entry { contents: EntryContents::Provider(release), .. }) =
+            self.get_mut(&file.entry)
         {
             release.packages.retain(|platform, _| Some(platform) != file.platform.as_ref());
             if release.has_archives() {
@@ -182,7 +183,7 @@ impl Entry {
         };
 
         match (catalog, &self.contents) {
-            (CatalogId::Provider(addr), Contents::Provider(release)) => {
+            (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
                 let packages = release.packages.iter().map(|(platform, package)| {
                     let id = PackageId {
                         addr: addr.clone(),
@@ -194,8 +195,8 @@ impl Entry {
                 });
                 packages.collect()
             }
-            (_, Contents::Provider(_)) => Vec::new(),
-            (_, Contents::Module(release)) => {
+            (_, EntryContents::Provider(_)) => Vec::new(),
+            (_, EntryContents::Module(release)) => {
                 let name = format!("{}/{MODULE_ARCHIVE}", release.version);
                 Vec::from_iter(
                     release
@@ -204,7 +205,7 @@ impl Entry {
                         .map(|package| file(name, None, package.sha256, package.size)),
                 )
             }
-            (_, Contents::Repository(repository)) => {
+            (_, EntryContents::Repository(repository)) => {
                 let bundles = repository.bundles.iter();
                 bundles
                     .map(|bundle| {
@@ -212,7 +213,7 @@ impl Entry {
                     })
                     .collect()
             }
-            (_, Contents::Archive(archive)) => {
+            (_, EntryContents::Archive(archive)) => {
                 let package = &archive.package;
                 vec![file(format!("{}.bin", package.sha256), None, package.sha256, package.size)]
             }
@@ -226,11 +227,14 @@ pub fn module_archive(catalog: &CatalogId, version: &ModuleVersion) -> MirrorPat
 }
 
 /// The path of a listed provider package, which may have been adopted with a foreign name.
-pub(crate) fn stored_archive(id: &PackageId, foreign_name: Option<&ForeignName>) -> MirrorPath {
+pub(crate) fn stored_archive(
+    id: &PackageId,
+    foreign_name: Option<&ForeignArchiveName>,
+) -> MirrorPath {
     CatalogId::Provider(id.addr.clone()).package_dir().join(stored_name(id, foreign_name))
 }
 
-fn stored_name(id: &PackageId, foreign_name: Option<&ForeignName>) -> String {
+fn stored_name(id: &PackageId, foreign_name: Option<&ForeignArchiveName>) -> String {
     foreign_name.map_or_else(|| archive_name(id), ToString::to_string)
 }
 

@@ -43,12 +43,12 @@ pub use add::command::{AddRequest, add};
 pub use add::destination::Destination;
 pub use add::update::{UpdateMode, UpdateReport};
 pub use adopt::AdoptedProvider;
-pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Status};
+pub use catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Status};
 pub use layout::{MirrorPath, PackageFile};
 pub use list::{ListRequest, list};
 pub use plan::{IndexCheck, MirrorPlan};
 pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
-pub use remainder::{Excuse, ExcusedPackages, MatchCount, PackageName, Remainder};
+pub use remainder::{MatchCount, OmissionGroup, OmissionReason, OmittedPackages, PackageName};
 pub use store::mirror::Mirror;
 pub(crate) use store::mirror::today;
 pub(crate) use store::open::OpenMirrors;
@@ -63,4 +63,4 @@ pub use transfer::{
     ReceiptRequest, copy, export, import, receipt,
 };
 pub use verify::command::{VerifyRequest, VerifyScope, verify};
-pub use wanted::{LockFileRule, Targets, direct_summary};
+pub use wanted::{LockFileRule, MirrorTargets, direct_summary};

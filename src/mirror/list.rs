@@ -13,10 +13,10 @@ use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use provender_protocols::signature::Verdict;
 
-use crate::adopt::Preview;
+use crate::adopt::PreviewScope;
 use crate::catalog::Provenance;
 use crate::{
-    Catalog, CatalogId, Contents, Entry, EntryOrigin, MirrorContext, Status, existing_mirror,
+    Catalog, CatalogId, Entry, EntryContents, EntryOrigin, MirrorContext, Status, existing_mirror,
 };
 
 /// The entries that `mirror list` or `mirror prune` reports.
@@ -35,7 +35,7 @@ pub struct ListedEntry {
     #[serde(rename = "address")]
     pub name: String,
     pub version: Option<String>,
-    /// Only for a repository: see [`Contents::revisions`].
+    /// Only for a repository: see [`EntryContents::revisions`].
     #[serde(skip)]
     pub revisions: Vec<String>,
     /// The same in a few words, e.g. `v1.0.0..v2.1.0`.
@@ -84,7 +84,7 @@ pub async fn list(
     let mirror = existing_mirror(context, &location).await?;
 
     let mut listing = Listing::default();
-    let mut catalogs = mirror.preview_all(Preview::All).await?;
+    let mut catalogs = mirror.preview_all(PreviewScope::All).await?;
     while let Some(catalog) = catalogs.try_next().await? {
         catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept));
     }
@@ -102,7 +102,7 @@ impl Listing {
         }
 
         match (&catalog.id, &entry.contents) {
-            (CatalogId::Provider(addr), Contents::Provider(release)) => {
+            (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
                 self.summary.packages.extend(release.packages.iter().map(|(platform, package)| {
                     let id = PackageId {
                         addr: addr.clone(),
@@ -130,8 +130,10 @@ impl Listing {
 impl ListedEntry {
     pub(super) fn new(catalog: &Catalog, entry: &Entry) -> Self {
         let release = match &entry.contents {
-            Contents::Provider(release) => Some(release),
-            Contents::Module(_) | Contents::Repository(_) | Contents::Archive(_) => None,
+            EntryContents::Provider(release) => Some(release),
+            EntryContents::Module(_) | EntryContents::Repository(_) | EntryContents::Archive(_) => {
+                None
+            }
         };
         let files = entry.files(&catalog.id);
         let stored = files.iter().filter_map(|file| file.platform.as_ref());

@@ -12,7 +12,7 @@ use crate::index::{
 use crate::layout::{MirrorPath, PackageFile, is_os_metadata, provider_archive};
 
 /// The files in the directories of a catalog.
-pub(crate) type Observation = BTreeMap<MirrorPath, ObservedFile>;
+pub(crate) type ObservedFiles = BTreeMap<MirrorPath, ObservedFile>;
 
 /// What is known of an existing file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,7 +71,7 @@ impl IndexCheck {
 
 impl MirrorPlan {
     /// Compares a catalog with what was observed, by digest where one is known, else by size.
-    pub(crate) fn new(catalog: &Catalog, mut observed: Observation) -> Self {
+    pub(crate) fn new(catalog: &Catalog, mut observed: ObservedFiles) -> Self {
         let mut plan = Self::default();
 
         for entry in catalog.entries() {
@@ -125,7 +125,7 @@ impl MirrorPlan {
     }
 
     /// Tolerates the packages of pending versions, and plans to delete all files of deleted versions.
-    fn compare_reservations(&mut self, catalog: &Catalog, observed: &mut Observation) {
+    fn compare_reservations(&mut self, catalog: &Catalog, observed: &mut ObservedFiles) {
         let paths = |file: PackageFile| [file.other_path(), file.path];
 
         for entry in catalog.reserved_entries(ReservationState::Pending) {
@@ -143,7 +143,12 @@ impl MirrorPlan {
 
     /// The tools store a package under its standard name, even if it is there under a foreign one. That
     /// copy stays only while its version is listed, because a filesystem mirror would offer it.
-    fn compare_duplicates(&mut self, catalog: &Catalog, entry: &Entry, observed: &mut Observation) {
+    fn compare_duplicates(
+        &mut self,
+        catalog: &Catalog,
+        entry: &Entry,
+        observed: &mut ObservedFiles,
+    ) {
         if !entry.release().is_some_and(ProviderRelease::has_foreign_names) {
             return;
         }
@@ -158,7 +163,12 @@ impl MirrorPlan {
         }
     }
 
-    fn compare_package(&mut self, file: PackageFile, is_listed: bool, observed: &mut Observation) {
+    fn compare_package(
+        &mut self,
+        file: PackageFile,
+        is_listed: bool,
+        observed: &mut ObservedFiles,
+    ) {
         let here = observed.remove(&file.path);
         let elsewhere = observed.remove(&file.other_path());
         if elsewhere.is_some() {
@@ -181,7 +191,7 @@ impl MirrorPlan {
         &mut self,
         entry: Option<EntryId>,
         file: IndexFile,
-        observed: &mut Observation,
+        observed: &mut ObservedFiles,
     ) {
         let found = observed.remove(&file.path);
         let is_current = found.is_some_and(|found| {
@@ -201,7 +211,7 @@ mod tests {
     use provender_protocols::signature::Verdict;
 
     use super::*;
-    use crate::catalog::{Contents, ProviderPackage, Status};
+    use crate::catalog::{EntryContents, ProviderPackage, Status};
 
     const DIR: &str = "example.com/acme/net/";
     const ZIP: &str = "terraform-provider-net_1.0.0_linux_amd64.zip";
@@ -224,7 +234,7 @@ mod tests {
         release.packages.insert("linux_amd64".parse().unwrap(), package);
 
         let mut catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
-        catalog.insert(Entry { status, ..Entry::new(Contents::Provider(release)) });
+        catalog.insert(Entry { status, ..Entry::new(EntryContents::Provider(release)) });
         catalog
     }
 
@@ -241,7 +251,7 @@ mod tests {
     }
 
     /// The files of a catalog that is published.
-    fn published(catalog: &Catalog) -> Observation {
+    fn published(catalog: &Catalog) -> ObservedFiles {
         let packages = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
         let listed = catalog.entries().filter(|entry| entry.status.is_listed());
         let index = listed.flat_map(|entry| entry_files(catalog, entry)).chain(list_files(catalog));

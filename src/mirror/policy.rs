@@ -21,7 +21,7 @@ use provender_settings::{
 };
 
 use crate::catalog::{ModuleRelease, ProviderRelease, ReservationState};
-use crate::{Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Status};
+use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Status};
 
 /// Applies the rules before and after a run of `mirror`.
 #[derive(Debug)]
@@ -469,10 +469,10 @@ fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
 pub(crate) fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
     let (id, contents) = match release.name.clone() {
         ReleaseName::Provider(addr, version) => {
-            (CatalogId::Provider(addr), Contents::Provider(ProviderRelease::new(version)))
+            (CatalogId::Provider(addr), EntryContents::Provider(ProviderRelease::new(version)))
         }
         ReleaseName::Module(addr, version) => {
-            (CatalogId::Module(addr), Contents::Module(ModuleRelease::new(version)))
+            (CatalogId::Module(addr), EntryContents::Module(ModuleRelease::new(version)))
         }
     };
 
@@ -534,7 +534,7 @@ mod tests {
         let package: ModulePackage = serde_json::from_value(package).unwrap();
         let package = (!matches!(status, Status::HeldBack { .. })).then_some(package);
         let release = ModuleRelease { version: "1.0.0".parse().unwrap(), released: None, package };
-        Entry { status, ..Entry::new(Contents::Module(release)) }
+        Entry { status, ..Entry::new(EntryContents::Module(release)) }
     }
 
     fn catalog(status: Option<Status>) -> Catalog {

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::address::{ModuleAddr, PackageId, PackagePattern, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Scope};
+use provender_foundation::diagnostic::{Diagnostic, ErrorScope, ExitCode, Hint};
 use provender_packages::provider::SkipReason;
 use provender_settings::ReleaseRules;
 
@@ -15,9 +15,9 @@ use crate::{Catalog, EntryId, Status};
 /// The packages that were wanted and are not served, each with one reason. A package is either
 /// [excused](Self::excuse), or it [fails](Self::fail) the command after the rest is done.
 #[derive(Debug, Default)]
-pub struct Remainder {
-    packages: BTreeMap<PackageName, Explanation>,
-    hints: BTreeMap<Excuse, Hint>,
+pub struct OmittedPackages {
+    packages: BTreeMap<PackageName, Omission>,
+    hints: BTreeMap<OmissionReason, Hint>,
 }
 
 /// One package, all packages of a version, or all that has an address.
@@ -33,7 +33,7 @@ pub struct PackageName {
 
 /// A reason for which a package may be absent without failing the command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Excuse {
+pub enum OmissionReason {
     Denied,
     HeldBack,
     Pruned,
@@ -68,27 +68,27 @@ pub enum Excuse {
 #[derive(Debug, Default, Clone, Copy, Serialize)]
 pub struct MatchCount {
     pub total: usize,
-    /// Those of which the run takes nothing, because of a rule or a reason in its [`Remainder`].
+    /// Those of which the run takes nothing, because of a rule or a reason in its [`OmittedPackages`].
     pub skipped: usize,
 }
 
 /// The packages with one excuse, which take one line of a report.
 #[derive(Debug)]
-pub struct ExcusedPackages<'r> {
-    pub excuse: Excuse,
+pub struct OmissionGroup<'r> {
+    pub excuse: OmissionReason,
     /// Each with the reason of its denial, or the time until which it is held back.
     pub packages: Vec<(&'r PackageName, Option<&'r str>)>,
     pub hint: Option<&'r Hint>,
 }
 
 #[derive(Debug)]
-enum Explanation {
-    Excused { excuse: Excuse, detail: Option<String> },
+enum Omission {
+    Excused { excuse: OmissionReason, detail: Option<String> },
     Failed(Diagnostic),
 }
 
 #[derive(Serialize)]
-struct Row<'r> {
+struct OmissionRow<'r> {
     #[serde(flatten)]
     name: &'r PackageName,
     reason: &'static str,
@@ -96,14 +96,14 @@ struct Row<'r> {
     detail: Option<String>,
 }
 
-impl Remainder {
+impl OmittedPackages {
     /// Adds a package that does not fail the command. The first excuse of a package counts.
-    pub fn excuse(&mut self, name: impl Into<PackageName>, excuse: Excuse) {
-        self.insert(name.into(), Explanation::Excused { excuse, detail: None });
+    pub fn excuse(&mut self, name: impl Into<PackageName>, excuse: OmissionReason) {
+        self.insert(name.into(), Omission::Excused { excuse, detail: None });
     }
 
     /// Excuses all that has one of these addresses.
-    pub(crate) fn excuse_addresses(&mut self, addresses: &[String], excuse: Excuse) {
+    pub(crate) fn excuse_addresses(&mut self, addresses: &[String], excuse: OmissionReason) {
         for address in addresses {
             self.excuse(PackageName::new(address), excuse);
         }
@@ -123,7 +123,7 @@ impl Remainder {
         matches: &[String],
     ) -> Option<Diagnostic> {
         let lacks_platform =
-            |address: &String| self.excuses(address).contains(&Excuse::Unpublished);
+            |address: &String| self.excuses(address).contains(&OmissionReason::Unpublished);
         let is_unavailable =
             |address: &String| lacks_platform(address) || self.lacks_release(address);
         if matches.is_empty() || !matches.iter().all(is_unavailable) {
@@ -144,18 +144,22 @@ impl Remainder {
 
     fn lacks_release(&self, address: &str) -> bool {
         let excuses = self.excuses(address);
-        let of_source = BTreeSet::from([Excuse::NoRelease, Excuse::Unknown, Excuse::Unrunnable]);
+        let of_source = BTreeSet::from([
+            OmissionReason::NoRelease,
+            OmissionReason::Unknown,
+            OmissionReason::Unrunnable,
+        ]);
 
         !excuses.is_empty() && excuses.is_subset(&of_source)
     }
 
-    fn excuses(&self, address: &str) -> BTreeSet<Excuse> {
+    fn excuses(&self, address: &str) -> BTreeSet<OmissionReason> {
         self.packages
             .range(PackageName::new(address)..)
             .take_while(|(name, _)| name.address == address)
             .filter_map(|(_, explanation)| match explanation {
-                Explanation::Excused { excuse, .. } => Some(*excuse),
-                Explanation::Failed(_) => None,
+                Omission::Excused { excuse, .. } => Some(*excuse),
+                Omission::Failed(_) => None,
             })
             .collect()
     }
@@ -163,29 +167,29 @@ impl Remainder {
     /// Excuses a repository for which an export leaves out bundles that the mirror lacks.
     pub(crate) fn excuse_commits(&mut self, name: PackageName) {
         let detail = Some("missing commits".to_owned());
-        self.insert(name, Explanation::Excused { excuse: Excuse::NotExported, detail });
+        self.insert(name, Omission::Excused { excuse: OmissionReason::NotExported, detail });
     }
 
     /// Excuses a version that is denied, held back or pruned. Does nothing for a listed one.
     pub fn excuse_status(&mut self, name: impl Into<PackageName>, status: &Status) {
         let excuse = match status {
             Status::Listed => return,
-            Status::Denied { .. } => Excuse::Denied,
-            Status::HeldBack { .. } => Excuse::HeldBack,
-            Status::Pruned { .. } => Excuse::Pruned,
+            Status::Denied { .. } => OmissionReason::Denied,
+            Status::HeldBack { .. } => OmissionReason::HeldBack,
+            Status::Pruned { .. } => OmissionReason::Pruned,
         };
 
-        self.insert(name.into(), Explanation::Excused { excuse, detail: status.detail() });
+        self.insert(name.into(), Omission::Excused { excuse, detail: status.detail() });
     }
 
     /// Adds a package that fails the command. `error` has to name it, and needs a hint that makes
     /// the next run pass.
     pub fn fail(&mut self, name: impl Into<PackageName>, error: Diagnostic) {
-        self.insert(name.into(), Explanation::Failed(error));
+        self.insert(name.into(), Omission::Failed(error));
     }
 
     /// Says how to get the packages with `excuse`. The hint is shown only if there are any.
-    pub fn hint(&mut self, excuse: Excuse, hint: impl Into<Hint>) {
+    pub fn hint(&mut self, excuse: OmissionReason, hint: impl Into<Hint>) {
         self.hints.insert(excuse, hint.into());
     }
 
@@ -211,15 +215,15 @@ impl Remainder {
     }
 
     /// The excused packages, grouped by their excuse.
-    pub fn excused(&self) -> impl Iterator<Item = ExcusedPackages<'_>> {
-        let mut groups = BTreeMap::<Excuse, Vec<_>>::new();
+    pub fn excused(&self) -> impl Iterator<Item = OmissionGroup<'_>> {
+        let mut groups = BTreeMap::<OmissionReason, Vec<_>>::new();
         for (name, explanation) in &self.packages {
-            if let Explanation::Excused { excuse, detail } = explanation {
+            if let Omission::Excused { excuse, detail } = explanation {
                 groups.entry(*excuse).or_default().push((name, detail.as_deref()));
             }
         }
 
-        groups.into_iter().map(|(excuse, packages)| ExcusedPackages {
+        groups.into_iter().map(|(excuse, packages)| OmissionGroup {
             excuse,
             packages,
             hint: self.hints.get(&excuse),
@@ -229,26 +233,26 @@ impl Remainder {
     /// The errors of the packages that have no excuse.
     pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
         self.packages.values().filter_map(|explanation| match explanation {
-            Explanation::Excused { .. } => None,
-            Explanation::Failed(error) => Some(error),
+            Omission::Excused { .. } => None,
+            Omission::Failed(error) => Some(error),
         })
     }
 
-    fn insert(&mut self, name: PackageName, explanation: Explanation) {
-        if matches!(explanation, Explanation::Failed(_)) || !self.packages.contains_key(&name) {
+    fn insert(&mut self, name: PackageName, explanation: Omission) {
+        if matches!(explanation, Omission::Failed(_)) || !self.packages.contains_key(&name) {
             self.packages.insert(name, explanation);
         }
     }
 }
 
-impl Serialize for Remainder {
+impl Serialize for OmittedPackages {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(self.packages.iter().map(|(name, explanation)| match explanation {
-            Explanation::Excused { excuse, detail } => {
-                Row { name, reason: excuse.name(), detail: detail.clone() }
+            Omission::Excused { excuse, detail } => {
+                OmissionRow { name, reason: excuse.name(), detail: detail.clone() }
             }
-            Explanation::Failed(error) => {
-                Row { name, reason: "missing", detail: Some(error.to_string()) }
+            Omission::Failed(error) => {
+                OmissionRow { name, reason: "missing", detail: Some(error.to_string()) }
             }
         }))
     }
@@ -291,7 +295,7 @@ impl From<&PackageId> for PackageName {
     }
 }
 
-impl From<SkipReason> for Excuse {
+impl From<SkipReason> for OmissionReason {
     fn from(reason: SkipReason) -> Self {
         match reason {
             SkipReason::Denied => Self::Denied,
@@ -301,7 +305,7 @@ impl From<SkipReason> for Excuse {
     }
 }
 
-impl Excuse {
+impl OmissionReason {
     /// For a matched module whose registry has responded to the request for its versions with
     /// `error`. `None` if that has to fail the run.
     pub(crate) fn from_module_error(
@@ -313,7 +317,7 @@ impl Excuse {
             return Some(Self::Denied);
         }
 
-        let is_about_host = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
+        let is_about_host = error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Host));
         (error.exit_code() == ExitCode::NotFound && !is_about_host).then_some(Self::Unknown)
     }
 

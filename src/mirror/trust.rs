@@ -18,7 +18,7 @@ use provender_protocols::signature::{
     VerifiedChecksums,
 };
 
-use crate::catalog::{Catalog, CatalogId, Checksums, Contents, Entry, ProviderRelease};
+use crate::catalog::{Catalog, CatalogId, Checksums, Entry, EntryContents, ProviderRelease};
 
 /// What to do about a key that has not signed the provider before.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -198,7 +198,7 @@ impl TrustPolicy {
         };
 
         let is_from_registry = |entry: &Entry| {
-            let Contents::Provider(release) = &entry.contents else { return false };
+            let EntryContents::Provider(release) = &entry.contents else { return false };
             release.checksums.is_some()
         };
         let is_new = catalog.keys.is_empty()
@@ -281,7 +281,7 @@ pub(super) fn check_consistency<'e>(
 ) -> Result<(), Diagnostic> {
     let policy = TrustPolicy { names: policy.names, ..TrustPolicy::default() };
     for entry in entries {
-        let Contents::Provider(release) = &entry.contents else { continue };
+        let EntryContents::Provider(release) = &entry.contents else { continue };
         let result = verify_release(catalog, release, &policy);
         if let Some(error) = result.err().filter(TrustError::is_contradiction) {
             let name = catalog.entry_name(entry);

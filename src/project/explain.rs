@@ -7,7 +7,8 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
 use provender_packages::context::{FetchRules, NetworkMode, PackageSources, RunContext};
 use provender_packages::provider::{
-    ChainedSource, ExplainRequest, ExplainedHost, Explanation, SourceFilter, explain, explain_host,
+    ChainedSource, ExplainRequest, ExplainedHost, SourceExplanation, SourceFilter, explain,
+    explain_host,
 };
 use provender_protocols::credentials::Credentials;
 use provender_protocols::registry::mirror_host;
@@ -20,7 +21,7 @@ use crate::roots::{DependencyScope, SearchMode, SelectedRoots};
 #[derive(Debug, Serialize)]
 pub struct ExplainReport {
     #[serde(flatten)]
-    pub explanation: Explanation,
+    pub explanation: SourceExplanation,
     /// The hosts that the installation methods contact.
     pub hosts: Vec<HostReport>,
 }

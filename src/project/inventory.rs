@@ -13,11 +13,11 @@ use provender_packages::report::pluralize;
 use crate::resolve::{
     LockDiff, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
 };
-use crate::roots::{DependencyScope, RootContext, SearchMode, SelectedRoots};
+use crate::roots::{ConfiguredRoot, DependencyScope, SearchMode, SelectedRoots};
 
 /// The packages of one root module.
 #[derive(Debug)]
-pub struct Inventory {
+pub struct PackageInventory {
     /// `None` if the run has only one root module.
     pub name: Option<String>,
     pub providers: BTreeMap<ProviderAddr, UsedProvider>,
@@ -42,7 +42,7 @@ pub struct UsedProvider {
 /// become an SBOM.
 #[derive(Debug)]
 pub struct InventoryReport {
-    pub inventories: Vec<Inventory>,
+    pub inventories: Vec<PackageInventory>,
     pub failures: Vec<Diagnostic>,
 }
 
@@ -80,7 +80,7 @@ pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diag
                 let diff = LockDiff::new(&resolved, UnusedEntries::Ignore);
                 let changes = [diff.describe_providers(), diff.describe_modules()].concat();
                 differences.extend(changes.into_iter().map(|change| (root, change)));
-                inventories.push(Inventory::new(root.name.clone(), &resolved, &diff));
+                inventories.push(PackageInventory::new(root.name.clone(), &resolved, &diff));
             }
             Err(error) => failures.push(in_root(error)),
         }
@@ -93,7 +93,7 @@ pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diag
     Ok(InventoryReport { inventories, failures })
 }
 
-fn warn_about_differences(differences: &[(&RootContext<'_>, String)]) {
+fn warn_about_differences(differences: &[(&ConfiguredRoot<'_>, String)]) {
     let Some(((root, first), others)) = differences.split_first() else { return };
 
     let location = root.name.as_ref().map(|name| format!("in `{name}`, ")).unwrap_or_default();
@@ -107,7 +107,7 @@ fn warn_about_differences(differences: &[(&RootContext<'_>, String)]) {
         .warn();
 }
 
-impl Inventory {
+impl PackageInventory {
     fn new(name: Option<String>, resolved: &ResolvedRoot, diff: &LockDiff) -> Self {
         let is_complete = resolved.required().unread.is_empty();
 

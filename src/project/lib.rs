@@ -22,11 +22,13 @@ mod verify;
 mod versions;
 
 pub use candidates::{
-    Candidates, EditedFile, Goal, HeldBack, Obstacle, Package, Release, UpgradeGoals,
+    EditedFile, HeldBackRelease, Release, UpgradeBlocker, UpgradeCandidates, UpgradeGoal,
+    UpgradeGoals, VersionedSource,
 };
 pub use exec::{
-    Audit, Checkpoint, ExecRequest, Invocation, NextStep, RealTool, ShimFiles, ShimProgress,
-    ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec, install_for_call,
+    ExecRequest, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool, ShimFiles,
+    ShimProgress, ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec,
+    install_for_call,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{HashOwners, LockCoverage, has_checksum_list};
@@ -34,23 +36,23 @@ pub use install::{
     InstallOptions, InstallReport, InstallRequest, LockUpdate, install, install_addresses,
     install_roots, preview_install,
 };
-pub use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
+pub use inventory::{InventoryReport, PackageInventory, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};
 pub use lock::{
     LockDifference, LockOptions, LockReport, LockRules, LockSelection, PackageHasher, lock,
 };
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub use resolve::{
-    CachedSupplier, CallPackage, ModuleFiles, ModuleReading, ModuleSupplier, NamedRoot, Needs,
-    ProviderNeed, ResolvedCall, SuppliedPackage, UnusedEntries, find_needs,
+    CachedModuleLoader, CallPackage, LoadedPackage, ModuleFiles, ModuleLoader, ModuleReadOptions,
+    NamedRoot, RequiredPackages, RequiredProviderVersions, ResolvedCall, UnusedEntries, find_needs,
 };
 pub(crate) use roots::discover_root_modules;
 pub use roots::{
-    DependencyScope, FoundRoots, RootContext, RootsSummary, SourceId, Symlinks, add_root_dirs,
+    ConfiguredRoot, DependencyScope, FoundRoots, RunSummary, SourceId, SymlinkMode, add_root_dirs,
     directory_hint, find_readable_roots, locate_lock_files, read_lock_file, reject_directories,
     warn_about_unknown_parts,
 };
-pub use tree::{DependencyEdge, RootTree, TreeReport, TreeRequest, tree};
+pub use tree::{DependencyEdge, DependencyTree, TreeReport, TreeRequest, tree};
 pub use upgrade::{
     ChangeDetails, UpgradeOptions, UpgradeReport, VersionChange, VersionChanges, upgrade,
 };

@@ -8,7 +8,9 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::{WriteMode, format_names};
 
-use crate::candidates::{Candidates, Goal, Planner, UpgradeGoals, UpgradePlan, UpgradeRequest};
+use crate::candidates::{
+    UpgradeCandidates, UpgradeGoal, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
+};
 use crate::lock::LockOptions;
 use crate::resolve::ModuleFiles;
 use crate::roots::{SearchMode, SelectedRoots, find_other_roots, reject_directories};
@@ -29,7 +31,7 @@ pub struct OutdatedOptions<'a> {
 pub struct OutdatedReport {
     /// Sorted by address, root module and key.
     #[serde(rename = "outdated")]
-    pub rows: Vec<Candidates>,
+    pub rows: Vec<UpgradeCandidates>,
     /// How many module calls have a source that cannot be computed, and so have no row.
     pub unknown_sources: usize,
     /// Whether the text includes what is up to date or not checked.
@@ -54,13 +56,13 @@ pub async fn outdated(
         SelectedRoots::find(context, SearchMode::strict_if(options.is_check), FetchRules::RESOLVE)
             .await?;
     let roots = found.with_sources(context).await;
-    let named = options.addresses.iter().map(|address| (address.clone(), Goal::Compatible));
+    let named = options.addresses.iter().map(|address| (address.clone(), UpgradeGoal::Compatible));
     let request = UpgradeRequest {
         roots: &roots,
         goals: UpgradeGoals {
             named: named.collect(),
             excepted: Vec::new(),
-            default: Goal::Compatible,
+            default: UpgradeGoal::Compatible,
         },
         options: LockOptions::new(context, WriteMode::DryRun),
         find_other_roots: &|| find_other_roots(context, &roots),
@@ -71,7 +73,7 @@ pub async fn outdated(
     let fetcher = found.fetcher(&*reporter, cache.as_ref());
 
     let files = ModuleFiles::PackagesOrInstalled;
-    let mut planner = Box::pin(Planner::new(&fetcher, &request, files)).await?;
+    let mut planner = Box::pin(UpgradePlanner::new(&fetcher, &request, files)).await?;
     Box::pin(planner.plan()).await;
 
     Ok(OutdatedReport::new(&planner.roots, options))
@@ -97,7 +99,7 @@ impl OutdatedReport {
 }
 
 /// The error of `--check`, if any row fails it.
-fn check_error(rows: &[Candidates], options: &OutdatedOptions<'_>) -> Option<Diagnostic> {
+fn check_error(rows: &[UpgradeCandidates], options: &OutdatedOptions<'_>) -> Option<Diagnostic> {
     let behind: Vec<_> = rows.iter().filter(|row| row.is_behind).collect();
     if behind.is_empty() {
         return None;

@@ -1,4 +1,4 @@
-//! [`Activity`]: records in the mirror which entries clients use, for `mirror prune` and the size
+//! [`ActivityRecorder`]: records in the mirror which entries clients use, for `mirror prune` and the size
 //! limit. The writes run in the background, so they never delay or fail a request.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -35,10 +35,10 @@ pub(crate) enum ActivityMode {
 
 /// Collects the uses of entries until they are written. Clones share their state.
 #[derive(Debug, Clone)]
-pub(crate) struct Activity(Arc<Shared>);
+pub(crate) struct ActivityRecorder(Arc<ActivityState>);
 
 #[derive(Debug)]
-struct Shared {
+struct ActivityState {
     mirror: Mirror,
     mode: ActivityMode,
     log: Mutex<UseLog>,
@@ -49,7 +49,7 @@ struct Shared {
 
 #[derive(Debug, Default)]
 struct UseLog {
-    catalogs: HashMap<CatalogId, BTreeMap<EntryId, Use>>,
+    catalogs: HashMap<CatalogId, BTreeMap<EntryId, LastUse>>,
     /// The catalogs to write.
     pending: BTreeSet<CatalogId>,
     /// How far a stored time may lag behind. The first use of a day is always written.
@@ -58,15 +58,15 @@ struct UseLog {
 
 /// The last use of an entry on this server.
 #[derive(Debug, Clone, Copy)]
-struct Use {
+struct LastUse {
     time: Timestamp,
     /// The time of use in the last attempted write, even if that write failed.
     written: Option<Timestamp>,
 }
 
-impl Activity {
+impl ActivityRecorder {
     pub(crate) fn new(mirror: Mirror, mode: ActivityMode) -> Self {
-        Self(Arc::new(Shared {
+        Self(Arc::new(ActivityState {
             mirror,
             mode,
             log: Mutex::default(),
@@ -87,7 +87,7 @@ impl Activity {
 
         let stored = entry.used.filter(|used| entry.requested >= Some(day(*used)));
         let uses = log.catalogs.entry(catalog.clone()).or_default();
-        let last = uses.entry(entry.id()).or_insert(Use { time: now, written: None });
+        let last = uses.entry(entry.id()).or_insert(LastUse { time: now, written: None });
         last.time = now;
 
         if is_due(last.written.max(stored), now, max_delay) {
@@ -169,7 +169,7 @@ impl Activity {
     }
 
     async fn write_uses(&self, id: &CatalogId) -> Result<(), Diagnostic> {
-        let Shared { mirror, mode, log, .. } = &*self.0;
+        let ActivityState { mirror, mode, log, .. } = &*self.0;
 
         // Without conditional writes, this could overwrite a concurrent change by `mirror` or
         // `import` (promise 10).

@@ -16,8 +16,8 @@ use provender_foundation::version::Version;
 use provender_mirror::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror};
 
 use crate::error::RequestError;
-use crate::monitoring::attention::Attention;
-use crate::policy::{LivePolicy, PolicyView};
+use crate::monitoring::attention::OperatorNotices;
+use crate::policy::{CatalogWithPolicy, ReloadablePolicy};
 use crate::routing::routes::ProviderList;
 use crate::settings::BaseUrl;
 
@@ -28,13 +28,13 @@ const MAX_DOCUMENTS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 #[derive(Debug)]
 pub(super) struct CatalogCache {
     mirror: Mirror,
-    policy: LivePolicy,
-    attention: Attention,
-    slots: Mutex<HashMap<CatalogId, Arc<tokio::sync::Mutex<Slot>>>>,
+    policy: ReloadablePolicy,
+    attention: OperatorNotices,
+    slots: Mutex<HashMap<CatalogId, Arc<tokio::sync::Mutex<CatalogSlot>>>>,
 }
 
 #[derive(Debug)]
-struct Slot {
+struct CatalogSlot {
     snapshot: CatalogSnapshot,
     cached: Arc<CachedCatalog>,
     /// When the last comparison with the mirror began.
@@ -47,7 +47,7 @@ pub(super) struct CachedCatalog {
     pub(super) catalog: Arc<Catalog>,
     /// The entry with the latest stored use.
     pub(super) last_used: Option<EntryId>,
-    view: PolicyView,
+    view: CatalogWithPolicy,
     documents: Mutex<LruCache<DocumentKey, Bytes>>,
 }
 
@@ -62,7 +62,11 @@ pub(super) enum DocumentKey {
 }
 
 impl CatalogCache {
-    pub(super) fn new(mirror: Mirror, policy: LivePolicy, attention: Attention) -> Self {
+    pub(super) fn new(
+        mirror: Mirror,
+        policy: ReloadablePolicy,
+        attention: OperatorNotices,
+    ) -> Self {
         Self { mirror, policy, attention, slots: Mutex::default() }
     }
 
@@ -109,14 +113,14 @@ impl CatalogCache {
     async fn load(
         &self,
         id: &CatalogId,
-    ) -> Result<Option<Arc<tokio::sync::Mutex<Slot>>>, Diagnostic> {
+    ) -> Result<Option<Arc<tokio::sync::Mutex<CatalogSlot>>>, Diagnostic> {
         let checked = Instant::now();
         let snapshot = self.mirror.read(id).await?;
         if snapshot.revision.is_none() {
             return Ok(None);
         }
 
-        let slot = Slot { cached: self.accept(&snapshot), snapshot, checked };
+        let slot = CatalogSlot { cached: self.accept(&snapshot), snapshot, checked };
         let mut slots = self.slots.lock();
         let slot = slots.entry(id.clone()).or_insert_with(|| Arc::new(slot.into()));
 
@@ -130,7 +134,7 @@ impl CatalogCache {
         cached
     }
 
-    async fn refresh(&self, slot: &mut Slot) {
+    async fn refresh(&self, slot: &mut CatalogSlot) {
         let began = Instant::now();
         match self.mirror.refresh(&mut slot.snapshot).await {
             Ok(true) => slot.cached = self.accept(&slot.snapshot),
@@ -142,7 +146,7 @@ impl CatalogCache {
 }
 
 impl CachedCatalog {
-    fn new(stored: &Arc<Catalog>, policy: &LivePolicy) -> Arc<Self> {
+    fn new(stored: &Arc<Catalog>, policy: &ReloadablePolicy) -> Arc<Self> {
         let view = policy.apply(stored);
         let last_used = stored.entries().max_by_key(|entry| entry.used).map(Entry::id);
 

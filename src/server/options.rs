@@ -7,11 +7,11 @@ use rustls::ServerConfig;
 
 use provender_protocols::git::GitClient;
 
-use crate::access::LiveAccess;
+use crate::access::ReloadableAccess;
 use crate::access::host_check::HostCheck;
-use crate::activity::Activity;
+use crate::activity::ActivityRecorder;
 use crate::monitoring::access_log::LogFormat;
-use crate::policy::LivePolicy;
+use crate::policy::ReloadablePolicy;
 use crate::pull_through::PullThroughOptions;
 use crate::reload::Reloadable;
 use crate::settings::BaseUrl;
@@ -20,10 +20,10 @@ use crate::upload::PublishingOptions;
 /// The configuration of a server.
 #[derive(Debug)]
 pub(crate) struct ServerOptions {
-    pub(crate) access: LiveAccess,
+    pub(crate) access: ReloadableAccess,
     pub(crate) host_check: HostCheck,
-    pub(crate) activity: Activity,
-    pub(crate) policy: LivePolicy,
+    pub(crate) activity: ActivityRecorder,
+    pub(crate) policy: ReloadablePolicy,
     pub(crate) access_log: Option<LogFormat>,
     /// Where clients reach the proxy in front of the server.
     pub(crate) public_url: Option<BaseUrl>,

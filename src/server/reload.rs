@@ -15,9 +15,9 @@ use provender_foundation::task::run_blocking;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A value that is read from files. Clones share it.
-pub(crate) struct Reloadable<T>(Arc<Shared<T>>);
+pub(crate) struct Reloadable<T>(Arc<ReloadState<T>>);
 
-struct Shared<T> {
+struct ReloadState<T> {
     name: &'static str,
     paths: Vec<PathBuf>,
     read: Box<dyn Fn() -> Result<T, Diagnostic> + Send + Sync>,
@@ -40,7 +40,7 @@ struct LastRead {
 }
 
 /// A value whose files are invalid.
-pub(crate) struct Stale {
+pub(crate) struct StaleValue {
     pub(crate) name: &'static str,
     /// That of its [`Fallback`]; `None` if the server still uses the old value.
     pub(crate) effect: Option<&'static str>,
@@ -66,7 +66,14 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
         let last_read = Mutex::new(LastRead { files: file_states(&paths), is_valid: true });
         let value = RwLock::new(Arc::new(read()?));
 
-        Ok(Self(Arc::new(Shared { name, paths, read: Box::new(read), fallback, value, last_read })))
+        Ok(Self(Arc::new(ReloadState {
+            name,
+            paths,
+            read: Box::new(read),
+            fallback,
+            value,
+            last_read,
+        })))
     }
 
     pub(crate) fn current(&self) -> Arc<T> {
@@ -74,9 +81,9 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
     }
 
     /// `None` while its files are valid.
-    pub(super) fn stale(&self) -> Option<Stale> {
+    pub(super) fn stale(&self) -> Option<StaleValue> {
         let effect = self.0.fallback.as_ref().map(|fallback| fallback.effect);
-        let stale = Stale { name: self.0.name, effect };
+        let stale = StaleValue { name: self.0.name, effect };
         (!self.0.last_read.lock().is_valid).then_some(stale)
     }
 
@@ -115,20 +122,20 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
     }
 }
 
-impl<T> Shared<T> {
+impl<T> ReloadState<T> {
     /// Reads the files again, which have this state. Blocks.
-    fn reload(&self, files: Vec<Option<FileState>>) -> Reload {
+    fn reload(&self, files: Vec<Option<FileState>>) -> ReloadOutcome {
         let result = (self.read)();
         let is_changed = self.last_read.lock().files != files;
         *self.last_read.lock() = LastRead { files, is_valid: result.is_ok() };
 
         let (value, outcome) = match (result, &self.fallback) {
-            (Ok(value), _) => (value, Reload::Replaced),
+            (Ok(value), _) => (value, ReloadOutcome::Replaced),
             (Err(error), Some(fallback)) if is_changed => {
-                ((fallback.make)(), Reload::FellBack { effect: fallback.effect, error })
+                ((fallback.make)(), ReloadOutcome::FellBack { effect: fallback.effect, error })
             }
-            (Err(_), Some(_)) => return Reload::StillInvalid,
-            (Err(error), None) => return Reload::Kept(error),
+            (Err(_), Some(_)) => return ReloadOutcome::StillInvalid,
+            (Err(error), None) => return ReloadOutcome::Kept(error),
         };
 
         *self.value.write() = Arc::new(value);
@@ -137,14 +144,14 @@ impl<T> Shared<T> {
 }
 
 /// What has become of the old value.
-enum Reload {
+enum ReloadOutcome {
     Replaced,
     FellBack { effect: &'static str, error: Diagnostic },
     StillInvalid,
     Kept(Diagnostic),
 }
 
-impl Reload {
+impl ReloadOutcome {
     /// Calls `on_reload` first, so that a change is in effect when the log has it.
     fn report(self, name: &str, on_reload: &impl Fn()) {
         match self {

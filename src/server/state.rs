@@ -6,19 +6,19 @@ use rustls::ServerConfig;
 
 use provender_mirror::{Catalog, CatalogId, Mirror};
 
-use crate::access::LiveAccess;
+use crate::access::ReloadableAccess;
 use crate::access::host_check::HostCheck;
-use crate::activity::Activity;
-use crate::capacity::Capacity;
+use crate::activity::ActivityRecorder;
+use crate::capacity::StorageCapacity;
 use crate::catalogs::CatalogCache;
 use crate::error::RequestError;
 use crate::monitoring::access_log::LogFormat;
-use crate::monitoring::attention::Attention;
+use crate::monitoring::attention::OperatorNotices;
 use crate::monitoring::metrics::Metrics;
 use crate::monitoring::readiness::Readiness;
 use crate::options::ServerOptions;
-use crate::page::{Directory, DocumentationCache};
-use crate::policy::LivePolicy;
+use crate::page::{CatalogDirectory, DocumentationCache};
+use crate::policy::ReloadablePolicy;
 use crate::protocol::discovery::Namespaces;
 use crate::protocol::git::Repositories;
 use crate::pull_through::PullThrough;
@@ -29,16 +29,16 @@ use crate::upload::PublishingOptions;
 /// The mirror, settings and caches of a running server.
 #[derive(Debug)]
 pub(super) struct ServerState {
-    pub(super) access: LiveAccess,
+    pub(super) access: ReloadableAccess,
     pub(super) tls: Option<Reloadable<ServerConfig>>,
     pub(super) host_check: HostCheck,
     pub(super) readiness: Readiness,
     pub(super) namespaces: Namespaces,
-    pub(super) directory: Directory,
+    pub(super) directory: CatalogDirectory,
     pub(super) documentation: DocumentationCache,
-    pub(super) activity: Activity,
-    pub(super) attention: Attention,
-    pub(super) policy: LivePolicy,
+    pub(super) activity: ActivityRecorder,
+    pub(super) attention: OperatorNotices,
+    pub(super) policy: ReloadablePolicy,
     pub(super) access_log: Option<LogFormat>,
     pub(super) public_url: Option<BaseUrl>,
     /// The port on which the server listens.
@@ -46,7 +46,7 @@ pub(super) struct ServerState {
     pub(super) publishing: PublishingOptions,
     pub(super) metrics: Metrics,
     pub(super) pull_through: Option<PullThrough>,
-    pub(super) capacity: Capacity,
+    pub(super) capacity: StorageCapacity,
     pub(super) mirror: Mirror,
     pub(super) catalogs: CatalogCache,
     pub(super) repositories: Repositories,
@@ -55,8 +55,9 @@ pub(super) struct ServerState {
 impl ServerState {
     pub(super) fn new(mirror: Mirror, options: ServerOptions, port: u16) -> Self {
         let metrics = Metrics::default();
-        let capacity = Capacity::new(options.pull_through.as_ref().and_then(|pull| pull.max_size));
-        let attention = Attention::default();
+        let capacity =
+            StorageCapacity::new(options.pull_through.as_ref().and_then(|pull| pull.max_size));
+        let attention = OperatorNotices::default();
         let catalogs = CatalogCache::new(mirror.clone(), options.policy.clone(), attention.clone());
 
         Self {
@@ -65,7 +66,7 @@ impl ServerState {
             host_check: options.host_check,
             readiness: Readiness::default(),
             namespaces: Namespaces::default(),
-            directory: Directory::default(),
+            directory: CatalogDirectory::default(),
             documentation: DocumentationCache::default(),
             pull_through: options.pull_through.map(PullThrough::new),
             activity: options.activity,

@@ -16,7 +16,7 @@ const MAX_GIT_FILE_BYTES: u64 = 16 << 10;
 /// The directories whose files are untrusted: all git repositories, and the trees around working
 /// directories that are not in one.
 #[derive(Debug, Clone, Default)]
-pub struct Checkout {
+pub struct UntrustedDirs {
     home: Option<PathBuf>,
     /// Whether the command works in a home directory that is a repository itself.
     is_home_a_repository: bool,
@@ -24,7 +24,7 @@ pub struct Checkout {
     non_git_roots: Vec<PathBuf>,
 }
 
-impl Checkout {
+impl UntrustedDirs {
     /// For a command that works in these directories. `home` is the user's home directory.
     pub fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
         let home = home.and_then(|home| provender_foundation::fs::canonicalize(home).ok());
@@ -193,7 +193,7 @@ mod tests {
             ("../missing/../repository/cache", true),
         ] {
             let full = root.join("repository").join(path);
-            assert_eq!(Checkout::default().contains(&full), is_inside, "{path}");
+            assert_eq!(UntrustedDirs::default().contains(&full), is_inside, "{path}");
         }
     }
 
@@ -221,7 +221,8 @@ mod tests {
             ("plain/infra", "plain", "plain/.cache", false),
             ("plain/infra", "plain", "plain/infra/.cache", true),
         ] {
-            let checkout = Checkout::from_working_dirs(&[&root.join(dir)], Some(&root.join(home)));
+            let checkout =
+                UntrustedDirs::from_working_dirs(&[&root.join(dir)], Some(&root.join(home)));
             assert_eq!(checkout.contains(&root.join(path)), expected, "{dir} {home} {path}");
         }
     }

@@ -21,7 +21,7 @@ mod retry;
 mod user_dirs;
 
 pub use checkout::{
-    Checkout, display_path_in_repository, find_repository_root, is_linked_worktree,
+    UntrustedDirs, display_path_in_repository, find_repository_root, is_linked_worktree,
 };
 pub use cli_config::{
     CliConfig, CliConfigProblem, CliConfigWarning, CredentialsEntry, HelperInstallDir,
@@ -36,8 +36,8 @@ pub use implied_mirrors::{implied_mirror_dirs, system_data_dirs};
 pub use netrc::{NetrcEntry, netrc_passwords, read_netrc};
 pub use project_file::{
     AgeLimit, BlockReason, BlockedRelease, DirectSources, KnownProviders, LoadedProjectFile,
-    PROJECT_FILE_NAME, ProjectFile, ProjectFiles, ProjectSettings, ReleaseName, ReleaseRules, Rule,
-    RuleAction, UncertainSource, format_utc_minute,
+    PROJECT_FILE_NAME, PartlyKnownSource, ProjectFile, ProjectFiles, ProjectSettings, ReleaseName,
+    ReleaseRules, Rule, RuleAction, format_utc_minute,
 };
 pub use retry::{RetrySettings, find_invalid_duration_variable};
 pub use user_dirs::{default_cache_dir, home_dir, implied_mirror_dir, temp_dir, user_data_dir};

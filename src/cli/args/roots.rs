@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_project::directory_hint;
 
 #[derive(Debug, Clone, Default, Args)]
-pub(crate) struct RootArgs {
+pub(crate) struct RootModuleArgs {
     /// Use all root modules in this directory and below
     ///
     /// A root module is a directory with a lock file, or with configuration that has a `backend` or
@@ -40,7 +40,7 @@ pub(crate) struct RootArgs {
     pub(crate) exclude: Vec<DirPattern>,
 }
 
-impl RootArgs {
+impl RootModuleArgs {
     /// Moves the paths among a command's positional `arguments` to `--root`.
     ///
     /// With `--recursive`, `.` is where the search starts anyway. Any other path is an error then,

@@ -78,7 +78,7 @@ pub(crate) struct SharedArgs {
 
 /// Fields of [`SharedArgs`] that a command takes together.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Group {
+pub(crate) enum SharedArgGroup {
     Tls,
     Jobs,
     Cache,
@@ -90,7 +90,7 @@ pub(crate) enum Group {
     LinkMode,
 }
 
-impl Group {
+impl SharedArgGroup {
     /// For commands that select versions and read modules.
     pub(crate) const RESOLVE: &[Self] =
         &[Self::Tls, Self::Jobs, Self::Cache, Self::Hosts, Self::MinAge];
@@ -123,7 +123,7 @@ impl Group {
 }
 
 /// The options of `groups`, for `#[command(args = …)]` on a command.
-pub(crate) fn shared_options(groups: &[Group]) -> impl Iterator<Item = Arg> {
+pub(crate) fn shared_options(groups: &[SharedArgGroup]) -> impl Iterator<Item = Arg> {
     static ALL: LazyLock<Command> =
         LazyLock::new(|| SharedArgs::augment_args(Command::new("shared")));
 

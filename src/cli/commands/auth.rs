@@ -7,7 +7,7 @@ use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::login::{auth_status, auth_token, install_as_helper};
 
-use crate::args::{Group, no_report, shared_options};
+use crate::args::{SharedArgGroup, no_report, shared_options};
 use crate::commands::login::{LoginArgs, parse_host};
 use crate::commands::logout::LogoutArgs;
 use crate::help::HelpAttributes as _;
@@ -25,7 +25,7 @@ pub(crate) struct AuthArgs {
 pub(crate) enum AuthCommand {
     /// Same as `provender login`
     #[command(hide = true)]
-    #[command(args = shared_options(&[Group::Tls]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     Login(LoginArgs),
     /// Same as `provender logout`
     #[command(hide = true)]

@@ -10,7 +10,7 @@ use provender_packages::context::not_a_directory;
 use provender_packages::report::WriteMode;
 use provender_settings::parse_duration;
 
-use crate::args::{Group, PreviewArgs, parse_size, shared_options};
+use crate::args::{PreviewArgs, SharedArgGroup, parse_size, shared_options};
 use crate::help::HelpAttributes as _;
 use crate::output::AnyReport;
 use crate::session::Session;
@@ -25,12 +25,12 @@ pub(crate) struct CacheArgs {
 #[derive(Debug, Subcommand)]
 pub(crate) enum CacheCommand {
     /// Show what the package cache contains, its location and its size
-    #[command(args = shared_options(&[Group::CacheDir]))]
+    #[command(args = shared_options(&[SharedArgGroup::CacheDir]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache info --json")]
     Info,
     /// Print the directory of the package cache
-    #[command(args = shared_options(&[Group::CacheDir]))]
+    #[command(args = shared_options(&[SharedArgGroup::CacheDir]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache dir")]
     Dir,
@@ -39,7 +39,7 @@ pub(crate) enum CacheCommand {
     /// Lists every problem and deletes the damaged files. They are restored or downloaded again
     /// the next time they are needed. Exits with 10 if contents differ, and with 11 if files are
     /// only missing.
-    #[command(args = shared_options(&[Group::CacheDir, Group::Jobs]))]
+    #[command(args = shared_options(&[SharedArgGroup::CacheDir, SharedArgGroup::Jobs]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache verify --json")]
     Verify,
@@ -47,14 +47,14 @@ pub(crate) enum CacheCommand {
     ///
     /// Always deletes leftovers of killed runs, and the files that `install` and `lock` do not need,
     /// such as the archive of an unpacked provider. Installed packages are not affected.
-    #[command(alias = "prune", args = shared_options(&[Group::CacheDir]))]
+    #[command(alias = "prune", args = shared_options(&[SharedArgGroup::CacheDir]))]
     #[command(short_help_adds = &["check", "cache-dir", "json"])]
     #[command(example = "cache gc --max-size 5GiB")]
     Gc(CacheGcArgs),
     /// Delete all packages from the cache
     ///
     /// Installed packages are not affected.
-    #[command(args = shared_options(&[Group::CacheDir]))]
+    #[command(args = shared_options(&[SharedArgGroup::CacheDir]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache clean")]
     Clean,

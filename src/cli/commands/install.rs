@@ -13,9 +13,9 @@ use provender_project::{
     reject_directories,
 };
 
-use crate::args::{KeyArgs, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::output::AnyReport;
-use crate::run_arguments::OwnArguments;
+use crate::run_arguments::CommandArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -61,7 +61,7 @@ pub(crate) struct InstallArgs {
 
     /// Which root modules to find
     #[command(flatten)]
-    pub(crate) roots: RootArgs,
+    pub(crate) roots: RootModuleArgs,
 
     /// Install only providers, using the modules that are already installed
     #[arg(long, conflicts_with = "modules_only", hide_short_help = true)]
@@ -101,7 +101,7 @@ impl InstallArgs {
 
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: OwnArguments::new("install", &[], &self.platform)
+            own: CommandArguments::new("install", &[], &self.platform)
                 .flag("--upgrade", self.upgrade)
                 .flag("--locked", self.locked)
                 .flag("--providers-only", self.providers_only)

@@ -5,7 +5,7 @@ use clap::Args;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_project::{inventory, list};
 
-use crate::args::{RootArgs, SourceArgs, VariableArgs, parse_root_path};
+use crate::args::{RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
 use crate::output::{AnyReport, Format, SbomReport};
 use crate::session::{CommandOptions, Session};
 
@@ -17,7 +17,7 @@ pub(crate) struct ListArgs {
 
     /// Which root modules to find
     #[command(flatten)]
-    pub(crate) roots: RootArgs,
+    pub(crate) roots: RootModuleArgs,
 
     /// The mirror to read for an SBOM
     #[command(flatten)]

@@ -7,8 +7,8 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
-use crate::args::{KeyArgs, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
-use crate::run_arguments::OwnArguments;
+use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
+use crate::run_arguments::CommandArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -59,7 +59,7 @@ pub(crate) struct LockArgs {
 
     /// Which root modules to find
     #[command(flatten)]
-    pub(crate) roots: RootArgs,
+    pub(crate) roots: RootModuleArgs,
 
     /// Lock only providers, using the modules that are already installed
     #[arg(long, conflicts_with = "modules_only", hide_short_help = true)]
@@ -100,7 +100,7 @@ impl LockArgs {
 
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: OwnArguments::new("lock", &self.addresses, &self.platform)
+            own: CommandArguments::new("lock", &self.addresses, &self.platform)
                 .flag("--upgrade", self.upgrade)
                 .flag("--allow-downgrade", self.allow_downgrade)
                 .flag("--prune", self.prune)

@@ -9,7 +9,7 @@ use clap_mangen::roff::{Roff, bold, roman};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::fs::{Durability, RootedPath};
+use provender_foundation::fs::{ConfinedPath, Durability};
 
 use crate::manual::{Section, sections};
 use crate::output::stdout_error;
@@ -41,7 +41,7 @@ impl ManArgs {
 
         match &self.dir {
             Some(dir) => {
-                let dir = RootedPath::new(session.resolve_path(dir));
+                let dir = ConfinedPath::new(session.resolve_path(dir));
                 for page in &pages {
                     fs::write_atomically(
                         &dir.join(&page.name),

@@ -5,7 +5,7 @@ use clap::Args;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_project::{OutdatedOptions, OutdatedReport, outdated};
 
-use crate::args::{RootArgs, SourceArgs, VariableArgs};
+use crate::args::{RootModuleArgs, SourceArgs, VariableArgs};
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -32,7 +32,7 @@ pub(crate) struct OutdatedArgs {
 
     /// Which root modules to find
     #[command(flatten)]
-    pub(crate) roots: RootArgs,
+    pub(crate) roots: RootModuleArgs,
 
     /// The mirror to read
     #[command(flatten)]

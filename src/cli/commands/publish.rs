@@ -7,8 +7,8 @@ use clap::{ArgGroup, Args};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::publish::{
-    FormerKey, KeyConfirmation, MoveReport, MoveRequest, PublishReport, PublishRequest, move_in,
-    publish,
+    KeyConfirmation, MigrationReport, MigrationRequest, PublishReport, PublishRequest,
+    SourceRegistryKey, move_in, publish,
 };
 use provender_mirror::trust::NewKeyPolicy;
 use provender_packages::report::WriteMode;
@@ -74,8 +74,12 @@ impl PublishArgs {
         if self.dry_run { WriteMode::DryRun } else { WriteMode::Write }
     }
 
-    async fn move_in(&self, session: &Session<'_>, from: &str) -> Result<MoveReport, Diagnostic> {
-        let ask = |keys: &[FormerKey]| confirm_keys(&session.printer, keys);
+    async fn move_in(
+        &self,
+        session: &Session<'_>,
+        from: &str,
+    ) -> Result<MigrationReport, Diagnostic> {
+        let ask = |keys: &[SourceRegistryKey]| confirm_keys(&session.printer, keys);
         let keys = if self.accept_new_keys {
             KeyConfirmation::Given
         } else if is_interactive() {
@@ -85,7 +89,8 @@ impl PublishArgs {
         };
 
         let mirror = self.mirror.as_deref();
-        let request = MoveRequest { address: &self.release, from, mirror, keys, mode: self.mode() };
+        let request =
+            MigrationRequest { address: &self.release, from, mirror, keys, mode: self.mode() };
         move_in(session, &request).await
     }
 

@@ -5,7 +5,7 @@ use clap::Args;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_project::{TreeReport, TreeRequest, tree};
 
-use crate::args::{RootArgs, SourceArgs, VariableArgs, parse_root_path};
+use crate::args::{RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -26,7 +26,7 @@ pub(crate) struct TreeArgs {
 
     /// Which root modules to find
     #[command(flatten)]
-    pub(crate) roots: RootArgs,
+    pub(crate) roots: RootModuleArgs,
 
     /// The mirror to read
     #[command(flatten)]

@@ -4,13 +4,13 @@ use clap::Args;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_project::{
-    Goal, UpgradeGoals, UpgradeOptions, UpgradeReport, reject_directories, upgrade,
+    UpgradeGoal, UpgradeGoals, UpgradeOptions, UpgradeReport, reject_directories, upgrade,
 };
 
-use crate::args::{KeyArgs, PreviewArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::commands::lock::lock_options;
 use crate::output::Format;
-use crate::run_arguments::OwnArguments;
+use crate::run_arguments::CommandArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -40,7 +40,7 @@ pub(crate) struct UpgradeArgs {
 
     /// Which root modules to find
     #[command(flatten)]
-    pub(crate) roots: RootArgs,
+    pub(crate) roots: RootModuleArgs,
 
     /// The mirror to read
     #[command(flatten)]
@@ -58,7 +58,7 @@ pub(crate) struct UpgradeArgs {
 impl UpgradeArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: OwnArguments::new("upgrade", &self.addresses, &self.platform)
+            own: CommandArguments::new("upgrade", &self.addresses, &self.platform)
                 .values("except", &self.except)
                 .flag("--major", self.major),
             expiry: self.expiry,
@@ -80,7 +80,7 @@ impl UpgradeArgs {
     }
 
     fn goals(&self) -> Result<UpgradeGoals, Diagnostic> {
-        let default = if self.major { Goal::Newest } else { Goal::Compatible };
+        let default = if self.major { UpgradeGoal::Newest } else { UpgradeGoal::Compatible };
 
         let mut named = Vec::new();
         for text in &self.addresses {
@@ -95,7 +95,7 @@ impl UpgradeArgs {
                 let error = format!("`{text}` has no version after the `@`");
                 ExitCode::Usage.error(error).hint("name one version, e.g. `@5.80.0`")
             })?;
-            named.push((address.to_owned(), Goal::Exactly(version)));
+            named.push((address.to_owned(), UpgradeGoal::Exactly(version)));
         }
 
         Ok(UpgradeGoals { named, excepted: self.except.clone(), default })

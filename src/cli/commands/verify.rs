@@ -10,8 +10,8 @@ use provender_packages::context::parse_platforms;
 use provender_packages::report::VerifyReport;
 use provender_project::{VerifyTarget, verify};
 
-use crate::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs, parse_root_path};
-use crate::run_arguments::OwnArguments;
+use crate::args::{KeyArgs, RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
+use crate::run_arguments::CommandArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -35,7 +35,7 @@ pub(crate) struct VerifyArgs {
 
     /// Which root modules to find
     #[command(flatten)]
-    pub(crate) roots: RootArgs,
+    pub(crate) roots: RootModuleArgs,
 
     /// Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for
     /// `--registry` those of the project file]
@@ -65,7 +65,7 @@ pub(crate) struct VerifyArgs {
 impl VerifyArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: OwnArguments::new("verify", &[], &self.platform),
+            own: CommandArguments::new("verify", &[], &self.platform),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),

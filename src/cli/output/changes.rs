@@ -35,11 +35,11 @@ impl ModulePackageKey {
 
 /// The changes so far.
 #[derive(Default)]
-pub(super) struct Changes(BTreeMap<Change, Places>);
+pub(super) struct PackageChanges(BTreeMap<PackageChange, ChangeLocations>);
 
 /// What a line is about, in the order of the lines.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Change {
+struct PackageChange {
     is_module: bool,
     /// The module call, if the run has one root module.
     call: String,
@@ -54,20 +54,20 @@ struct Change {
 
 /// Where a change has happened.
 #[derive(Default)]
-struct Places {
+struct ChangeLocations {
     platforms: BTreeSet<Platform>,
     roots: BTreeSet<String>,
     calls: usize,
 }
 
-impl Changes {
+impl PackageChanges {
     pub(super) fn add_provider(&mut self, outcome: &PackageOutcome) {
         let PackageOutcome { id, action, previous, verdict, root, .. } = outcome;
         let is_notable =
             |verdict: &&Verdict| !matches!(verdict, Verdict::Signed { expired: false, .. });
 
         let version = id.version.to_string();
-        let change = Change {
+        let change = PackageChange {
             is_module: false,
             call: String::new(),
             address: id.addr.to_string(),
@@ -87,7 +87,7 @@ impl Changes {
     pub(super) fn add_module(&mut self, outcome: &ModuleOutcome, is_recursive: bool) {
         let package = ModulePackageKey::new(outcome);
         let version = outcome.version_label().unwrap_or_default();
-        let change = Change {
+        let change = PackageChange {
             is_module: true,
             call: if is_recursive { String::new() } else { outcome.key.clone() },
             address: package.address,
@@ -116,9 +116,9 @@ impl Changes {
     }
 }
 
-impl Change {
+impl PackageChange {
     /// `None` for what the summary only counts, and for failures, which have their errors.
-    fn line(&self, places: &Places) -> Option<String> {
+    fn line(&self, places: &ChangeLocations) -> Option<String> {
         let sign = match self.action {
             Action::Kept | Action::Verified | Action::Failed => return None,
             Action::Skipped => "skipped",
@@ -155,7 +155,7 @@ impl Change {
     }
 
     /// What differs from the usual case: this machine's platform, one root module, and a signature.
-    fn details(&self, places: &Places) -> Vec<String> {
+    fn details(&self, places: &ChangeLocations) -> Vec<String> {
         let mut details = Vec::new();
         if places.platforms.iter().any(|platform| *platform != Platform::current()) {
             let platforms: Vec<_> = places.platforms.iter().map(ToString::to_string).collect();

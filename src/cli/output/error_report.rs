@@ -8,7 +8,8 @@ use std::hash::Hash;
 use std::path::MAIN_SEPARATOR;
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, Problem, ReasonKind, RequestFailure, Scope, Snippet, UserDisplay,
+    Diagnostic, ErrorScope, ExitCode, Hint, Problem, ReasonKind, RequestFailure, Snippet,
+    UserDisplay,
 };
 
 use crate::output::abbreviation::{format_list, is_verbose, root_module_dir};
@@ -29,14 +30,14 @@ pub(super) struct ErrorReport {
 
 /// Equal for the errors that are printed as one.
 #[derive(PartialEq, Eq, Hash)]
-enum GroupKey<'e> {
+enum ErrorGroupKey<'e> {
     Reason(&'e ReasonKind, ExitCode, Option<&'e RequestFailure>),
     /// The messages of an error in one of several root modules, without its paths and locations.
     Messages(Vec<String>),
     Error(&'e Diagnostic),
 }
 
-impl<'e> GroupKey<'e> {
+impl<'e> ErrorGroupKey<'e> {
     fn new(error: &'e Diagnostic) -> Self {
         match error.reason() {
             Some(reason) if !is_verbose() => {
@@ -68,7 +69,7 @@ impl<'e> GroupKey<'e> {
 
 /// The root module that `error` is about; `None` if the run has only one.
 fn root_name(error: &Diagnostic) -> Option<&str> {
-    if let Some(Scope::Root { dir, .. }) = error.scope() { Some(dir) } else { None }
+    if let Some(ErrorScope::Root { dir, .. }) = error.scope() { Some(dir) } else { None }
 }
 
 /// `error` without the context that names its root module.
@@ -107,7 +108,7 @@ fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
     let mut hints = Vec::new();
     for error in errors {
         for mut hint in error.hints() {
-            if let Some(Scope::Roots(dirs)) = error.scope() {
+            if let Some(ErrorScope::Roots(dirs)) = error.scope() {
                 hint = hint.for_roots(dirs);
             }
             hints.push(hint.for_roots(root_name(error)));
@@ -147,23 +148,25 @@ impl ErrorReport {
 
     /// One report for each cause. Further calls of a module package that has failed are left out.
     pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
-        let (further_calls, errors): (Vec<_>, Vec<_>) = errors
-            .into_iter()
-            .partition(|error| error.chain().any(|cause| cause.scope() == Some(&Scope::Package)));
+        let (further_calls, errors): (Vec<_>, Vec<_>) = errors.into_iter().partition(|error| {
+            error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
+        });
         let errors = if errors.is_empty() { further_calls } else { errors };
 
-        group_by(&errors, GroupKey::new).iter().map(|group| Self::for_group(group)).collect()
+        group_by(&errors, ErrorGroupKey::new).iter().map(|group| Self::for_group(group)).collect()
     }
 
     fn for_group(errors: &[&Diagnostic]) -> Self {
-        let has_variants = || group_by(errors, GroupKey::from_messages).len() > 1;
+        let has_variants = || group_by(errors, ErrorGroupKey::from_messages).len() > 1;
 
         // A difference is the result of a check, so it is never reported as "cannot ...".
-        let report = match GroupKey::new(errors[0]) {
-            GroupKey::Reason(kind, code, _) if code == ExitCode::Difference || has_variants() => {
+        let report = match ErrorGroupKey::new(errors[0]) {
+            ErrorGroupKey::Reason(kind, code, _)
+                if code == ExitCode::Difference || has_variants() =>
+            {
                 Self::for_reason(kind, errors)
             }
-            GroupKey::Reason(..) | GroupKey::Messages(_) | GroupKey::Error(_) => {
+            ErrorGroupKey::Reason(..) | ErrorGroupKey::Messages(_) | ErrorGroupKey::Error(_) => {
                 Self::for_roots(errors)
             }
         };
@@ -202,7 +205,7 @@ impl ErrorReport {
     fn for_roots(errors: &[&Diagnostic]) -> Self {
         let mut report = Self::new(errors[0]);
         let roots: BTreeSet<_> = errors.iter().copied().filter_map(root_name).collect();
-        let (Some(Scope::Root { verb, .. }), 2..) = (errors[0].scope(), roots.len()) else {
+        let (Some(ErrorScope::Root { verb, .. }), 2..) = (errors[0].scope(), roots.len()) else {
             return report;
         };
 
@@ -226,7 +229,7 @@ impl ErrorReport {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::{Citation, Location, Problems, Suggestion, hint};
+    use provender_foundation::diagnostic::{Location, LocationStyle, Problems, Suggestion, hint};
 
     use super::*;
 
@@ -259,7 +262,8 @@ mod tests {
     fn root_modules_share_a_report_with_all_their_locations() {
         let error = |dir: &str| {
             let location = Location::new(format!("{dir}/main.tf"), 3);
-            let error = ExitCode::Local.error("no module").citing(&location, Citation::Parentheses);
+            let error =
+                ExitCode::Local.error("no module").citing(&location, LocationStyle::Parentheses);
             error.hint(hint!("run ", Suggestion::Install)).in_root("lock", Some(dir))
         };
 

@@ -28,7 +28,7 @@ struct PrinterLayer {
 }
 
 /// The value of a span's only field.
-struct Label(String);
+struct SpanLabel(String);
 
 /// Writes the text of an event's only field, which is a message or a hint.
 struct EventText<'t>(&'t mut String);
@@ -52,7 +52,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
         attributes.record(&mut |_: &Field, value: &dyn fmt::Debug| label = format!("{value:?}"));
 
         if let Some(span) = context.span(id) {
-            span.extensions_mut().insert(Label(label));
+            span.extensions_mut().insert(SpanLabel(label));
         }
     }
 
@@ -74,7 +74,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
         }
 
         if let Some(span) = context.event_span(event)
-            && let Some(Label(label)) = span.extensions().get()
+            && let Some(SpanLabel(label)) = span.extensions().get()
         {
             text = format!("{label}: {text}");
         }

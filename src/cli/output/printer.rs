@@ -16,7 +16,7 @@ use provender_foundation::secret::Secret;
 use provender_packages::report::{PackageOutcome, PackageRow};
 
 use crate::output::abbreviation::shorten_sources;
-use crate::output::changes::Changes;
+use crate::output::changes::PackageChanges;
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
 use crate::output::snippet;
@@ -88,7 +88,7 @@ pub(crate) struct Printer {
     has_timestamps: bool,
     write_error: Arc<Mutex<Option<io::Error>>>,
     finished: Arc<Mutex<Vec<PackageRow>>>,
-    changes: Arc<Mutex<Changes>>,
+    changes: Arc<Mutex<PackageChanges>>,
     /// The warnings for the JSON document.
     warnings: Arc<Mutex<Vec<String>>>,
     warned: Arc<Mutex<HashMap<String, Instant>>>,
@@ -181,7 +181,7 @@ impl Printer {
     }
 
     /// Adds to what [`Self::print_changes`] prints.
-    pub(super) fn record_change(&self, add: impl FnOnce(&mut Changes)) {
+    pub(super) fn record_change(&self, add: impl FnOnce(&mut PackageChanges)) {
         add(&mut self.changes.lock());
     }
 

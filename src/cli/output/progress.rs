@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::Hint;
 use provender_packages::report::{
-    Action, ModuleOutcome, PackageOutcome, Reporter, Stage, format_bytes,
+    Action, ModuleOutcome, PackageOutcome, PackageStage, Reporter, format_bytes,
 };
 use provender_protocols::signature::Verdict;
 
@@ -25,7 +25,7 @@ pub(crate) struct ProgressReporter {
     /// The tool whose default registry is left out of addresses.
     tool: Tool,
     is_recursive: bool,
-    bars: Option<Bars>,
+    bars: Option<ProgressBars>,
     /// The lines about modules and packages so far. Several root modules share most of them.
     printed: Mutex<BTreeSet<String>>,
 }
@@ -39,7 +39,7 @@ const ROOTS_TEMPLATE: &str = "modules of {pos}/{len} root modules {wide_bar} {et
 /// How often the bars are redrawn while no data arrives.
 const TICK_INTERVAL: Duration = Duration::from_millis(200);
 
-struct Bars {
+struct ProgressBars {
     multi: MultiProgress,
     total: ProgressBar,
     planned: AtomicUsize,
@@ -51,7 +51,7 @@ struct Bars {
     active: Mutex<HashMap<PackageId, ProgressBar>>,
 }
 
-impl Bars {
+impl ProgressBars {
     fn new(multi: &MultiProgress) -> Self {
         Self {
             multi: multi.clone(),
@@ -89,7 +89,7 @@ impl Bars {
 
 impl ProgressReporter {
     pub(crate) fn new(printer: Printer, tool: Tool, is_recursive: bool) -> Self {
-        let bars = printer.bars().map(Bars::new);
+        let bars = printer.bars().map(ProgressBars::new);
         Self { printer, tool, is_recursive, bars, printed: Mutex::default() }
     }
 
@@ -109,7 +109,7 @@ impl ProgressReporter {
         }
     }
 
-    fn with_active_bar(&self, id: &PackageId, update: impl FnOnce(&Bars, &ProgressBar)) {
+    fn with_active_bar(&self, id: &PackageId, update: impl FnOnce(&ProgressBars, &ProgressBar)) {
         let Some(bars) = &self.bars else { return };
         let bar = bars.active.lock().get(id).cloned();
         if let Some(bar) = bar {
@@ -219,12 +219,12 @@ impl Reporter for ProgressReporter {
         }
     }
 
-    fn on_stage(&self, id: &PackageId, stage: Stage) {
+    fn on_stage(&self, id: &PackageId, stage: PackageStage) {
         self.with_active_bar(id, |_, bar| {
             bar.set_style(style(STAGE_TEMPLATE));
             bar.set_message(match stage {
-                Stage::Verifying => "verifying",
-                Stage::Unpacking => "unpacking",
+                PackageStage::Verifying => "verifying",
+                PackageStage::Unpacking => "unpacking",
             });
         });
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_foundation::diagnostic::{Diagnostic, Fact, ReasonKind};
+use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, ReasonKind};
 use provender_foundation::version::VersionSortKey;
 
 use crate::output::abbreviation::{format_list, format_long_list, format_roots, is_verbose};
@@ -12,7 +12,7 @@ const MAX_CHANGES: usize = 5;
 
 /// The values of the facts that share a line, and their root modules.
 #[derive(Default)]
-struct FactValues<'e> {
+struct DetailValues<'e> {
     versions: BTreeSet<&'e String>,
     objects: BTreeSet<&'e String>,
     roots: BTreeSet<&'e str>,
@@ -49,7 +49,7 @@ fn describe_roots(roots: &BTreeSet<&str>) -> String {
 /// The facts of `errors`, which come with their root modules. A line names these unless it is about
 /// all of them.
 pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> {
-    let mut groups = BTreeMap::<_, BTreeMap<_, FactValues<'_>>>::new();
+    let mut groups = BTreeMap::<_, BTreeMap<_, DetailValues<'_>>>::new();
     for (error, root) in errors {
         for fact in facts(error) {
             // Two lists would not show which values belong together.
@@ -72,17 +72,21 @@ pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> 
         let omitted = group.len().saturating_sub(limit);
         let shown = group.into_values().take(limit);
 
-        lines.extend(
-            shown.map(|values| fact_line(Fact::new(subject, predicate), values, &all_roots)),
-        );
+        lines
+            .extend(shown.map(|values| {
+                fact_line(ReasonDetail::new(subject, predicate), values, &all_roots)
+            }));
         lines.extend((omitted > 0).then(|| format!("and {omitted} more for {subject}")));
     }
     lines
 }
 
-fn fact_line(fact: Fact, values: FactValues<'_>, all_roots: &BTreeSet<&str>) -> String {
-    let fact =
-        Fact { version: value_list(values.versions), object: value_list(values.objects), ..fact };
+fn fact_line(fact: ReasonDetail, values: DetailValues<'_>, all_roots: &BTreeSet<&str>) -> String {
+    let fact = ReasonDetail {
+        version: value_list(values.versions),
+        object: value_list(values.objects),
+        ..fact
+    };
 
     if values.roots == *all_roots || values.roots.is_empty() {
         return fact.to_string();
@@ -100,7 +104,7 @@ pub(super) fn package_list(errors: &[&Diagnostic]) -> String {
     format!("failed: {}", format_long_list(&Vec::from_iter(names)))
 }
 
-fn facts(error: &Diagnostic) -> &[Fact] {
+fn facts(error: &Diagnostic) -> &[ReasonDetail] {
     error.reason().map_or(&[], |reason| &reason.facts)
 }
 

@@ -54,7 +54,7 @@ impl AnyReport {
         let packages = printer.take_finished();
         let finished = (!packages.is_empty()).then(|| SummaryDocument::from_rows(packages));
 
-        Self::new(Failure { finished, error })
+        Self::new(FailureReport { finished, error })
     }
 
     /// See [`Printer::report`].
@@ -65,14 +65,14 @@ impl AnyReport {
 
 #[derive(Serialize)]
 #[serde(transparent)]
-struct Failure {
+struct FailureReport {
     /// The packages that were finished before the error. Text output has their lines.
     finished: Option<SummaryDocument>,
     #[serde(skip)]
     error: Diagnostic,
 }
 
-impl Report for Failure {
+impl Report for FailureReport {
     fn print_text(&self, _printer: &Printer) {}
 
     fn errors(&self) -> Vec<Diagnostic> {

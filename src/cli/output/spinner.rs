@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 
-use provender_foundation::task::Waiting;
+use provender_foundation::task::WaitGuard;
 
 use crate::output::lines::sanitize_line;
 
@@ -55,7 +55,7 @@ fn draw(bars: &MultiProgress, is_running: impl Fn() -> bool) {
     };
 
     while is_running() {
-        match Waiting::longest() {
+        match WaitGuard::longest() {
             Some((text, age)) if start.elapsed() > DELAY => {
                 let new = || bars.insert(0, ProgressBar::new_spinner().with_style(style.clone()));
                 let line = line.get_or_insert_with(new);

@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::clean_path;
 
-use crate::discovery::candidate::Candidate;
-use crate::discovery::classification::{DirectoryRole, RootReason};
+use crate::discovery::candidate::CandidateDir;
+use crate::discovery::classification::{DirectoryRole, RootModuleReason};
 use crate::discovery::snippets::snippet_dirs;
 use crate::scan::LocalCalls;
 use crate::terragrunt::GENERATED_UNITS_DIR;
@@ -25,7 +25,7 @@ enum TestScope {
 }
 
 /// Directories by number, each with the number of a directory that calls it.
-type Reached = BTreeMap<usize, usize>;
+type ReachedDirs = BTreeMap<usize, usize>;
 
 /// The directories by number, and the directories that each one calls.
 pub(super) struct CallGraph<'c> {
@@ -33,7 +33,7 @@ pub(super) struct CallGraph<'c> {
 }
 
 struct Node<'c> {
-    candidate: &'c Candidate,
+    candidate: &'c CandidateDir,
     /// Includes the source of a unit.
     calls: Vec<usize>,
     test_calls: Vec<usize>,
@@ -42,7 +42,7 @@ struct Node<'c> {
 }
 
 impl<'c> CallGraph<'c> {
-    pub(super) fn new(candidates: &[&'c Candidate]) -> Self {
+    pub(super) fn new(candidates: &[&'c CandidateDir]) -> Self {
         let indices = candidates.iter().enumerate();
         let indices: BTreeMap<&Path, usize> =
             indices.map(|(index, candidate)| (&*candidate.real, index)).collect();
@@ -50,7 +50,7 @@ impl<'c> CallGraph<'c> {
             indices.get(&*provender_foundation::fs::canonicalize(dir).ok()?).copied()
         };
 
-        let node = |(index, candidate): (usize, &&'c Candidate)| {
+        let node = |(index, candidate): (usize, &&'c CandidateDir)| {
             let called = |sources: &BTreeSet<String>, unit_source: Option<&PathBuf>| {
                 // Like the tools, cleans the path lexically: `./link/../b` is `./b`, wherever the
                 // link leads.
@@ -81,7 +81,7 @@ impl<'c> CallGraph<'c> {
             {
                 graph.assign(parent, DirectoryRole::Included(name.clone()));
             }
-            if candidate.reason == RootReason::Stack {
+            if candidate.reason == RootModuleReason::Stack {
                 for component in graph.nodes[index].calls.clone() {
                     graph.assign(component, DirectoryRole::Component(name.clone()));
                 }
@@ -101,13 +101,13 @@ impl<'c> CallGraph<'c> {
     /// A directory with a lock file stays a root module, since somebody runs the tool there.
     fn assign(&mut self, index: usize, role: DirectoryRole) {
         let node = &mut self.nodes[index];
-        let Candidate { has_lock_file, reason, real, .. } = node.candidate;
+        let CandidateDir { has_lock_file, reason, real, .. } = node.candidate;
 
         let applies = if matches!(role, DirectoryRole::Included(_)) {
             !has_lock_file
         } else {
             let is_generated = real.iter().any(|name| name == GENERATED_UNITS_DIR);
-            *reason != RootReason::Unit && (!has_lock_file || is_generated)
+            *reason != RootModuleReason::Unit && (!has_lock_file || is_generated)
         };
         if applies {
             node.assigned_role.get_or_insert(role);
@@ -121,12 +121,12 @@ impl<'c> CallGraph<'c> {
         let reason = |index: &usize| self.nodes[*index].candidate.reason;
         let reached_by_any = self.reachable(&roots, TestScope::All);
         if roots.iter().any(|root| reason(root).is_marker()) {
-            roots.retain(|root| reason(root) != RootReason::Uncalled);
+            roots.retain(|root| reason(root) != RootModuleReason::Uncalled);
         }
 
         let reached = self.reachable(&roots, TestScope::All);
         let role = |(index, node): (usize, &Node<'_>)| {
-            let Candidate { reason, link, .. } = node.candidate;
+            let CandidateDir { reason, link, .. } = node.candidate;
             if roots.contains(&index) {
                 return Some(DirectoryRole::Root(*reason));
             }
@@ -193,7 +193,8 @@ impl<'c> CallGraph<'c> {
         // If directories call each other in a cycle, the first one becomes a root module.
         self.add_roots(&mut roots, TestScope::All, |_, node, is_reached| {
             !is_reached
-                && (node.assigned_role.is_none() || node.candidate.reason == RootReason::Stack)
+                && (node.assigned_role.is_none()
+                    || node.candidate.reason == RootModuleReason::Stack)
         });
 
         self.add_roots(&mut roots, TestScope::RootsOnly, |_, node, is_reached| {
@@ -231,8 +232,8 @@ impl<'c> CallGraph<'c> {
         }
     }
 
-    fn reachable(&self, roots: &BTreeSet<usize>, tests: TestScope) -> Reached {
-        let mut reached = Reached::new();
+    fn reachable(&self, roots: &BTreeSet<usize>, tests: TestScope) -> ReachedDirs {
+        let mut reached = ReachedDirs::new();
         for root in roots {
             self.mark_reachable(*root, tests, &mut reached);
         }
@@ -240,7 +241,7 @@ impl<'c> CallGraph<'c> {
     }
 
     /// Adds all directories that are reachable from a root module.
-    fn mark_reachable(&self, root: usize, tests: TestScope, reached: &mut Reached) {
+    fn mark_reachable(&self, root: usize, tests: TestScope, reached: &mut ReachedDirs) {
         let mut next = vec![root];
         while let Some(index) = next.pop() {
             let node = &self.nodes[index];

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::fs;
 
-use crate::discovery::classification::RootReason;
+use crate::discovery::classification::RootModuleReason;
 use crate::scan::LocalCalls;
 use crate::terragrunt::{Unit, unit_file};
 use crate::tool_choice::ToolChoice;
@@ -25,27 +25,27 @@ pub struct DiscoveredRootModule {
 
 /// A symlink to a directory.
 #[derive(Clone)]
-pub(super) struct Link {
+pub(super) struct DirSymlink {
     /// Relative to the top.
     pub(super) relative: PathBuf,
     pub(super) target: PathBuf,
 }
 
 /// A directory with configuration, a lock file or a file of Terragrunt.
-pub(super) struct Candidate {
+pub(super) struct CandidateDir {
     pub(super) root: DiscoveredRootModule,
     pub(super) real: PathBuf,
     /// The strongest reason to take it for a root module.
-    pub(super) reason: RootReason,
+    pub(super) reason: RootModuleReason,
     pub(super) has_lock_file: bool,
-    pub(super) link: Option<Link>,
+    pub(super) link: Option<DirSymlink>,
     pub(super) calls: LocalCalls,
     pub(super) unit: UnitReferences,
     /// Whether the directory is a Terragrunt unit without a source or configuration.
     pub(super) is_empty_unit: bool,
 }
 
-impl Candidate {
+impl CandidateDir {
     /// Whether it has a lock file, and everything that it needs to run where it is.
     pub(super) fn runs_in_place(&self) -> bool {
         self.has_lock_file && !self.unit.is_incomplete

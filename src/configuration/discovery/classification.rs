@@ -14,7 +14,7 @@ pub struct ClassifiedDirectory {
 /// prints the reason.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DirectoryRole {
-    Root(RootReason),
+    Root(RootModuleReason),
     /// A Terragrunt unit with no source and no configuration, e.g. one that only runs hooks.
     EmptyUnit,
     /// A Terragrunt unit names it as its source.
@@ -35,7 +35,7 @@ pub enum DirectoryRole {
 
 /// Why a directory is a root module, from the strongest reason to the weakest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum RootReason {
+pub enum RootModuleReason {
     Unit,
     Stack,
     Backend,
@@ -48,7 +48,7 @@ pub enum RootReason {
     Uncalled,
 }
 
-impl RootReason {
+impl RootModuleReason {
     /// Whether this reason makes a directory a root module even if other modules call it.
     pub(super) fn is_marker(self) -> bool {
         self <= Self::LockFile
@@ -59,8 +59,8 @@ impl DirectoryRole {
     /// Its name in reports.
     pub fn name(&self) -> &'static str {
         match self {
-            Self::Root(RootReason::Unit) | Self::EmptyUnit => "unit",
-            Self::Root(RootReason::Stack) => "stack",
+            Self::Root(RootModuleReason::Unit) | Self::EmptyUnit => "unit",
+            Self::Root(RootModuleReason::Stack) => "stack",
             Self::Root(_) => "root",
             Self::UnitSource(_) | Self::Template(_) => "source",
             Self::Component(_) => "component",
@@ -75,14 +75,18 @@ impl DirectoryRole {
 impl fmt::Display for DirectoryRole {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Root(RootReason::Unit) => f.write_str("has a Terragrunt file"),
-            Self::Root(RootReason::Stack) => f.write_str("has component files"),
-            Self::Root(RootReason::Backend) => f.write_str("has a `backend` or `cloud` block"),
-            Self::Root(RootReason::LockFile) => f.write_str("has a lock file"),
-            Self::Root(RootReason::ProviderBlock) => f.write_str("has a `provider` block"),
-            Self::Root(RootReason::Invalid) => f.write_str("cannot be read, so it may be one"),
-            Self::Root(RootReason::DataDir) => f.write_str("has a data directory"),
-            Self::Root(RootReason::Uncalled) => f.write_str("not called from outside"),
+            Self::Root(RootModuleReason::Unit) => f.write_str("has a Terragrunt file"),
+            Self::Root(RootModuleReason::Stack) => f.write_str("has component files"),
+            Self::Root(RootModuleReason::Backend) => {
+                f.write_str("has a `backend` or `cloud` block")
+            }
+            Self::Root(RootModuleReason::LockFile) => f.write_str("has a lock file"),
+            Self::Root(RootModuleReason::ProviderBlock) => f.write_str("has a `provider` block"),
+            Self::Root(RootModuleReason::Invalid) => {
+                f.write_str("cannot be read, so it may be one")
+            }
+            Self::Root(RootModuleReason::DataDir) => f.write_str("has a data directory"),
+            Self::Root(RootModuleReason::Uncalled) => f.write_str("not called from outside"),
             Self::EmptyUnit => f.write_str("skipped; has no configuration"),
             Self::UnitSource(unit) => write!(f, "source of `{unit}`"),
             Self::Template(stack) => write!(f, "template of `{stack}`"),

@@ -93,7 +93,7 @@ pub fn stale_stacks_error(dirs: &[&Path]) -> Option<Diagnostic> {
 
 /// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.
 #[derive(Debug, thiserror::Error)]
-pub enum RootSearchError {
+pub enum RootModuleSearchError {
     #[error("there is no root module in or below `{}`", top.user_display())]
     NotFound {
         top: PathBuf,
@@ -107,7 +107,7 @@ pub enum RootSearchError {
     Other(#[from] Diagnostic),
 }
 
-impl Classify for RootSearchError {
+impl Classify for RootModuleSearchError {
     fn classify(&self) -> Classification {
         match self {
             Self::NotFound { .. } => ExitCode::Local

@@ -30,7 +30,7 @@ mod tests;
 
 pub use candidate::DiscoveredRootModule;
 pub use classification::{ClassifiedDirectory, DirectoryRole};
-pub use error::{RootSearchError, stale_stacks_error};
+pub use error::{RootModuleSearchError, stale_stacks_error};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -48,20 +48,20 @@ use provender_settings::{
 };
 
 use crate::discovery::call_graph::CallGraph;
-use crate::discovery::candidate::{Candidate, Link, UnitReferences, is_config_file};
-use crate::discovery::classification::RootReason;
+use crate::discovery::candidate::{CandidateDir, DirSymlink, UnitReferences, is_config_file};
+use crate::discovery::classification::RootModuleReason;
 use crate::discovery::error::{
     GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
     stale_error, ungenerated_error,
 };
-use crate::discovery::templates::Templates;
+use crate::discovery::templates::StackTemplates;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::root_module::RootModule;
 use crate::scan::{LocalCalls, is_stack_file};
 use crate::terragrunt::{
     GENERATED_UNITS_DIR, STACK_FILE, Template, Unit, UnitEnvironment, unit_file,
 };
-use crate::tool_choice::{ChosenBy, ToolChoice};
+use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};
 
 /// The maximum depth of directories.
 const MAX_DEPTH: usize = 128;
@@ -170,15 +170,15 @@ impl DiscoveredRootModules {
 /// through a link and directories that cannot be read are reported. Blocks.
 pub fn find_root_modules(
     search: &RootModuleSearch,
-) -> Result<DiscoveredRootModules, RootSearchError> {
+) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     find_with_limit(search, MAX_DIRECTORIES)
 }
 
 fn find_with_limit(
     search: &RootModuleSearch,
     limit: usize,
-) -> Result<DiscoveredRootModules, RootSearchError> {
-    let mut walk = Walk::new(search, limit);
+) -> Result<DiscoveredRootModules, RootModuleSearchError> {
+    let mut walk = DiscoveryWalk::new(search, limit);
     while let Some(queued) = walk.pop_dir() {
         walk.visit(queued)?;
     }
@@ -186,10 +186,13 @@ fn find_with_limit(
     let discovered = walk.finish();
     if discovered.roots.is_empty() {
         return Err(match ungenerated_error(&discovered.ungenerated) {
-            Some(error) => RootSearchError::NotGenerated { error, rest: Box::new(discovered) },
-            None => {
-                RootSearchError::NotFound { top: search.top.clone(), rest: Box::new(discovered) }
+            Some(error) => {
+                RootModuleSearchError::NotGenerated { error, rest: Box::new(discovered) }
             }
+            None => RootModuleSearchError::NotFound {
+                top: search.top.clone(),
+                rest: Box::new(discovered),
+            },
         });
     }
 
@@ -203,10 +206,10 @@ struct QueuedDir {
     /// With links resolved.
     real: PathBuf,
     /// The link through which it was found.
-    link: Option<Link>,
+    link: Option<DirSymlink>,
 }
 
-struct Walk<'s> {
+struct DiscoveryWalk<'s> {
     search: &'s RootModuleSearch,
     /// The top with links resolved.
     real_top: PathBuf,
@@ -235,7 +238,7 @@ struct Walk<'s> {
     visited_links: Vec<PathBuf>,
 }
 
-impl<'s> Walk<'s> {
+impl<'s> DiscoveryWalk<'s> {
     fn new(search: &'s RootModuleSearch, limit: usize) -> Self {
         let real = provender_foundation::fs::canonicalize(&search.top);
         let real_top = real.unwrap_or_else(|_| search.top.clone());
@@ -374,7 +377,7 @@ impl<'s> Walk<'s> {
     }
 
     /// Reads the directories that may be root modules, on all cores. Returns them ordered by path.
-    fn read_candidates(&mut self) -> Vec<Candidate> {
+    fn read_candidates(&mut self) -> Vec<CandidateDir> {
         self.to_read.sort_by(|(a, ..), (b, ..)| a.relative.cmp(&b.relative));
 
         let candidates = parallel_map(&self.to_read, |(queued, dir, entries)| {
@@ -388,15 +391,15 @@ impl<'s> Walk<'s> {
         queued: &QueuedDir,
         dir: PathBuf,
         entries: &DirEntries,
-    ) -> Option<Candidate> {
+    ) -> Option<CandidateDir> {
         // An invalid project file is reported if a root module depends on it.
         let project = self.search.project_files.for_dir(&dir).unwrap_or_default();
         let choice = self.search.tool.with_project(&project);
 
         let tool = match choice.chosen_by {
-            ChosenBy::User | ChosenBy::ProjectFile => choice.tool,
+            ToolChoiceOrigin::User | ToolChoiceOrigin::ProjectFile => choice.tool,
             // OpenTofu reads all files that Terraform reads.
-            ChosenBy::Hints | ChosenBy::Default => Tool::Tofu,
+            ToolChoiceOrigin::Hints | ToolChoiceOrigin::Default => Tool::Tofu,
         };
 
         // Errors in a root module are reported when it is installed.
@@ -409,14 +412,18 @@ impl<'s> Walk<'s> {
         let data_dir = &self.search.data_dir;
         let has_data_dir = data_dir.is_relative() && dir.join(data_dir).is_dir();
         let reason = entries.root_reason(&calls, has_data_dir);
-        let unit = if reason == RootReason::Unit { self.read_unit(&dir, choice) } else { None };
+        let unit =
+            if reason == RootModuleReason::Unit { self.read_unit(&dir, choice) } else { None };
 
-        Some(Candidate {
+        Some(CandidateDir {
             root: DiscoveredRootModule {
                 name: display_name(&queued.relative),
                 dir,
                 tool: choice,
-                is_assumed: matches!(reason, RootReason::DataDir | RootReason::Uncalled),
+                is_assumed: matches!(
+                    reason,
+                    RootModuleReason::DataDir | RootModuleReason::Uncalled
+                ),
             },
             real: queued.real.clone(),
             reason,
@@ -471,7 +478,7 @@ impl<'s> Walk<'s> {
         let mut directories = Vec::new();
         for (candidate, role) in candidates.into_iter().zip(roles) {
             let role = role.map(|role| terragrunt_role(&candidate, role, &templates));
-            let Candidate { root, link, .. } = candidate;
+            let CandidateDir { root, link, .. } = candidate;
             let Some(role) = role else {
                 links.extend(link.map(|link| (link.relative, link.target)));
                 indirect.push(root);
@@ -524,11 +531,11 @@ impl<'s> Walk<'s> {
 /// The role of a unit in which Terragrunt would not run the tool, or else `role`. The call graph
 /// takes these for root modules, so that the modules which they use are not.
 fn terragrunt_role(
-    candidate: &Candidate,
+    candidate: &CandidateDir,
     role: DirectoryRole,
-    templates: &Templates,
+    templates: &StackTemplates,
 ) -> DirectoryRole {
-    if role != DirectoryRole::Root(RootReason::Unit) {
+    if role != DirectoryRole::Root(RootModuleReason::Unit) {
         return role;
     }
 
@@ -543,13 +550,16 @@ fn terragrunt_role(
 /// root modules without hints use it too.
 fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     let detect = |root: &DiscoveredRootModule| match root.tool.chosen_by {
-        ChosenBy::User | ChosenBy::ProjectFile => Some(root.tool),
-        ChosenBy::Hints | ChosenBy::Default => ToolChoice::detect_in_repository(&root.dir),
+        ToolChoiceOrigin::User | ToolChoiceOrigin::ProjectFile => Some(root.tool),
+        ToolChoiceOrigin::Hints | ToolChoiceOrigin::Default => {
+            ToolChoice::detect_in_repository(&root.dir)
+        }
     };
     let detected = parallel_map(roots, detect);
 
     // A project file says nothing about the directories beside its own.
-    let mut known = detected.iter().flatten().filter(|tool| tool.chosen_by == ChosenBy::Hints);
+    let mut known =
+        detected.iter().flatten().filter(|tool| tool.chosen_by == ToolChoiceOrigin::Hints);
     let common = known.next().copied();
     let common = common.filter(|first| known.all(|other| other == first));
 
@@ -569,7 +579,7 @@ fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, 
         Ok(_) | Err(_) => return Ok(None),
     };
 
-    let link = Link { relative: relative.clone(), target: real.clone() };
+    let link = DirSymlink { relative: relative.clone(), target: real.clone() };
     Ok(Some(QueuedDir { relative, real, link: Some(link) }))
 }
 
@@ -589,19 +599,19 @@ struct DirEntries {
     /// Whether `.git` is a file, as in a submodule or a worktree.
     has_git_file: bool,
     /// Whether the names of its files make it a unit or a stack.
-    marker: Option<RootReason>,
+    marker: Option<RootModuleReason>,
 }
 
 impl DirEntries {
     /// The strongest reason to take the directory for a root module.
-    fn root_reason(&self, calls: &LocalCalls, has_data_dir: bool) -> RootReason {
+    fn root_reason(&self, calls: &LocalCalls, has_data_dir: bool) -> RootModuleReason {
         self.marker.unwrap_or(match calls.signs {
-            Some(signs) if signs.has_backend => RootReason::Backend,
-            _ if self.has_lock_file => RootReason::LockFile,
-            Some(signs) if signs.has_provider_block => RootReason::ProviderBlock,
-            Some(_) if has_data_dir => RootReason::DataDir,
-            Some(_) => RootReason::Uncalled,
-            None => RootReason::Invalid,
+            Some(signs) if signs.has_backend => RootModuleReason::Backend,
+            _ if self.has_lock_file => RootModuleReason::LockFile,
+            Some(signs) if signs.has_provider_block => RootModuleReason::ProviderBlock,
+            Some(_) if has_data_dir => RootModuleReason::DataDir,
+            Some(_) => RootModuleReason::Uncalled,
+            None => RootModuleReason::Invalid,
         })
     }
 }
@@ -633,11 +643,12 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
             entries.has_config_files |= is_config_file(&name);
             entries.has_project_file |= name == PROJECT_FILE_NAME;
             entries.has_stack_file |= name == STACK_FILE;
-            entries.marker = entries.marker.or(is_stack_file(&name).then_some(RootReason::Stack));
+            entries.marker =
+                entries.marker.or(is_stack_file(&name).then_some(RootModuleReason::Stack));
         }
     }
 
-    entries.marker = unit_file(dir).map(|_| RootReason::Unit).or(entries.marker);
+    entries.marker = unit_file(dir).map(|_| RootModuleReason::Unit).or(entries.marker);
     Ok(entries)
 }
 

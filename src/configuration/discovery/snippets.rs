@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::discovery::candidate::{Candidate, config_files};
+use crate::discovery::candidate::{CandidateDir, config_files};
 
 /// The directories whose configuration files are all snippets, each with a unit that uses one.
-pub(super) fn snippet_dirs<'c>(candidates: &[&'c Candidate]) -> BTreeMap<&'c Path, &'c str> {
+pub(super) fn snippet_dirs<'c>(candidates: &[&'c CandidateDir]) -> BTreeMap<&'c Path, &'c str> {
     let mut snippets = BTreeSet::new();
     let mut dirs = BTreeMap::new();
     for candidate in candidates.iter().copied().filter(|candidate| candidate.link.is_none()) {

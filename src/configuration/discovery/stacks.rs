@@ -5,20 +5,20 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::task::parallel_map;
 
-use crate::discovery::classification::{ClassifiedDirectory, DirectoryRole, RootReason};
+use crate::discovery::classification::{ClassifiedDirectory, DirectoryRole, RootModuleReason};
 use crate::discovery::error::{SkippedDirectory, UngeneratedStack};
-use crate::discovery::templates::{FoundStack, Templates};
-use crate::discovery::{Walk, display_name, list_dir};
-use crate::terragrunt::{GENERATED_UNITS_DIR, Generation, Stack, unused_lock_dirs};
+use crate::discovery::templates::{FoundStack, StackTemplates};
+use crate::discovery::{DiscoveryWalk, display_name, list_dir};
+use crate::terragrunt::{GENERATED_UNITS_DIR, GenerationStatus, Stack, unused_lock_dirs};
 
-impl Walk<'_> {
+impl DiscoveryWalk<'_> {
     /// Finds the templates, and records the state of each stack that is not one.
-    pub(super) fn check_stacks(&mut self) -> Templates {
+    pub(super) fn check_stacks(&mut self) -> StackTemplates {
         let stacks = self.read_stacks(&self.stack_dirs);
         let removed = self.skip_removed_members(&stacks);
         let excluded = self.read_stacks(&self.find_excluded_stacks());
         let all: Vec<_> = stacks.iter().chain(&excluded).collect();
-        let templates = Templates::find(&all, |dir, copy| self.read_stack(dir, copy));
+        let templates = StackTemplates::find(&all, |dir, copy| self.read_stack(dir, copy));
 
         for (relative, found) in self.stack_dirs.clone().iter().zip(stacks) {
             if !self.excludes(&relative.join(GENERATED_UNITS_DIR))
@@ -36,7 +36,7 @@ impl Walk<'_> {
     /// The names of the templates of units and stacks for which the search has found no copy.
     pub(super) fn unchecked_templates(
         &self,
-        templates: &Templates,
+        templates: &StackTemplates,
         directories: &[ClassifiedDirectory],
     ) -> Vec<String> {
         let real = |name: &String| self.real_top.join(name);
@@ -95,18 +95,19 @@ impl Walk<'_> {
     /// Records a stack that is not generated, or else its lock files without a unit.
     fn check_stack(&mut self, relative: &Path, found: FoundStack, removed: &[PathBuf]) {
         match found.stack.generation() {
-            state @ (Generation::Missing | Generation::Stale) => {
-                let templates = Templates::find(&[&found], |dir, copy| self.read_stack(dir, copy));
+            state @ (GenerationStatus::Missing | GenerationStatus::Stale) => {
+                let templates =
+                    StackTemplates::find(&[&found], |dir, copy| self.read_stack(dir, copy));
                 self.ungenerated.push(UngeneratedStack {
                     templates: templates.into_dirs(),
                     has_lock_files: found.has_lock_files(),
-                    is_stale: state == Generation::Stale,
+                    is_stale: state == GenerationStatus::Stale,
                     name: found.name,
                     dir: found.real,
                 });
             }
-            Generation::MayBeStale => self.stale_stacks.push(found.name),
-            Generation::Current => {
+            GenerationStatus::MayBeStale => self.stale_stacks.push(found.name),
+            GenerationStatus::Current => {
                 let unused = unused_lock_dirs(&found.real, removed).into_iter();
                 let names = unused.map(|unused| display_name(&relative.join(unused)));
                 self.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
@@ -118,7 +119,7 @@ impl Walk<'_> {
     /// templates into units.
     fn find_excluded_stacks(&self) -> Vec<PathBuf> {
         let has_units =
-            self.to_read.iter().any(|(.., entries)| entries.marker == Some(RootReason::Unit));
+            self.to_read.iter().any(|(.., entries)| entries.marker == Some(RootModuleReason::Unit));
         if !has_units && self.stack_dirs.is_empty() {
             return Vec::new();
         }

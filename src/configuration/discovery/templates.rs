@@ -10,7 +10,7 @@ use crate::terragrunt::{STACK_LOCKS_DIR, Stack, has_stack_file};
 
 /// The real path of each template, with the name of the first stack that leads to it.
 #[derive(Default)]
-pub(super) struct Templates(BTreeMap<PathBuf, String>);
+pub(super) struct StackTemplates(BTreeMap<PathBuf, String>);
 
 /// A directory with a stack file.
 pub(super) struct FoundStack {
@@ -27,7 +27,7 @@ impl FoundStack {
     }
 }
 
-impl Templates {
+impl StackTemplates {
     /// Follows the sources of `stacks`, whether they are generated or not. `read` reads the stack in
     /// a template, given the place of its copy. Blocks.
     pub(super) fn find(stacks: &[&FoundStack], read: impl Fn(&Path, &Path) -> Stack) -> Self {

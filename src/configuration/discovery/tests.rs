@@ -3,7 +3,7 @@
 use crate::discovery::*;
 
 const DEFAULT_CHOICE: ToolChoice =
-    ToolChoice { tool: Tool::Terraform, chosen_by: ChosenBy::Default };
+    ToolChoice { tool: Tool::Terraform, chosen_by: ToolChoiceOrigin::Default };
 
 struct Tree {
     top: tempfile::TempDir,
@@ -322,7 +322,7 @@ fn refuses_a_tree_too_wide() {
 fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
     let tree = Tree::new(&[("a/main.tf", &[])]);
     let search = tree.search(DEFAULT_CHOICE, ".terraform");
-    let mut walk = Walk::new(&search, MAX_DIRECTORIES);
+    let mut walk = DiscoveryWalk::new(&search, MAX_DIRECTORIES);
 
     let gone =
         QueuedDir { relative: "gone".into(), real: tree.top.path().join("gone"), link: None };
@@ -338,5 +338,5 @@ fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
 fn tree_without_root_modules_is_an_error() {
     let tree = Tree::new(&[("a/readme.md", &[])]);
     let error = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap_err();
-    assert!(matches!(error, RootSearchError::NotFound { .. }), "{error}");
+    assert!(matches!(error, RootModuleSearchError::NotFound { .. }), "{error}");
 }

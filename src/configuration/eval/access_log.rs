@@ -8,9 +8,9 @@ use parking_lot::Mutex;
 
 /// The paths that expressions have read or tested, whether they exist or not. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct AccessLog(Arc<Mutex<BTreeSet<PathBuf>>>);
+pub(crate) struct AccessedPaths(Arc<Mutex<BTreeSet<PathBuf>>>);
 
-impl AccessLog {
+impl AccessedPaths {
     pub(super) fn insert(&self, path: PathBuf) {
         self.0.lock().insert(path);
     }
@@ -20,10 +20,10 @@ impl AccessLog {
     }
 }
 
-impl PartialEq for AccessLog {
+impl PartialEq for AccessedPaths {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 }
 
-impl Eq for AccessLog {}
+impl Eq for AccessedPaths {}

@@ -19,7 +19,7 @@ use provender_foundation::address::clean_path;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hcl::MAX_HCL_BYTES;
 
-use crate::eval::access_log::AccessLog;
+use crate::eval::access_log::AccessedPaths;
 use crate::eval::error::EvalError;
 
 const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";
@@ -27,10 +27,10 @@ const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";
 const STATE_SUFFIX: &str = ".tfstate";
 
 /// A JSON pointer, and a test of the value there.
-type Field = (&'static str, fn(&Value) -> bool);
+type JsonFieldTest = (&'static str, fn(&Value) -> bool);
 
 /// A document that has all fields of one row is a state, or contains one.
-const STATE_STRUCTURES: [&[Field]; 7] = [
+const STATE_STRUCTURES: [&[JsonFieldTest]; 7] = [
     // A state as the tools write it, in any format version.
     &[("/serial", Value::is_number), ("/lineage", Value::is_string)],
     // A state that another program has written or filtered.
@@ -59,7 +59,7 @@ pub(crate) struct FileAccess {
     pub(crate) base: PathBuf,
     /// The directory that reads must stay in. If `None`, no files are read.
     pub(crate) read_root: Option<ReadRoot>,
-    pub(crate) log: Option<AccessLog>,
+    pub(crate) log: Option<AccessedPaths>,
 }
 
 impl FileAccess {
@@ -166,7 +166,9 @@ pub(crate) fn is_state_file(bytes: &[u8]) -> bool {
     }
 
     let document = serde_json::from_slice::<Value>(bytes).unwrap_or_default();
-    let has = |&(pointer, is_expected): &Field| document.pointer(pointer).is_some_and(is_expected);
+    let has = |&(pointer, is_expected): &JsonFieldTest| {
+        document.pointer(pointer).is_some_and(is_expected)
+    };
     STATE_STRUCTURES.iter().any(|fields| fields.iter().all(has))
 }
 

@@ -23,7 +23,7 @@ mod types;
 mod value;
 mod variable;
 
-pub(crate) use access_log::AccessLog;
+pub(crate) use access_log::AccessedPaths;
 pub(crate) use cost_limit::CostLimit;
 pub use error::{EvalError, ValueRestriction};
 pub(crate) use evaluator::{Evaluator, ReferenceResolver, expect_string, select};

@@ -30,8 +30,8 @@ pub(crate) enum Value {
     Bool(bool),
     Number(Number),
     String(Arc<str>),
-    Sequence(SequenceKind, Shared<Vec<Value>>),
-    Mapping(MappingKind, Shared<ObjectMap>),
+    Sequence(SequenceKind, SharedValue<Vec<Value>>),
+    Mapping(MappingKind, SharedValue<ObjectMap>),
 }
 
 /// The members of an object or a map.
@@ -69,7 +69,7 @@ pub(crate) enum MappingKind {
 
 /// The size of a value, as if none of it were shared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Size {
+pub(crate) struct ValueSize {
     /// The approximate memory in bytes.
     pub(crate) bytes: usize,
     /// The number of nested lists and objects.
@@ -78,17 +78,17 @@ pub(crate) struct Size {
 
 /// The shared parts of a value, with their size.
 #[derive(Debug, Clone)]
-pub(crate) struct Shared<T> {
+pub(crate) struct SharedValue<T> {
     parts: Arc<T>,
-    size: Size,
+    size: ValueSize,
     /// The element type if there are no parts.
     pub(super) element_type: Type,
 }
 
-impl<T> Shared<T> {
-    fn new(parts: T, own_bytes: usize, sizes: impl Iterator<Item = Size>) -> Self {
-        let outer = Size { bytes: own_bytes, depth: 0 };
-        let inner = sizes.fold(outer, |all, part| Size {
+impl<T> SharedValue<T> {
+    fn new(parts: T, own_bytes: usize, sizes: impl Iterator<Item = ValueSize>) -> Self {
+        let outer = ValueSize { bytes: own_bytes, depth: 0 };
+        let inner = sizes.fold(outer, |all, part| ValueSize {
             bytes: all.bytes.saturating_add(part.bytes),
             depth: all.depth.max(part.depth),
         });
@@ -96,12 +96,12 @@ impl<T> Shared<T> {
         Self {
             element_type: Type::Unknown,
             parts: Arc::new(parts),
-            size: Size { depth: inner.depth + 1, ..inner },
+            size: ValueSize { depth: inner.depth + 1, ..inner },
         }
     }
 }
 
-impl<T> Deref for Shared<T> {
+impl<T> Deref for SharedValue<T> {
     type Target = T;
 
     fn deref(&self) -> &T {
@@ -109,21 +109,21 @@ impl<T> Deref for Shared<T> {
     }
 }
 
-impl<T: PartialEq> PartialEq for Shared<T> {
+impl<T: PartialEq> PartialEq for SharedValue<T> {
     fn eq(&self, other: &Self) -> bool {
         self.parts == other.parts
     }
 }
 
-impl<T: Eq> Eq for Shared<T> {}
+impl<T: Eq> Eq for SharedValue<T> {}
 
-impl<T: PartialOrd> PartialOrd for Shared<T> {
+impl<T: PartialOrd> PartialOrd for SharedValue<T> {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         self.parts.partial_cmp(&other.parts)
     }
 }
 
-impl<T: Ord> Ord for Shared<T> {
+impl<T: Ord> Ord for SharedValue<T> {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         self.parts.cmp(&other.parts)
     }
@@ -152,8 +152,8 @@ impl Value {
 
     pub(crate) fn sequence(kind: SequenceKind, items: impl IntoIterator<Item = Self>) -> Self {
         let items: Vec<Self> = items.into_iter().collect();
-        let sizes: Vec<Size> = items.iter().map(Self::size).collect();
-        Self::Sequence(kind, Shared::new(items, 0, sizes.into_iter()))
+        let sizes: Vec<ValueSize> = items.iter().map(Self::size).collect();
+        Self::Sequence(kind, SharedValue::new(items, 0, sizes.into_iter()))
     }
 
     pub(crate) fn list(items: impl IntoIterator<Item = Self>) -> Self {
@@ -174,8 +174,8 @@ impl Value {
 
         let key_bytes = members.keys().map(|key| key.len() + size_of::<Self>());
         let key_bytes = key_bytes.sum();
-        let sizes: Vec<Size> = members.values().map(Self::size).collect();
-        Self::Mapping(kind, Shared::new(members, key_bytes, sizes.into_iter()))
+        let sizes: Vec<ValueSize> = members.values().map(Self::size).collect();
+        Self::Mapping(kind, SharedValue::new(members, key_bytes, sizes.into_iter()))
     }
 
     pub(crate) fn object(members: impl IntoIterator<Item = (Arc<str>, Self)>) -> Self {
@@ -184,8 +184,8 @@ impl Value {
 
     /// Stores `element_type` as the element type, in case the value is empty.
     pub(crate) fn with_element_type(mut self, element_type: &Type) -> Self {
-        if let Self::Sequence(_, Shared { element_type: stored, .. })
-        | Self::Mapping(_, Shared { element_type: stored, .. }) = &mut self
+        if let Self::Sequence(_, SharedValue { element_type: stored, .. })
+        | Self::Mapping(_, SharedValue { element_type: stored, .. }) = &mut self
         {
             *stored = element_type.primitive_or_unknown();
         }
@@ -196,14 +196,14 @@ impl Value {
         matches!(self, Self::Null | Self::TypedNull(_))
     }
 
-    pub(crate) fn size(&self) -> Size {
+    pub(crate) fn size(&self) -> ValueSize {
         let inner = match self {
             Self::Null | Self::TypedNull(_) | Self::Bool(_) | Self::Number(_) => 0,
             Self::String(text) => text.len(),
             Self::Sequence(_, items) => return items.size.with_own_bytes(),
             Self::Mapping(_, members) => return members.size.with_own_bytes(),
         };
-        let size = Size { bytes: inner, depth: 0 };
+        let size = ValueSize { bytes: inner, depth: 0 };
         size.with_own_bytes()
     }
 
@@ -247,7 +247,7 @@ fn to_nfc(text: Arc<str>) -> Arc<str> {
     text.nfc().collect::<String>().into()
 }
 
-impl Size {
+impl ValueSize {
     fn with_own_bytes(self) -> Self {
         Self { bytes: self.bytes.saturating_add(size_of::<Value>()), ..self }
     }

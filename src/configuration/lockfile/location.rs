@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 
 use crate::lockfile::modules::MODULE_LOCK_NAME;
 use crate::lockfile::providers::LOCK_FILE_NAME;
@@ -22,7 +22,7 @@ pub struct LockFilePath {
     /// The file that applies now.
     pub current: PathBuf,
     /// The root module's own file, which is the only one that its locks are written to.
-    pub own: RootedPath,
+    pub own: ConfinedPath,
     pub owner: LockOwner,
     /// The file in a unit's directory, if that only repeats `current` for Terragrunt.
     pub copy: Option<PathBuf>,
@@ -40,7 +40,7 @@ pub enum LockOwner {
 
 impl LockFiles {
     /// The files of a root module that keeps them in `dir`.
-    pub fn in_dir(dir: &RootedPath) -> Self {
+    pub fn in_dir(dir: &ConfinedPath) -> Self {
         let path = |name| {
             let own = dir.join(name);
             let current = own.unchecked().to_owned();

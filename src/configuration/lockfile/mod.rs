@@ -12,5 +12,6 @@ pub use file::{LockFileError, LockFileText, no_lock_file};
 pub use location::{LockFilePath, LockFiles, LockOwner};
 pub use modules::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 pub use providers::{
-    LOCK_FILE_NAME, Locks, NonCanonicalConstraints, OtherBlocks, ProviderLock, parse_header_tool,
+    LOCK_FILE_NAME, Locks, NonCanonicalConstraints, ProviderLock, UnknownLockBlocks,
+    parse_header_tool,
 };

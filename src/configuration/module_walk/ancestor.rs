@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use provender_foundation::address::{ModuleSource, Organisation, Origin};
+use provender_foundation::address::{ModuleSource, Organisation, SourceAuthor};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::secret::redact_url;
 
@@ -44,15 +44,15 @@ impl Ancestor {
     }
 
     /// The origin of a `source` that this module calls.
-    pub(super) fn origin_of(&self, source: &ModuleSource) -> Origin {
+    pub(super) fn origin_of(&self, source: &ModuleSource) -> SourceAuthor {
         let both = self.organisation.as_ref().zip(Organisation::from_source(source));
 
         if self.is_first_party {
-            Origin::FirstParty
+            SourceAuthor::FirstParty
         } else if both.is_some_and(|(own, other)| own.includes(&other)) {
-            Origin::Organisation
+            SourceAuthor::Organisation
         } else {
-            Origin::ThirdParty
+            SourceAuthor::ThirdParty
         }
     }
 

@@ -10,7 +10,7 @@ use crate::eval::{InputValue, ModuleInputs};
 use crate::scan::{ModuleScan, ParsedModule, ScanError};
 
 /// Values by the name of their variable.
-type Values = BTreeMap<String, InputValue>;
+type VariableValues = BTreeMap<String, InputValue>;
 
 #[derive(Debug)]
 pub(super) struct ModuleInstance {
@@ -20,7 +20,7 @@ pub(super) struct ModuleInstance {
     /// `None` if no module calls it.
     arguments: Option<CallArguments>,
     /// The arguments of its own calls, once any of them is needed.
-    passed: OnceLock<Vec<Values>>,
+    passed: OnceLock<Vec<VariableValues>>,
 }
 
 /// The arguments of a call, which may not be evaluated yet.
@@ -56,7 +56,7 @@ impl ModuleInstance {
         Ok(inputs)
     }
 
-    fn passed_values(&self) -> Result<&[Values], ScanError> {
+    fn passed_values(&self) -> Result<&[VariableValues], ScanError> {
         if let Some(passed) = self.passed.get() {
             return Ok(passed);
         }

@@ -40,7 +40,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::address::{
-    CallKey, Hostname, ModuleSource, Origin, ProviderAddr, Tool, clean_path, contains_git_dir,
+    CallKey, Hostname, ModuleSource, ProviderAddr, SourceAuthor, Tool, clean_path, contains_git_dir,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay};
 use provender_foundation::fs;
@@ -48,7 +48,7 @@ use provender_foundation::fs::{ReadRoot, ReadRootError, SafePath};
 use provender_foundation::task::share_large_stack;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
-use crate::eval::{AccessLog, FileAccess, ModuleInputs, ValueRestriction};
+use crate::eval::{AccessedPaths, FileAccess, ModuleInputs, ValueRestriction};
 use crate::lockfile::Locks;
 use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
 use crate::module_walk::ancestor::Ancestor;
@@ -61,7 +61,7 @@ use crate::scan::{
     CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
     VALIDATE_HINT, is_stack_file,
 };
-use crate::unread_part::UnreadPart;
+use crate::unread_part::UnresolvedPart;
 
 pub use graph::{DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER};
 pub use reader::ParsedPackages;
@@ -84,7 +84,7 @@ pub struct UnresolvedCall {
     /// `None` if the call has no `version`.
     pub constraints: Option<ModuleConstraints>,
     pub location: Location,
-    pub origin: Origin,
+    pub origin: SourceAuthor,
     /// Whether it is the source of a unit, and its text differs between checkouts.
     pub is_checkout_relative: bool,
 }
@@ -137,7 +137,7 @@ pub struct ModuleWalk {
     /// The number of calls in the modules read so far.
     call_count: usize,
     /// The files that expressions in called modules have accessed.
-    access_log: AccessLog,
+    access_log: AccessedPaths,
     /// The modules read so far.
     pub modules: BTreeMap<CallKey, TreeModule>,
     /// The calls that could not be followed.
@@ -217,7 +217,7 @@ impl ModuleWalk {
             keys_by_dir: BTreeMap::new(),
             package_dirs: BTreeSet::new(),
             call_count: 0,
-            access_log: AccessLog::default(),
+            access_log: AccessedPaths::default(),
             modules: BTreeMap::new(),
             failures: Vec::new(),
         }
@@ -232,7 +232,7 @@ impl ModuleWalk {
     /// Adds a call that is not in any module. Its module gets no arguments.
     pub fn add_unresolved(&mut self, call: UnresolvedCall) {
         // Only a module that the user names may use the logins for its organisation (promise 6).
-        let is_first_party = call.origin != Origin::ThirdParty;
+        let is_first_party = call.origin != SourceAuthor::ThirdParty;
         let parent = Arc::new(Ancestor { is_first_party, ..Ancestor::root(None) });
 
         let waiting = WaitingCall { call, arguments: None, parent };
@@ -365,14 +365,14 @@ impl ModuleWalk {
     }
 
     /// The blocks, files and provider requirements that were not read, each once.
-    pub fn unread_parts(&self) -> Vec<UnreadPart> {
+    pub fn unread_parts(&self) -> Vec<UnresolvedPart> {
         let mut parts = BTreeMap::new();
         for declared in self.declarations(|_| true) {
             for part in declared.unread.iter().chain(&declared.requirements.unread) {
                 let location = self.graph_location(&part.location);
                 parts
                     .entry(part.location.clone())
-                    .or_insert(UnreadPart { location, ..part.clone() });
+                    .or_insert(UnresolvedPart { location, ..part.clone() });
             }
         }
         parts.into_values().collect()
@@ -719,7 +719,7 @@ impl UnresolvedCall {
             alias: None,
             constraints,
             location: Location::new("command line", 1),
-            origin: Origin::FirstParty,
+            origin: SourceAuthor::FirstParty,
             is_checkout_relative: false,
         }
     }

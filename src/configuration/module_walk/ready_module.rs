@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use provender_foundation::address::{CallKey, Hostname, ModuleSource, Organisation, Origin};
+use provender_foundation::address::{CallKey, Hostname, ModuleSource, Organisation, SourceAuthor};
 use provender_foundation::diagnostic::{ExitCode, Location};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::version::ModuleVersion;
@@ -59,7 +59,7 @@ impl ReadyModule {
     fn user_named_organisation(&self) -> Option<Organisation> {
         match &self.source {
             None | Some(ModuleSource::Local(_)) => self.parent.organisation.clone(),
-            Some(source) if self.parent.origin_of(source) != Origin::ThirdParty => {
+            Some(source) if self.parent.origin_of(source) != SourceAuthor::ThirdParty => {
                 Organisation::from_source(source)
             }
             Some(_) => None,

@@ -22,8 +22,8 @@ use crate::module_walk::instance::ModuleInstance;
 use crate::module_walk::ready_module::ReadyModule;
 use crate::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
 use crate::root_module::RootModule;
-use crate::scan::{DEFAULT_TEST_DIR, ModuleCall, ModuleKind, Overlay, ParsedModule, ScanError};
-use crate::terragrunt::{Unit, UnitSource, UnknownPart};
+use crate::scan::{DEFAULT_TEST_DIR, ModuleCall, ModuleKind, ParsedModule, ScanError, UnitOverlay};
+use crate::terragrunt::{Unit, UnitSource, UnresolvedUnitPart};
 
 /// The unit that a walk starts from.
 #[derive(Debug)]
@@ -58,7 +58,7 @@ impl ModuleWalk {
     }
 
     /// The parts of the unit that cannot be computed; none for other root modules.
-    pub fn unknown_parts(&self) -> &[UnknownPart] {
+    pub fn unknown_parts(&self) -> &[UnresolvedUnitPart] {
         self.unit.as_ref().map_or(&[], |walked| &walked.unit.unknown)
     }
 
@@ -154,7 +154,7 @@ impl ModuleWalk {
         let source = Arc::new(ready.to_ancestor()?);
         let dir = self.root_dir.join(&ready.dir);
         let read_root = self.read_root(&ready, &source);
-        let overlay = Overlay::new(&self.root_dir, &walked.root.repository, &walked.unit, &dir)
+        let overlay = UnitOverlay::new(&self.root_dir, &walked.root.repository, &walked.unit, &dir)
             .map_err(|source| ScanError::Directory { directory: self.root_dir.clone(), source })?;
 
         let parsed = ParsedModule::read_with(

@@ -19,7 +19,7 @@ use crate::scan::problem::{ConfigProblem, ConfigProblems, escape_for_message};
 use crate::scan::schema::{BlockSchema, BodySchema};
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::{Attribute, Block, Content};
-use crate::scan::unknown_block::{Sources, UnknownBlock};
+use crate::scan::unknown_block::{SourceArguments, UnknownBlock};
 
 const COMMENT: &str = "//";
 
@@ -166,7 +166,10 @@ impl Reader<'_> {
             } else if schema.is_unknown_block(name) {
                 content.unknown_blocks.push(UnknownBlock {
                     kind: name.clone(),
-                    sources: Sources::in_value(&self.value(*json, JsonStringMode::Literal, 0), 0),
+                    sources: SourceArguments::in_value(
+                        &self.value(*json, JsonStringMode::Literal, 0),
+                        0,
+                    ),
                     location: json.location(),
                 });
             }

@@ -21,12 +21,12 @@ pub(crate) struct LocalCalls {
     /// Whether there are calls whose source is not local, or is unknown.
     pub(crate) non_local: NonLocalCalls,
     /// What the configuration declares, or `None` if it is invalid.
-    pub(crate) signs: Option<RootSigns>,
+    pub(crate) signs: Option<RootModuleEvidence>,
 }
 
 /// The parts of a configuration that suggest a root module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct RootSigns {
+pub(crate) struct RootModuleEvidence {
     /// Whether it has a `backend` or `cloud` block.
     pub(crate) has_backend: bool,
     pub(crate) has_provider_block: bool,
@@ -49,7 +49,7 @@ impl LocalCalls {
             Ok(module) if !module.has_files() => Ok(None),
             Ok(module) => {
                 let declarations = module.declarations();
-                let signs = Some(RootSigns {
+                let signs = Some(RootModuleEvidence {
                     has_backend: declarations.state.is_some(),
                     has_provider_block: declarations.has_provider_block,
                     requires_providers: !declarations.requirements.providers.is_empty(),

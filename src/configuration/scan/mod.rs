@@ -54,7 +54,7 @@ pub use interface::{DeclaredValue, ModuleInterface};
 pub(crate) use local_calls::LocalCalls;
 pub use local_calls::literal_call_sources;
 pub use module_call::{CallSource, ModuleCall};
-pub(crate) use overlay::Overlay;
+pub(crate) use overlay::UnitOverlay;
 pub use parse_cache::clear_parse_cache;
 pub use problem::ScanError;
 pub(crate) use problem::VALIDATE_HINT;

@@ -14,7 +14,7 @@ use crate::scan::problem::{
     invalid_constraint_message,
 };
 use crate::scan::syntax::{Attribute, Block};
-use crate::unread_part::NotUnderstood;
+use crate::unread_part::UnsupportedSyntax;
 
 /// The `source` of a module call after static evaluation.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub enum CallSource {
     /// The source or version is not known before `plan`.
     Unknown(EvalError),
     /// The source may be one of a newer release.
-    NotUnderstood(NotUnderstood),
+    NotUnderstood(UnsupportedSyntax),
 }
 
 /// A module call, with override files applied.
@@ -210,7 +210,7 @@ impl ModuleBlock {
         let (address, constraint) = match values {
             Ok(values) => values,
             Err(problem) => {
-                let source = NotUnderstood::from_evaluation(&problem)
+                let source = UnsupportedSyntax::from_evaluation(&problem)
                     .map_or(CallSource::Unknown(problem), CallSource::NotUnderstood);
                 return Ok((source, None));
             }
@@ -256,7 +256,7 @@ impl ModuleBlock {
 
 /// Names the kind of a source that is left to the tool. A linked file outside the
 /// repository is not quoted (promise 5).
-fn unknown_kind(address: &str, is_external: bool) -> Option<NotUnderstood> {
+fn unknown_kind(address: &str, is_external: bool) -> Option<UnsupportedSyntax> {
     // OpenTofu has all the getters of Terraform.
     let Ok(ModuleSource::Remote(module)) = ModuleSource::parse(address, Tool::Tofu) else {
         return None;
@@ -268,8 +268,8 @@ fn unknown_kind(address: &str, is_external: bool) -> Option<NotUnderstood> {
         return None;
     }
 
-    let kind = NotUnderstood::from_source(&module, Tool::Tofu)?;
-    Some(if is_external { NotUnderstood("its kind of source".to_owned()) } else { kind })
+    let kind = UnsupportedSyntax::from_source(&module, Tool::Tofu)?;
+    Some(if is_external { UnsupportedSyntax("its kind of source".to_owned()) } else { kind })
 }
 
 fn validate_constraint(text: String) -> Result<String, String> {

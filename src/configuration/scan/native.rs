@@ -12,7 +12,7 @@ use crate::scan::problem::{ConfigProblem, ConfigProblems};
 use crate::scan::schema::{BlockSchema, BodySchema};
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::{Attribute, Block, Content};
-use crate::scan::unknown_block::{Sources, UnknownBlock};
+use crate::scan::unknown_block::{SourceArguments, UnknownBlock};
 
 /// Reads a file. Problems are added to `problems`, and the valid rest is returned.
 pub(super) fn read(
@@ -76,7 +76,7 @@ impl Reader<'_> {
             } else if schema.is_unknown_block(block.kind) {
                 unknown_blocks.push(UnknownBlock {
                     kind: block.kind.to_owned(),
-                    sources: Sources::in_body(&block.body, 0),
+                    sources: SourceArguments::in_body(&block.body, 0),
                     location: self.file.location(block.offset),
                 });
             }

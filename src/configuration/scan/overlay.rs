@@ -13,7 +13,7 @@ use crate::terragrunt::{IfExists, Unit};
 
 /// A unit's own files and its generated files. They replace the source's files of the same name.
 #[derive(Debug)]
-pub(crate) struct Overlay<'o> {
+pub(crate) struct UnitOverlay<'o> {
     unit_dir: &'o Path,
     read_root: &'o ReadRoot,
     files: BTreeMap<PathBuf, OverlayFile<'o>>,
@@ -27,7 +27,7 @@ enum OverlayFile<'o> {
     Generated(&'o str),
 }
 
-impl<'o> Overlay<'o> {
+impl<'o> UnitOverlay<'o> {
     /// Lists the files of the unit in `unit_dir`, whose source is in `source_dir`.
     pub(crate) fn new(
         unit_dir: &'o Path,

@@ -14,7 +14,7 @@ use crate::scan::problem::{
     invalid_constraint_message,
 };
 use crate::scan::syntax::{Attribute, Block};
-use crate::unread_part::{NotUnderstood, PartKind, UnreadPart, UnreadReason};
+use crate::unread_part::{UnresolvedPart, UnresolvedPartKind, UnresolvedReason, UnsupportedSyntax};
 
 /// The maximum length of a provider source in bytes. Each resource copies and compares the address
 /// of its provider, and no file system could store a longer address.
@@ -29,7 +29,7 @@ pub(super) enum ProviderEntry {
     Constant(RequiredProvider),
     /// An object whose `source` or `version` has to be evaluated, as Terraform 1.17 allows.
     Computed(Attribute),
-    Unread(UnreadPart),
+    Unread(UnresolvedPart),
 }
 
 /// A provider with its constraints.
@@ -132,13 +132,14 @@ fn without_value(
     error: EvalError,
     tool: Tool,
 ) -> ProviderEntry {
-    let reason = match NotUnderstood::from_evaluation(&error) {
-        Some(cause) => UnreadReason::NotUnderstood(cause),
-        None => UnreadReason::Evaluation { name: escape_for_message(&entry.name), error, tool },
+    let reason = match UnsupportedSyntax::from_evaluation(&error) {
+        Some(cause) => UnresolvedReason::NotUnderstood(cause),
+        None => UnresolvedReason::Evaluation { name: escape_for_message(&entry.name), error, tool },
     };
 
-    let kind = PartKind::Requirement(installable(parse_source(&entry.name, members, tool).ok()));
-    ProviderEntry::Unread(UnreadPart { kind, reason, location: entry.location.clone() })
+    let kind =
+        UnresolvedPartKind::Requirement(installable(parse_source(&entry.name, members, tool).ok()));
+    ProviderEntry::Unread(UnresolvedPart { kind, reason, location: entry.location.clone() })
 }
 
 fn not_understood(
@@ -146,8 +147,8 @@ fn not_understood(
     subject: String,
     location: &Location,
 ) -> ProviderEntry {
-    let kind = PartKind::Requirement(installable(source));
-    ProviderEntry::Unread(UnreadPart::not_understood(kind, subject, location))
+    let kind = UnresolvedPartKind::Requirement(installable(source));
+    ProviderEntry::Unread(UnresolvedPart::not_understood(kind, subject, location))
 }
 
 fn installable(source: Option<ProviderSource>) -> Option<ProviderAddr> {

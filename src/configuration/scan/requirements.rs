@@ -15,7 +15,7 @@ use crate::scan::required_providers::{
     self, ProviderEntry, implied_provider, parse_provider_constraints,
 };
 use crate::scan::syntax::Attribute;
-use crate::unread_part::{PartKind, UnreadPart};
+use crate::unread_part::{UnresolvedPart, UnresolvedPartKind};
 
 /// One declaration in which a module requires a provider.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub struct Requirements {
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
     /// The entries of `required_providers` that were not read.
-    pub(crate) unread: Vec<UnreadPart>,
+    pub(crate) unread: Vec<UnresolvedPart>,
 }
 
 /// An entry of `required_providers` that is evaluated for each call of its module.
@@ -79,7 +79,7 @@ impl Requirements {
                 self.add(&required.source, &required.constraints, &required.location);
             }
             ProviderEntry::Unread(part) => {
-                if let PartKind::Requirement(Some(addr)) = &part.kind {
+                if let UnresolvedPartKind::Requirement(Some(addr)) = &part.kind {
                     let source = ProviderSource::Installable(addr.clone());
                     self.add(&source, &VersionConstraints::default(), &part.location);
                 }

@@ -18,7 +18,7 @@ use crate::scan::declaration::DeclarationDecoder;
 use crate::scan::file_set::{ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind, Syntax};
 use crate::scan::module::Module;
 use crate::scan::module_call::{ModuleBlock, ModuleCall};
-use crate::scan::overlay::Overlay;
+use crate::scan::overlay::UnitOverlay;
 use crate::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
 use crate::scan::requirements::{ComputedProvider, RequirementCollector, Requirements};
 use crate::scan::schema::BodySchema;
@@ -30,7 +30,7 @@ use crate::scan::test_file::TestFile;
 use crate::scan::tool_versions::ToolVersions;
 use crate::scan::unknown_block::UnknownBlock;
 use crate::scan::{json, native, schema};
-use crate::unread_part::UnreadPart;
+use crate::unread_part::UnresolvedPart;
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
 const MAX_MODULE_BYTES: usize = 64 << 20;
@@ -50,7 +50,7 @@ pub struct Declarations {
     pub requirements: Requirements,
     pub(crate) tool_versions: ToolVersions,
     /// The blocks and files that are not understood, and may name packages.
-    pub(crate) unread: Vec<UnreadPart>,
+    pub(crate) unread: Vec<UnresolvedPart>,
     /// Whether it has any block of an unknown type, which may require providers.
     pub(crate) has_unknown_blocks: bool,
     /// Where the state is, if there is a backend.
@@ -127,10 +127,10 @@ impl ParsedModule {
         tool: Tool,
         kind: ModuleKind,
         test_dir: &str,
-        overlay: Option<&Overlay<'_>>,
+        overlay: Option<&UnitOverlay<'_>>,
     ) -> Result<Self, ScanError> {
         let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
-        let added = overlay.into_iter().flat_map(Overlay::names).collect();
+        let added = overlay.into_iter().flat_map(UnitOverlay::names).collect();
         let files =
             FileSet::list_with(directory, tool, kind, test_dir, added).map_err(unreadable)?;
 
@@ -217,7 +217,7 @@ struct Scanner<'d> {
     /// The same directory, without links if possible.
     resolved: &'d Path,
     read_root: Option<&'d ReadRoot>,
-    overlay: Option<&'d Overlay<'d>>,
+    overlay: Option<&'d UnitOverlay<'d>>,
     tool: Tool,
     bytes: usize,
     problems: ConfigProblems,
@@ -288,7 +288,7 @@ impl Scanner<'_> {
     }
 
     /// The problems in a file of an unknown kind do not count, since its syntax may be another.
-    fn read_unknown_file(&self, file: &ConfigFile) -> Option<UnreadPart> {
+    fn read_unknown_file(&self, file: &ConfigFile) -> Option<UnresolvedPart> {
         let source = match self.overlay.and_then(|overlay| overlay.read(file)) {
             Some(replaced) => replaced,
             None => SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root),
@@ -299,7 +299,7 @@ impl Scanner<'_> {
         let sources = content.unknown_blocks.iter().map(|block| block.sources).max()?;
 
         let subject = "this kind of file".to_owned();
-        Some(UnreadPart::not_understood(sources.part_kind(), subject, &source.location(0)))
+        Some(UnresolvedPart::not_understood(sources.part_kind(), subject, &source.location(0)))
     }
 
     fn read_stack(&mut self, files: &[ConfigFile]) -> Stack {

@@ -7,16 +7,16 @@ use crate::eval::JsonStringMode;
 #[derive(Debug)]
 pub(super) struct BodySchema {
     /// Arguments whose values are always needed.
-    eager: Names,
+    eager: NameFilter,
     /// Arguments that are only parsed if an expression refers to them.
-    deferred: Names,
+    deferred: NameFilter,
     pub(super) blocks: &'static [BlockSchema],
     /// Block types that are known but not needed. If this is set, all others are unknown blocks.
     known_unused: Option<&'static [&'static str]>,
 }
 
 #[derive(Debug)]
-enum Names {
+enum NameFilter {
     All,
     Only(&'static [&'static str]),
 }
@@ -33,7 +33,7 @@ pub(super) struct BlockSchema {
     pub(super) json: JsonStringMode,
 }
 
-impl Names {
+impl NameFilter {
     fn contains(&self, name: &str) -> bool {
         match self {
             Self::All => true,
@@ -62,11 +62,16 @@ impl BodySchema {
 }
 
 const fn body(names: &'static [&'static str], blocks: &'static [BlockSchema]) -> BodySchema {
-    BodySchema { eager: Names::Only(names), deferred: Names::Only(&[]), blocks, known_unused: None }
+    BodySchema {
+        eager: NameFilter::Only(names),
+        deferred: NameFilter::Only(&[]),
+        blocks,
+        known_unused: None,
+    }
 }
 
 /// A body whose other arguments are parsed later.
-const fn deferred(eager: &'static [&'static str], deferred: Names) -> BodySchema {
+const fn deferred(eager: &'static [&'static str], deferred: NameFilter) -> BodySchema {
     BodySchema { deferred, ..body(eager, &[]) }
 }
 
@@ -90,7 +95,7 @@ const UNKNOWN: BodySchema = BodySchema { known_unused: Some(&[]), ..body(&[], &[
 pub(super) static UNKNOWN_FILE: BodySchema = UNKNOWN;
 
 const REQUIRED_PROVIDERS: BlockSchema =
-    evaluated("required_providers", 0, BodySchema { eager: Names::All, ..UNKNOWN });
+    evaluated("required_providers", 0, BodySchema { eager: NameFilter::All, ..UNKNOWN });
 
 const TERRAFORM: BodySchema = BodySchema {
     known_unused: Some(&["provider_meta", "experiments", "language"]),
@@ -106,7 +111,7 @@ const COMPATIBLE_WITH: BlockSchema = block("compatible_with", 0, body(&["opentof
 
 /// `for_each` only shows which tool the module is for.
 const PROVIDER: BlockSchema =
-    block("provider", 1, deferred(&["alias", "version"], Names::Only(&["for_each"])));
+    block("provider", 1, deferred(&["alias", "version"], NameFilter::Only(&["for_each"])));
 
 const DATA: BlockSchema = block("data", 2, body(&["provider"], &[]));
 
@@ -115,10 +120,10 @@ const MODULE_ARGUMENTS: [&str; 2] = ["source", "version"];
 const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "ephemeral"];
 
 /// A block for arguments of a module call whose names have another meaning outside of it.
-const ESCAPED: BlockSchema = evaluated("_", 0, deferred(&[], Names::All));
+const ESCAPED: BlockSchema = evaluated("_", 0, deferred(&[], NameFilter::All));
 
 const DOCUMENTED_VALUE: BodySchema =
-    deferred(&["description", "sensitive"], Names::Only(&["type", "default"]));
+    deferred(&["description", "sensitive"], NameFilter::Only(&["type", "default"]));
 
 /// What the documentation of a module shows.
 pub(super) static INTERFACE: BodySchema = body(&[], INTERFACE_BLOCKS);
@@ -139,12 +144,12 @@ const BLOCKS: &[BlockSchema] = &[
     evaluated(
         "module",
         1,
-        BodySchema { blocks: &[ESCAPED], ..deferred(&MODULE_ARGUMENTS, Names::All) },
+        BodySchema { blocks: &[ESCAPED], ..deferred(&MODULE_ARGUMENTS, NameFilter::All) },
     ),
     block("check", 1, body(&[], &[DATA])),
     block("import", 0, body(&["provider", "to"], &[])),
-    block("variable", 1, deferred(&VARIABLE_ARGUMENTS, Names::Only(&["type", "default"]))),
-    evaluated("locals", 0, deferred(&[], Names::All)),
+    block("variable", 1, deferred(&VARIABLE_ARGUMENTS, NameFilter::Only(&["type", "default"]))),
+    evaluated("locals", 0, deferred(&[], NameFilter::All)),
     block("language", 0, body(&[], &[COMPATIBLE_WITH])),
     // Belongs in a `terraform` block.
     ignored("required_providers", 0),
@@ -152,31 +157,31 @@ const BLOCKS: &[BlockSchema] = &[
 
 const UNIT_TERRAFORM: BodySchema = BodySchema {
     blocks: &[hook("before_hook"), hook("after_hook"), hook("error_hook")],
-    ..deferred(&[], Names::Only(&["source", "version"]))
+    ..deferred(&[], NameFilter::Only(&["source", "version"]))
 };
 
 const fn hook(kind: &'static str) -> BlockSchema {
-    evaluated(kind, 1, deferred(&[], Names::Only(&[])))
+    evaluated(kind, 1, deferred(&[], NameFilter::Only(&[])))
 }
 
 const STACK_MEMBER: BodySchema =
-    deferred(&[], Names::Only(&["source", "path", "no_dot_terragrunt_stack", "enabled"]));
+    deferred(&[], NameFilter::Only(&["source", "path", "no_dot_terragrunt_stack", "enabled"]));
 
 /// A file of Terragrunt. Arguments outside of blocks are `inputs`, `generate` and a stack's values.
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {
     blocks: &[
-        evaluated("locals", 0, deferred(&[], Names::All)),
+        evaluated("locals", 0, deferred(&[], NameFilter::All)),
         evaluated("terraform", 0, UNIT_TERRAFORM),
-        evaluated("remote_state", 0, deferred(&[], Names::Only(&["generate"]))),
-        evaluated("generate", 1, deferred(&[], Names::All)),
+        evaluated("remote_state", 0, deferred(&[], NameFilter::Only(&["generate"]))),
+        evaluated("generate", 1, deferred(&[], NameFilter::All)),
         evaluated("unit", 1, STACK_MEMBER),
         evaluated("stack", 1, STACK_MEMBER),
         BlockSchema {
             is_label_optional: true,
-            ..evaluated("include", 1, deferred(&[], Names::Only(&["path", "merge_strategy"])))
+            ..evaluated("include", 1, deferred(&[], NameFilter::Only(&["path", "merge_strategy"])))
         },
     ],
-    ..deferred(&[], Names::All)
+    ..deferred(&[], NameFilter::All)
 };
 
 /// A file of a Terraform Stack.
@@ -201,7 +206,7 @@ pub(super) static TEST: BodySchema = body(
                 &[],
                 &[
                     block("module", 0, body(&MODULE_ARGUMENTS, &[])),
-                    evaluated("variables", 0, deferred(&[], Names::All)),
+                    evaluated("variables", 0, deferred(&[], NameFilter::All)),
                 ],
             ),
         ),

@@ -7,7 +7,7 @@ use provender_foundation::hcl::structure::Body;
 use provender_foundation::hcl::{Constant, parse_expression};
 
 use crate::scan::problem::escape_for_message;
-use crate::unread_part::{PartKind, UnreadPart};
+use crate::unread_part::{UnresolvedPart, UnresolvedPartKind};
 
 const SOURCE: &str = "source";
 
@@ -17,13 +17,13 @@ const MAX_DEPTH: usize = 4;
 #[derive(Debug, Clone)]
 pub(super) struct UnknownBlock {
     pub(super) kind: String,
-    pub(super) sources: Sources,
+    pub(super) sources: SourceArguments,
     pub(super) location: Location,
 }
 
 /// The `source` arguments in a block, at any level. Later variants matter more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub(super) enum Sources {
+pub(super) enum SourceArguments {
     #[default]
     None,
     Local,
@@ -33,18 +33,19 @@ pub(super) enum Sources {
 
 impl UnknownBlock {
     /// `None` for a block without a `source`. Most new blocks have nothing to do with packages.
-    pub(super) fn to_part(&self) -> Option<UnreadPart> {
+    pub(super) fn to_part(&self) -> Option<UnresolvedPart> {
         let subject = format!("the block type `{}`", escape_for_message(&self.kind));
-        let part = UnreadPart::not_understood(self.sources.part_kind(), subject, &self.location);
-        (self.sources != Sources::None).then_some(part)
+        let part =
+            UnresolvedPart::not_understood(self.sources.part_kind(), subject, &self.location);
+        (self.sources != SourceArguments::None).then_some(part)
     }
 }
 
-impl Sources {
-    pub(super) fn part_kind(self) -> PartKind {
+impl SourceArguments {
+    pub(super) fn part_kind(self) -> UnresolvedPartKind {
         match self {
-            Self::None | Self::Local => PartKind::Local,
-            Self::Remote => PartKind::Download,
+            Self::None | Self::Local => UnresolvedPartKind::Local,
+            Self::Remote => UnresolvedPartKind::Download,
         }
     }
 

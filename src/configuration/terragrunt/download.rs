@@ -34,7 +34,7 @@ pub enum GenerateEffect {
 }
 
 /// The path and the effect of a `generate` block; `None` if it does nothing.
-type Generated = Result<Option<(String, GenerateEffect)>, EvalError>;
+type GenerateTarget = Result<Option<(String, GenerateEffect)>, EvalError>;
 
 impl UnitDownload {
     /// `files` are the merged files of the unit, with `None` for an unreadable one.
@@ -65,7 +65,7 @@ impl UnitDownload {
 }
 
 /// The blocks and arguments of a file that generate a file, by the name under which they are merged.
-fn generate_blocks(scope: &Scope<'_>) -> Vec<(String, Generated)> {
+fn generate_blocks(scope: &Scope<'_>) -> Vec<(String, GenerateTarget)> {
     let file = &scope.file;
     let mut blocks = Vec::new();
 
@@ -98,7 +98,7 @@ fn generate_blocks(scope: &Scope<'_>) -> Vec<(String, Generated)> {
     blocks
 }
 
-fn decode_object(block: EvalResult) -> Generated {
+fn decode_object(block: EvalResult) -> GenerateTarget {
     let block = block?;
 
     decode(|name| {
@@ -107,7 +107,7 @@ fn decode_object(block: EvalResult) -> Generated {
     })
 }
 
-fn decode(argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>) -> Generated {
+fn decode(argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>) -> GenerateTarget {
     let Some(path) = argument("path")? else { return Ok(None) };
 
     let effect = decode_effect(argument).unwrap_or(Some(GenerateEffect::Unknown));

@@ -42,10 +42,10 @@ pub(crate) enum IfExists {
 }
 
 /// The file of a block, or `None` if it is disabled or of another kind.
-type Generated = Result<Option<GeneratedFile>, EvalError>;
+type GenerateResult = Result<Option<GeneratedFile>, EvalError>;
 
 /// The `generate` blocks of a file, and the members of its argument `generate`, by label.
-pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, Generated)> {
+pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, GenerateResult)> {
     let from_block = |(label, block): &(String, Expressions)| {
         let argument = |name: &str| match scope.text(&format!("generate.{label}"), block, name, 0) {
             Err(reason) if name == "contents" => {
@@ -67,7 +67,7 @@ pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, Generated)> {
     files
 }
 
-fn from_argument(value: &Value, declared_in: &Path) -> Vec<(String, Generated)> {
+fn from_argument(value: &Value, declared_in: &Path) -> Vec<(String, GenerateResult)> {
     let blocks = value.as_mapping().into_iter().flat_map(|(_, blocks)| blocks);
     let files = blocks.map(|(label, block)| {
         let argument = |name: &str| {
@@ -83,7 +83,7 @@ fn decode(
     label: &str,
     declared_in: &Path,
     argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>,
-) -> Generated {
+) -> GenerateResult {
     let has = |name, value| argument(name).map(|text| text.as_deref() == Some(value));
     let required =
         |name| argument(name)?.ok_or_else(|| EvalError::Invalid(format!("`{name}` is missing")));

@@ -38,5 +38,5 @@ pub use stack::{
     STACK_LOCKS_DIR, generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
 };
 pub(crate) use stack::{Stack, Template, unused_lock_dirs};
-pub use template::Generation;
-pub use unit::{Unit, UnknownPart};
+pub use template::GenerationStatus;
+pub use unit::{Unit, UnresolvedUnitPart};

@@ -15,7 +15,7 @@ use provender_foundation::secret::redact_url;
 
 use crate::eval::EvalError;
 use crate::terragrunt::scope::UnitContext;
-use crate::unread_part::NotUnderstood;
+use crate::unread_part::UnsupportedSyntax;
 
 /// The module that Terragrunt copies a unit's files into. `Display` prints it without secrets.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,7 +64,7 @@ impl UnitSource {
 
         // Generated units may name a source in Terragrunt's own store.
         if let Some(Self::Package { source: ModuleSource::Remote(module), .. }) = &source
-            && let Some(cause) = NotUnderstood::from_source(module, tool)
+            && let Some(cause) = UnsupportedSyntax::from_source(module, tool)
         {
             return Err(EvalError::Invalid(cause.to_string()));
         }

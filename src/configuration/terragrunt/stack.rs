@@ -7,7 +7,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Tool;
-use provender_foundation::fs::{self, ReadRoot, RootedPath, WalkLimits};
+use provender_foundation::fs::{self, ConfinedPath, ReadRoot, WalkLimits};
 use provender_foundation::task::with_large_stack;
 
 use crate::eval::EvalError;
@@ -17,18 +17,18 @@ use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
 use crate::terragrunt::scope::{Scope, UnitContext};
 use crate::terragrunt::source::UnitSource;
-use crate::terragrunt::template::{GeneratedCopy, Generation};
+use crate::terragrunt::template::{GeneratedCopy, GenerationStatus};
 
 /// The directory beside a stack file with the lock files of its generated units.
 pub const STACK_LOCKS_DIR: &str = ".provender-locks";
 
 /// The directory for the lock files of the unit in `dir`, if a stack has generated that. Blocks.
-pub fn stack_lock_dir(dir: &Path) -> Option<RootedPath> {
+pub fn stack_lock_dir(dir: &Path) -> Option<ConfinedPath> {
     let dir = fs::canonicalize(dir).ok()?;
     let stack = generating_stacks(&dir).last()?;
 
     let names = dir.strip_prefix(stack).ok()?.iter().filter(|name| *name != GENERATED_UNITS_DIR);
-    Some(RootedPath::new(stack).join(STACK_LOCKS_DIR).join(names.collect::<PathBuf>()))
+    Some(ConfinedPath::new(stack).join(STACK_LOCKS_DIR).join(names.collect::<PathBuf>()))
 }
 
 /// The stacks that have generated the real path `dir`, innermost first. Blocks.
@@ -42,7 +42,7 @@ pub fn stack_generation(
     dir: &Path,
     repository: ReadRoot,
     environment: &UnitEnvironment,
-) -> Generation {
+) -> GenerationStatus {
     Stack::read(dir, dir, repository, environment).generation()
 }
 
@@ -58,11 +58,11 @@ pub(crate) struct Stack {
     /// The directory in which Terragrunt reads the file: `dir`, or the copy of a template.
     run_dir: PathBuf,
     repository: ReadRoot,
-    members: Vec<Member>,
+    members: Vec<StackMember>,
 }
 
 /// A `unit` or `stack` block.
-struct Member {
+struct StackMember {
     /// See [`member_dir`].
     dir: Result<Option<PathBuf>, EvalError>,
     source: UnitSource,
@@ -99,7 +99,7 @@ impl Stack {
         };
 
         let members = with_large_stack(read).ok().flatten().unwrap_or_else(|| {
-            vec![Member::unknown(EvalError::invalid("the stack file cannot be read"))]
+            vec![StackMember::unknown(EvalError::invalid("the stack file cannot be read"))]
         });
         Self { dir: dir.to_owned(), run_dir: run_dir.to_owned(), repository, members }
     }
@@ -124,13 +124,13 @@ impl Stack {
 
     /// Looks for all generated units and stacks. The directory of generated units stands in for
     /// those that cannot be computed. Blocks.
-    pub(crate) fn generation(&self) -> Generation {
+    pub(crate) fn generation(&self) -> GenerationStatus {
         let states = self.members.iter().map(|member| match &member.dir {
             Ok(Some(path)) => self.member_generation(path, &member.source),
-            Err(_) if !self.dir.join(GENERATED_UNITS_DIR).is_dir() => Generation::Missing,
-            Ok(None) | Err(_) => Generation::Current,
+            Err(_) if !self.dir.join(GENERATED_UNITS_DIR).is_dir() => GenerationStatus::Missing,
+            Ok(None) | Err(_) => GenerationStatus::Current,
         });
-        states.min().unwrap_or(Generation::Current)
+        states.min().unwrap_or(GenerationStatus::Current)
     }
 
     /// The real paths of all generated units and stacks; `None` if one is unknown or missing. Blocks.
@@ -142,23 +142,23 @@ impl Stack {
         enabled.map(|path| fs::canonicalize(self.dir.join(path.ok()?)).ok()).collect()
     }
 
-    fn member_generation(&self, path: &Path, source: &UnitSource) -> Generation {
+    fn member_generation(&self, path: &Path, source: &UnitSource) -> GenerationStatus {
         let Some(copy) = GeneratedCopy::open(self.dir.join(path), &self.repository) else {
             let has_others = self.dir.join(GENERATED_UNITS_DIR).is_dir();
-            return if has_others { Generation::Stale } else { Generation::Missing };
+            return if has_others { GenerationStatus::Stale } else { GenerationStatus::Missing };
         };
 
         let by_template = match source {
             UnitSource::Local { package, subdir } => copy.compare(&package.join(subdir)),
             UnitSource::None | UnitSource::Package { .. } | UnitSource::Unknown => {
-                Generation::Current
+                GenerationStatus::Current
             }
         };
         by_template.min(copy.compare_time(&self.dir.join(STACK_FILE)))
     }
 }
 
-impl Member {
+impl StackMember {
     fn read(scope: &Scope<'_>, name: &str, block: &Expressions) -> Self {
         // Only local sources matter, and these are the same for both tools.
         let source = scope.text(name, block, "source", 0).and_then(|text| {
@@ -173,16 +173,21 @@ impl Member {
 }
 
 /// The blocks of a stack file and of the files that it includes.
-fn read_members(scope: &Scope<'_>) -> Vec<Member> {
-    let own = |scope: &Scope<'_>| -> Vec<Member> {
-        scope.file.members.iter().map(|(name, block)| Member::read(scope, name, block)).collect()
+fn read_members(scope: &Scope<'_>) -> Vec<StackMember> {
+    let own = |scope: &Scope<'_>| -> Vec<StackMember> {
+        scope
+            .file
+            .members
+            .iter()
+            .map(|(name, block)| StackMember::read(scope, name, block))
+            .collect()
     };
 
     let mut members = own(scope);
     for (label, block) in &scope.file.includes {
         match scope.include_path(label, block, 0).and_then(|path| scope.included(&path)) {
             Ok(included) => members.extend(own(&included)),
-            Err(error) => members.push(Member::unknown(error)),
+            Err(error) => members.push(StackMember::unknown(error)),
         }
     }
     members

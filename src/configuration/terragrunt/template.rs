@@ -32,7 +32,7 @@ const ADDED_FILES: [&str; 2] = [VALUES_FILE, AUTOINCLUDE_FILE];
 
 /// How far the units of a stack match its file and its templates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Generation {
+pub enum GenerationStatus {
     Missing,
     /// A unit is missing beside others, or its configuration differs from that of its template.
     Stale,
@@ -58,14 +58,14 @@ impl<'r> GeneratedCopy<'r> {
     }
 
     /// Judges only by whether `path` is newer than the copy.
-    pub(super) fn compare_time(&self, path: &Path) -> Generation {
+    pub(super) fn compare_time(&self, path: &Path) -> GenerationStatus {
         let is_newer = modified(path).is_some_and(|time| time > self.generated_at);
-        if is_newer { Generation::MayBeStale } else { Generation::Current }
+        if is_newer { GenerationStatus::MayBeStale } else { GenerationStatus::Current }
     }
 
     /// Looks for files of `template` that were edited, added or removed since it was copied.
-    pub(super) fn compare(&self, template: &Path) -> Generation {
-        let mut state = Generation::Current;
+    pub(super) fn compare(&self, template: &Path) -> GenerationStatus {
+        let mut state = GenerationStatus::Current;
         let mut pending = vec![(template.to_owned(), self.dir.clone())];
 
         while let Some((template, copy)) = pending.pop() {
@@ -93,14 +93,14 @@ impl<'r> GeneratedCopy<'r> {
         state
     }
 
-    fn compare_file(&self, name: &str, original: &Path, copy: &Path) -> Generation {
+    fn compare_file(&self, name: &str, original: &Path, copy: &Path) -> GenerationStatus {
         let read = |path| self.repository.read_capped(path, MAX_CONFIG_BYTES);
 
         // The file is large, or outside of the repository (promise 5).
         let Ok(expected) = read(original) else { return self.compare_time(original) };
         let actual = read(copy).ok();
         if actual.as_ref() == Some(&expected) {
-            return Generation::Current;
+            return GenerationStatus::Current;
         }
 
         let is_rewritten = ADDED_FILES.contains(&name)
@@ -110,7 +110,7 @@ impl<'r> GeneratedCopy<'r> {
             return self.compare_time(original);
         }
 
-        if is_configuration(name) { Generation::Stale } else { Generation::MayBeStale }
+        if is_configuration(name) { GenerationStatus::Stale } else { GenerationStatus::MayBeStale }
     }
 }
 

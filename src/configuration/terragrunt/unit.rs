@@ -35,12 +35,12 @@ pub struct Unit {
     pub(crate) snippets: BTreeSet<PathBuf>,
     /// The parts that cannot be computed. If there are any, the unit may require more than the
     /// other fields show.
-    pub unknown: Vec<UnknownPart>,
+    pub unknown: Vec<UnresolvedUnitPart>,
 }
 
 /// An `include`, a source or a `generate` block that cannot be computed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UnknownPart {
+pub struct UnresolvedUnitPart {
     /// Its name in messages.
     pub(crate) part: String,
     pub(crate) reason: EvalError,
@@ -128,7 +128,7 @@ impl Unit {
             match own.load(&patch) {
                 Ok(file) => files.extend(self.with_includes(&Scope::new(own.context, file))),
                 Err(reason) => {
-                    self.unknown.push(UnknownPart::block("autoinclude", "", reason));
+                    self.unknown.push(UnresolvedUnitPart::block("autoinclude", "", reason));
                     files.push(None);
                 }
             }
@@ -143,7 +143,7 @@ impl Unit {
             match self.include(own, label, block) {
                 Ok(included) => files.extend(included.map(Some)),
                 Err(reason) => {
-                    self.unknown.push(UnknownPart::block("include", label, reason));
+                    self.unknown.push(UnresolvedUnitPart::block("include", label, reason));
                     files.push(None);
                 }
             }
@@ -173,8 +173,9 @@ impl Unit {
     /// Sets the unit's source. An unreadable file (`None`) could set any source.
     fn read_source(&mut self, files: &[Option<Scope<'_>>], tool: Tool) {
         self.source = self.merged_source(files, tool).unwrap_or_else(|reason| {
-            self.unknown
-                .extend(reason.map(|reason| UnknownPart { part: "the source".to_owned(), reason }));
+            self.unknown.extend(
+                reason.map(|reason| UnresolvedUnitPart { part: "the source".to_owned(), reason }),
+            );
             UnitSource::Unknown
         });
     }
@@ -229,7 +230,9 @@ impl Unit {
         for (label, file) in by_label {
             match file {
                 Ok(file) => self.generated.extend(file),
-                Err(reason) => self.unknown.push(UnknownPart::block("generate", &label, reason)),
+                Err(reason) => {
+                    self.unknown.push(UnresolvedUnitPart::block("generate", &label, reason))
+                }
             }
         }
     }
@@ -255,7 +258,7 @@ fn with_scope<T: Send>(
     with_large_stack(read).map_err(unreadable)?
 }
 
-impl UnknownPart {
+impl UnresolvedUnitPart {
     /// Whether the part looks wrong where the unit is, e.g. because a file is missing.
     pub fn is_invalid(&self) -> bool {
         matches!(self.reason, EvalError::Invalid(_))
@@ -278,7 +281,7 @@ impl UnknownPart {
     }
 }
 
-impl fmt::Display for UnknownPart {
+impl fmt::Display for UnresolvedUnitPart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.part, self.reason)
     }

@@ -20,7 +20,7 @@ use crate::archive::archive_bytes::{ArchiveBytes, DownloadState};
 use crate::archive::error::ArchiveError;
 use crate::archive::unpack::{PackageContents, inspect_archive, unpack_archive, write_error};
 use crate::archive::zip_reader::ZipReader;
-use crate::fs::{self, RootedPath, TempDir};
+use crate::fs::{self, ConfinedPath, TempDir};
 
 /// An archive that is still downloading to `path`, and whose tail is already in memory.
 #[derive(Debug)]
@@ -70,7 +70,7 @@ impl StreamedContents {
 
     /// Moves the files to `dest`, an empty or missing directory. Returns `None` if that is not
     /// possible, so that the archive has to be unpacked.
-    pub fn move_to(&self, dest: &RootedPath) -> Result<Option<&PackageContents>, ArchiveError> {
+    pub fn move_to(&self, dest: &ConfinedPath) -> Result<Option<&PackageContents>, ArchiveError> {
         let files = self.files.lock().take();
         let Some(files) = files else { return Ok(None) };
 

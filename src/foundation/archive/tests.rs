@@ -12,7 +12,7 @@ use crate::archive::h1::{hash_directory, hash_zip};
 use crate::archive::streaming::{StreamedContents, StreamingArchive};
 use crate::archive::unpack::{PackageContents, inspect, unpack};
 use crate::diagnostic::{Classify as _, ExitCode};
-use crate::fs::{RootedPath, UnsafePathReason};
+use crate::fs::{ConfinedPath, UnsafePathReason};
 
 const PLUGIN: &str = "terraform-provider-net_v1.0.0";
 
@@ -147,7 +147,7 @@ impl TestArchive {
 
     /// Checks that the archive gives the same contents, or none, if it is read while it arrives.
     fn unpack(&self) -> Result<PackageContents, ArchiveError> {
-        let unpacked = unpack(&self.path(), &RootedPath::new(self.target()), "net");
+        let unpacked = unpack(&self.path(), &ConfinedPath::new(self.target()), "net");
 
         let bytes = fs::read(self.path()).unwrap();
         let (streamed, files) = read_streaming(&bytes, &bytes, bytes.len() / 2);
@@ -156,9 +156,9 @@ impl TestArchive {
 
         if let Some(streamed) = streamed {
             let target = files.path().join("target");
-            streamed.move_to(&RootedPath::new(&target)).unwrap().unwrap();
+            streamed.move_to(&ConfinedPath::new(&target)).unwrap().unwrap();
             assert_eq!(hash_directory(&target).unwrap(), streamed.contents().h1_directory);
-            assert_eq!(streamed.move_to(&RootedPath::new(&target)).unwrap(), None, "only once");
+            assert_eq!(streamed.move_to(&ConfinedPath::new(&target)).unwrap(), None, "only once");
         }
 
         unpacked
@@ -196,7 +196,7 @@ fn read_streaming(
         tail: announced[announced.len() - tail_len..].to_vec().into(),
         download: DownloadState::default(),
     };
-    let staged = crate::fs::TempDir::create_beside(&RootedPath::new(&path)).unwrap();
+    let staged = crate::fs::TempDir::create_beside(&ConfinedPath::new(&path)).unwrap();
     let download = archive.download.clone();
 
     let read = std::thread::scope(|scope| {
@@ -565,8 +565,8 @@ fn rejects_invalid_and_truncated_archives() {
     }
 
     assert!(matches!(TestArchive::from_entries(&[]).expect_rejection(), ArchiveError::Empty));
-    let missing =
-        unpack(Path::new("/no/such/file"), &RootedPath::new("/no/such/target"), "net").unwrap_err();
+    let missing = unpack(Path::new("/no/such/file"), &ConfinedPath::new("/no/such/target"), "net")
+        .unwrap_err();
     assert_eq!(missing.exit_code(), ExitCode::Local);
 }
 
@@ -596,7 +596,7 @@ fn rejects_a_non_empty_target() {
     fs::create_dir(archive.target()).unwrap();
     fs::write(archive.target().join("stray"), "").unwrap();
 
-    let error = unpack(&archive.path(), &RootedPath::new(archive.target()), "net").unwrap_err();
+    let error = unpack(&archive.path(), &ConfinedPath::new(archive.target()), "net").unwrap_err();
 
     assert!(matches!(error, ArchiveError::DestinationNotEmpty { .. }));
     assert_eq!(error.exit_code(), ExitCode::Local);

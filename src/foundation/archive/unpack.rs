@@ -9,7 +9,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use crate::fs::{DiskError, RootedPath, create_new_file};
+use crate::fs::{ConfinedPath, DiskError, create_new_file};
 use crate::hash::{PackageHash, Sha256Digest};
 
 use crate::archive::error::ArchiveError;
@@ -56,13 +56,13 @@ pub(crate) fn inspect_archive(
 /// contain part of the package, so unpack into a temporary directory and rename it.
 ///
 /// Fails if [`inspect`] would refuse the archive, or `dest` is not empty or cannot be written.
-pub fn unpack(path: &Path, dest: &RootedPath, ty: &str) -> Result<PackageContents, ArchiveError> {
+pub fn unpack(path: &Path, dest: &ConfinedPath, ty: &str) -> Result<PackageContents, ArchiveError> {
     unpack_archive(&ZipReader::open(path)?, dest, ty)
 }
 
 pub(crate) fn unpack_archive(
     archive: &ZipReader,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
     ty: &str,
 ) -> Result<PackageContents, ArchiveError> {
     let layout = PackageLayout::from_archive(archive, ty)?;

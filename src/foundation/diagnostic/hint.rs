@@ -32,10 +32,10 @@ pub use hint;
 /// Plain text converts with `into`. Text with a [`Suggestion`] is built with `hint!`. A hint has no
 /// `Display`, because only `cli` can spell its commands.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct Hint(Vec<Part>);
+pub struct Hint(Vec<HintPart>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-enum Part {
+enum HintPart {
     Text(String),
     Command(Suggestions),
     /// Printed with commas.
@@ -56,19 +56,19 @@ impl Hint {
     /// Appends text.
     #[must_use]
     pub fn text(self, text: impl fmt::Display) -> Self {
-        self.with(Part::Text(text.to_string()))
+        self.with(HintPart::Text(text.to_string()))
     }
 
     /// Appends a command.
     #[must_use]
     pub fn command(self, command: impl Into<Suggestion>) -> Self {
-        self.with(Part::Command(Suggestions::from([(command.into(), BTreeSet::new())])))
+        self.with(HintPart::Command(Suggestions::from([(command.into(), BTreeSet::new())])))
     }
 
     /// Appends text that becomes a list if the hints of several errors differ only in it.
     #[must_use]
     pub fn item(self, text: impl Into<String>) -> Self {
-        self.with(Part::List(BTreeSet::from([text.into()])))
+        self.with(HintPart::List(BTreeSet::from([text.into()])))
     }
 
     /// Appends a clause after `; `.
@@ -87,7 +87,7 @@ impl Hint {
         clause.0.into_iter().fold(self.text(separator), Self::with)
     }
 
-    fn with(mut self, part: Part) -> Self {
+    fn with(mut self, part: HintPart) -> Self {
         self.0.push(part);
         self
     }
@@ -98,7 +98,7 @@ impl Hint {
         let names: BTreeSet<String> = names.into_iter().map(Into::into).collect();
 
         for part in &mut self.0 {
-            let Part::Command(suggestions) = part else { continue };
+            let HintPart::Command(suggestions) = part else { continue };
             for roots in suggestions.values_mut().filter(|roots| roots.is_empty()) {
                 roots.clone_from(&names);
             }
@@ -112,7 +112,7 @@ impl Hint {
         let mut indices = HashMap::new();
 
         for hint in hints {
-            let key: Vec<_> = hint.0.iter().map(Part::merge_key).collect();
+            let key: Vec<_> = hint.0.iter().map(HintPart::merge_key).collect();
             let index = *indices.entry(key).or_insert(merged.len());
 
             if let Some(first) = merged.get_mut(index) {
@@ -127,16 +127,16 @@ impl Hint {
     /// The text of the hint, in which `spell` writes the commands.
     pub fn render(&self, spell: impl Fn(&Suggestions) -> String) -> String {
         let texts = self.0.iter().map(|part| match part {
-            Part::Text(text) => text.clone(),
-            Part::Command(suggestions) => spell(suggestions),
-            Part::List(items) => Vec::from_iter(items.clone()).join(", "),
+            HintPart::Text(text) => text.clone(),
+            HintPart::Command(suggestions) => spell(suggestions),
+            HintPart::List(items) => Vec::from_iter(items.clone()).join(", "),
         });
         texts.collect()
     }
 
     /// The text of the hint; `None` if it has a [`Suggestion`].
     pub fn plain_text(&self) -> Option<String> {
-        let has_command = self.0.iter().any(|part| matches!(part, Part::Command(_)));
+        let has_command = self.0.iter().any(|part| matches!(part, HintPart::Command(_)));
         (!has_command).then(|| self.render(|_| String::new()))
     }
 
@@ -147,7 +147,7 @@ impl Hint {
     }
 }
 
-impl Part {
+impl HintPart {
     /// A value that is equal for the parts that [`Self::merge`] can combine.
     fn merge_key(&self) -> Self {
         match self {
@@ -175,7 +175,7 @@ impl Part {
 
 impl From<String> for Hint {
     fn from(text: String) -> Self {
-        Self(vec![Part::Text(text)])
+        Self(vec![HintPart::Text(text)])
     }
 }
 

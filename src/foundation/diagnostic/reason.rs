@@ -9,7 +9,7 @@ use crate::diagnostic::value::Diagnostic;
 pub struct Reason {
     /// Errors of the same kind are printed as one.
     pub kind: ReasonKind,
-    pub facts: Vec<Fact>,
+    pub facts: Vec<ReasonDetail>,
 }
 
 /// A cause that many packages and root modules can share.
@@ -48,7 +48,7 @@ pub struct RequestFailure {
 /// A statement about a package or a file, e.g. `` `acme/net` 1.0.0 does not match `~> 2.0` ``.
 /// Facts with a single value share a line if they differ only in that.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct Fact {
+pub struct ReasonDetail {
     pub subject: String,
     /// The value before the predicate, usually a version.
     pub version: Option<String>,
@@ -57,7 +57,7 @@ pub struct Fact {
     pub object: Option<String>,
 }
 
-impl Fact {
+impl ReasonDetail {
     /// A fact without values.
     pub fn new(subject: impl Into<String>, predicate: impl Into<String>) -> Self {
         Self { subject: subject.into(), predicate: predicate.into(), ..Self::default() }
@@ -76,7 +76,7 @@ impl Fact {
     }
 }
 
-impl fmt::Display for Fact {
+impl fmt::Display for ReasonDetail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.subject)?;
 
@@ -87,7 +87,7 @@ impl fmt::Display for Fact {
 
 impl ReasonKind {
     /// A reason of this kind.
-    pub fn with(self, facts: impl IntoIterator<Item = Fact>) -> Reason {
+    pub fn with(self, facts: impl IntoIterator<Item = ReasonDetail>) -> Reason {
         Reason { kind: self, facts: facts.into_iter().collect() }
     }
 }

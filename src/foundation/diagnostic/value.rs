@@ -36,8 +36,8 @@ struct Inner {
     problems: Vec<Problem>,
     snippet: Option<Snippet>,
     location: Option<Location>,
-    citation: Option<Citation>,
-    scope: Option<Scope>,
+    citation: Option<LocationStyle>,
+    scope: Option<ErrorScope>,
 }
 
 /// A position in a file.
@@ -64,7 +64,7 @@ impl Location {
 
 /// How a message ends with its location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Citation {
+pub enum LocationStyle {
     /// `message (main.tf:3)`
     Parentheses,
     /// ``message in `main.tf:3` ``
@@ -73,7 +73,7 @@ pub enum Citation {
 
 /// The part of a run that an error affects. The printer groups errors and completes hints by it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Scope {
+pub enum ErrorScope {
     /// One of several root modules.
     Root {
         /// The action that failed, e.g. `lock`.
@@ -148,7 +148,7 @@ impl Diagnostic {
     #[must_use]
     pub fn in_root(self, verb: &'static str, dir: Option<&str>) -> Self {
         let Some(dir) = dir else { return self };
-        let scope = Scope::Root { verb, dir: dir.to_owned() };
+        let scope = ErrorScope::Root { verb, dir: dir.to_owned() };
         self.context(format!("cannot {verb} the root module `{dir}`")).with_scope(scope)
     }
 
@@ -156,7 +156,11 @@ impl Diagnostic {
     #[must_use]
     pub fn about_roots<'d>(self, dirs: impl IntoIterator<Item = &'d String>) -> Self {
         let dirs: BTreeSet<_> = dirs.into_iter().cloned().collect();
-        if dirs.is_empty() { self } else { self.with_scope(Scope::Roots(Vec::from_iter(dirs))) }
+        if dirs.is_empty() {
+            self
+        } else {
+            self.with_scope(ErrorScope::Roots(Vec::from_iter(dirs)))
+        }
     }
 
     /// Adds a hint after the others.
@@ -240,7 +244,7 @@ impl Diagnostic {
 
     /// Sets the location, and ends the message with it.
     #[must_use]
-    pub fn citing(mut self, location: &Location, citation: Citation) -> Self {
+    pub fn citing(mut self, location: &Location, citation: LocationStyle) -> Self {
         self.0.citation = Some(citation);
         self.at(location)
     }
@@ -254,7 +258,7 @@ impl Diagnostic {
 
     /// Sets the part of the run that the error affects.
     #[must_use]
-    pub fn with_scope(mut self, scope: Scope) -> Self {
+    pub fn with_scope(mut self, scope: ErrorScope) -> Self {
         self.0.scope = Some(scope);
         self
     }
@@ -290,7 +294,7 @@ impl Diagnostic {
     }
 
     /// The scope of this message; a cause may have its own.
-    pub fn scope(&self) -> Option<&Scope> {
+    pub fn scope(&self) -> Option<&ErrorScope> {
         self.0.scope.as_ref()
     }
 
@@ -308,8 +312,8 @@ impl Diagnostic {
     pub fn message_citing(&self, locations: &str) -> String {
         let message = &self.0.message;
         match self.0.citation {
-            Some(Citation::Parentheses) => format!("{message} ({locations})"),
-            Some(Citation::In) => format!("{message} in `{locations}`"),
+            Some(LocationStyle::Parentheses) => format!("{message} ({locations})"),
+            Some(LocationStyle::In) => format!("{message} in `{locations}`"),
             None => message.clone(),
         }
     }
@@ -366,7 +370,7 @@ mod tests {
         let error = ExitCode::Remote.error("no response").caused_by(&cause).hint("try again");
         let location = Location::new("main.tf", 3);
 
-        let error = error.context("cannot install").citing(&location, Citation::Parentheses);
+        let error = error.context("cannot install").citing(&location, LocationStyle::Parentheses);
 
         assert_eq!(with_causes(&error), "cannot install (main.tf:3): no response: reset");
         assert_eq!(error.classify(), ExitCode::Remote.hint("try again"));

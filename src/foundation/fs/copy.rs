@@ -55,15 +55,15 @@ pub fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fs::path::rooted::RootedPath;
+    use crate::fs::path::rooted::ConfinedPath;
     use crate::fs::read_buffer::ReadBuffer;
 
     #[test]
     fn copied_bytes_have_the_digest_of_the_file() {
         let root = tempfile::tempdir().unwrap();
-        let from = RootedPath::new(root.path()).join("from");
+        let from = ConfinedPath::new(root.path()).join("from");
         std::fs::write(from.unchecked(), vec![7; ReadBuffer::DEFAULT_SIZE + 1]).unwrap();
-        let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
+        let temp = TempFile::create_beside(&ConfinedPath::new(root.path()).join("to")).unwrap();
 
         let (digest, size) = copy_hashed(from.unchecked(), temp.file()).unwrap();
 
@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn names_the_missing_source() {
         let root = tempfile::tempdir().unwrap();
-        let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
+        let temp = TempFile::create_beside(&ConfinedPath::new(root.path()).join("to")).unwrap();
 
         let error = copy_hashed(&root.path().join("none"), temp.file()).unwrap_err();
         assert_eq!(error.path, root.path().join("none"));
@@ -84,9 +84,9 @@ mod tests {
     #[test]
     fn temp_file_gets_the_content() {
         let root = tempfile::tempdir().unwrap();
-        let from = RootedPath::new(root.path()).join("from");
+        let from = ConfinedPath::new(root.path()).join("from");
         std::fs::write(from.unchecked(), "bytes").unwrap();
-        let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
+        let temp = TempFile::create_beside(&ConfinedPath::new(root.path()).join("to")).unwrap();
 
         copy_into(from.unchecked(), &temp).unwrap();
         assert_eq!(std::fs::read(temp.path()).unwrap(), b"bytes");

@@ -1,6 +1,6 @@
 //! File system access: atomic writes, locks, safe paths, and errors that name the path.
 //!
-//! - `path` confines access. Write through a [`RootedPath`], and read untrusted directories through
+//! - `path` confines access. Write through a [`ConfinedPath`], and read untrusted directories through
 //!   a [`ReadRoot`].
 //! - `atomic` writes files beside their target, and renames them.
 //! - `tree` walks, copies, hashes and removes directories.
@@ -18,7 +18,7 @@
 //! | a NUL byte truncates the name | [`SafePath`] refuses it |
 //! | an empty name makes the root itself the target | [`SafePath`] refuses it |
 //! | the name of a Windows device or stream | [`SafePath`] refuses it on Windows |
-//! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`RootedPath`], which refuses symlinks below its root |
+//! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`ConfinedPath`], which refuses symlinks below its root |
 //! | a symbolic link in place of a directory to delete | `remove_dir_all` removes the link, never its target |
 //! | endlessly nested directories exhaust the stack | `walk` does not recurse, and limits the depth |
 //! | a link in a downloaded tree points outside | [`ReadRoot`] does not read it |
@@ -57,7 +57,7 @@ pub use path::case::is_case_insensitive;
 pub use path::normalize::{normalize_path, relative_path};
 pub use path::read_root::{LinkedFile, ReadRoot, ReadRootError};
 pub use path::resolved::{ResolvedPath, real_path, resolve_links, to_slash_string};
-pub use path::rooted::RootedPath;
+pub use path::rooted::ConfinedPath;
 pub use path::safe::{SafePath, UnsafePathReason};
 pub use read::{open_file, read_capped};
 pub(crate) use read_buffer::AlignedReader;

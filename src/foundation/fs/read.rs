@@ -72,13 +72,13 @@ mod tests {
         use crate::fs::atomic::temp::TempFile;
         use crate::fs::copy::copy_hashed;
         use crate::fs::digest::sha256_file;
-        use crate::fs::path::rooted::RootedPath;
+        use crate::fs::path::rooted::ConfinedPath;
 
         let from = tempfile::tempdir().unwrap();
         let to = tempfile::tempdir().unwrap();
         let link = from.path().join("link");
         std::os::unix::fs::symlink("/proc/version", &link).unwrap();
-        let copy = TempFile::create_beside(&RootedPath::new(to.path()).join("a")).unwrap();
+        let copy = TempFile::create_beside(&ConfinedPath::new(to.path()).join("a")).unwrap();
 
         assert_eq!(copy_hashed(&link, copy.file()).unwrap(), (sha256_file(&link).unwrap(), 0));
         assert_eq!(read_capped(&link, 1).unwrap(), b"");

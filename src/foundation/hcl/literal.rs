@@ -8,9 +8,9 @@ use crate::hcl::structure::scan;
 
 /// The byte range of each argument's expression in a file, keyed by the line of the argument's
 /// name. Lines are counted from 1.
-pub struct Arguments(BTreeMap<usize, Range<usize>>);
+pub struct ArgumentSpans(BTreeMap<usize, Range<usize>>);
 
-impl Arguments {
+impl ArgumentSpans {
     /// Finds the arguments in the text `file`, including those in blocks; none if it is invalid.
     /// The text may start with a byte order mark.
     pub fn scan(file: &str) -> Self {

@@ -11,11 +11,11 @@ use parking_lot::Mutex as SyncMutex;
 use tokio::sync::{Mutex, MutexGuard};
 
 type ShowProgress = Box<dyn Fn(bool) + Send + Sync>;
-type Restore = Box<dyn Fn() + Send>;
+type RestoreTerminal = Box<dyn Fn() + Send>;
 
 static TERMINAL: OnceLock<Mutex<ShowProgress>> = OnceLock::new();
 /// Set while a prompt may be open.
-static RESTORE: SyncMutex<Option<Restore>> = SyncMutex::new(None);
+static RESTORE: SyncMutex<Option<RestoreTerminal>> = SyncMutex::new(None);
 
 /// Exclusive use of the terminal. Progress bars are hidden until it is dropped. Dropping it also
 /// restores the terminal's settings, for a child process that was killed at its prompt.
@@ -79,7 +79,7 @@ pub fn restore_terminal() {
 
 /// In the background, the settings belong to another program.
 #[cfg(unix)]
-fn read_settings() -> Option<Restore> {
+fn read_settings() -> Option<RestoreTerminal> {
     use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
 
     if !is_in_foreground() {
@@ -98,7 +98,7 @@ fn read_settings() -> Option<Restore> {
 
 /// Shells on this system set the console up again themselves.
 #[cfg(not(unix))]
-fn read_settings() -> Option<Restore> {
+fn read_settings() -> Option<RestoreTerminal> {
     None
 }
 

@@ -10,7 +10,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::task::spawn_blocking;
 use tracing::Span;
 
-use crate::task::waiting::Waiting;
+use crate::task::waiting::WaitGuard;
 
 /// Runs `work` on the blocking pool, in the current span. A panic in it is passed on: it is a bug,
 /// and hiding it would produce a wrong result.
@@ -99,6 +99,6 @@ where
 {
     // The semaphore is never closed.
     let _permit = CPU_PERMITS.acquire().await;
-    let _waiting = Waiting::new("reading packages");
+    let _waiting = WaitGuard::new("reading packages");
     run_blocking(work).await
 }

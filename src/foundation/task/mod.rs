@@ -19,4 +19,4 @@ pub use parallel::parallel_map;
 pub use poll::poll_until_ready;
 pub(crate) use poll::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 pub use single_flight_cache::SingleFlightCache;
-pub use waiting::Waiting;
+pub use waiting::WaitGuard;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::task::run_blocking;
-use crate::task::waiting::Waiting;
+use crate::task::waiting::WaitGuard;
 
 /// How often to check. A blocking wait in the system could not be interrupted.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -21,7 +21,7 @@ where
     E: Send + 'static,
     L: FnOnce() -> Result<Option<T>, E> + Send + 'static,
 {
-    let _waiting = Waiting::new("waiting for another process");
+    let _waiting = WaitGuard::new("waiting for another process");
     for _ in 0..POLLS_BEFORE_NOTICE {
         if let Some(value) = run_blocking(poll()).await? {
             return Ok(value);

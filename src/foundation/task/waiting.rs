@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-static WAITS: Mutex<BTreeMap<(Rank, u64), (Instant, String)>> = Mutex::new(BTreeMap::new());
+static WAITS: Mutex<BTreeMap<(WaitPriority, u64), (Instant, String)>> = Mutex::new(BTreeMap::new());
 
 /// Which wait is shown if there are several, the first one first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Rank {
+enum WaitPriority {
     Retry,
     Other,
 }
@@ -20,20 +20,20 @@ enum Rank {
 /// Records what the program is waiting for, until it is dropped. [`Self::longest`] reports it.
 #[derive(Debug)]
 #[must_use]
-pub struct Waiting((Rank, u64));
+pub struct WaitGuard((WaitPriority, u64));
 
-impl Waiting {
+impl WaitGuard {
     /// Starts a wait. `text` is a phrase without secrets, such as `waiting for example.com`.
     pub fn new(text: impl Into<String>) -> Self {
-        Self::start(Rank::Other, text.into())
+        Self::start(WaitPriority::Other, text.into())
     }
 
     /// A wait that is shown before all others.
     pub fn for_retry(text: String) -> Self {
-        Self::start(Rank::Retry, text)
+        Self::start(WaitPriority::Retry, text)
     }
 
-    fn start(rank: Rank, text: String) -> Self {
+    fn start(rank: WaitPriority, text: String) -> Self {
         static NEXT: AtomicU64 = AtomicU64::new(0);
 
         let key = (rank, NEXT.fetch_add(1, Ordering::Relaxed));
@@ -48,7 +48,7 @@ impl Waiting {
     }
 }
 
-impl Drop for Waiting {
+impl Drop for WaitGuard {
     fn drop(&mut self) {
         WAITS.lock().remove(&self.0);
     }

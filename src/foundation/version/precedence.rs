@@ -20,12 +20,12 @@ pub(super) fn compare_prereleases(one: &str, other: &str) -> Ordering {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct SortKey<'t> {
     has_more: bool,
-    part: Part<'t>,
+    part: PrereleasePart<'t>,
 }
 
 /// Numbers are lower than words, and are compared by length, then as text.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Part<'t> {
+enum PrereleasePart<'t> {
     Number(usize, &'t str),
     Alphanumeric(&'t str),
 }
@@ -38,11 +38,11 @@ fn sort_keys(text: &str) -> impl Iterator<Item = SortKey<'_>> {
     })
 }
 
-fn classify(part: &str) -> Part<'_> {
+fn classify(part: &str) -> PrereleasePart<'_> {
     if !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()) {
-        Part::Number(part.len(), part)
+        PrereleasePart::Number(part.len(), part)
     } else {
-        Part::Alphanumeric(part)
+        PrereleasePart::Alphanumeric(part)
     }
 }
 

@@ -7,7 +7,7 @@ use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
-use provender_packages::provider::{Necessity, VersionLimit};
+use provender_packages::provider::{RequirementKind, VersionLimit};
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
 use provender_settings::{
@@ -16,17 +16,17 @@ use provender_settings::{
 
 use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
 use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
-use crate::add::update::Update;
+use crate::add::update::MirrorUpdate;
 use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
 use crate::providers::mirrored_platforms;
 use crate::wanted::{
-    NameSource, NamedPackages, StoredNames, TargetGroup, TargetGroups, Wanted, WantedOptions,
-    suggest_direct,
+    MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
+    TargetGroups, suggest_direct,
 };
 use crate::{
-    Destination, Excuse, LockFileRule, Mirror, MirrorContext, PackageName, Remainder, Targets,
-    UpdateMode, UpdateReport,
+    Destination, LockFileRule, Mirror, MirrorContext, MirrorTargets, OmissionReason,
+    OmittedPackages, PackageName, UpdateMode, UpdateReport,
 };
 
 pub(crate) const COPY_HINT: &str =
@@ -36,7 +36,7 @@ pub(crate) const COPY_HINT: &str =
 #[derive(Debug)]
 pub struct AddRequest<'a> {
     pub destination: Destination<'a>,
-    pub targets: Targets<'a>,
+    pub targets: MirrorTargets<'a>,
     pub limit: VersionLimit,
     pub prereleases: Prereleases,
     pub lock_files: LockFileRule,
@@ -78,7 +78,7 @@ pub async fn add(
 /// The groups of `targets`. They may be empty only if there are rules to record in an existing mirror.
 async fn find_groups<'a>(
     context: &RunContext<'a>,
-    targets: Targets<'a>,
+    targets: MirrorTargets<'a>,
     mirror: &Mirror,
 ) -> Result<TargetGroups<'a>, Diagnostic> {
     let all = targets.groups(context).await?;
@@ -126,7 +126,7 @@ impl AddRequest<'_> {
         let policy = context.for_mirroring().policy();
         let policy = PolicyRun::start(mirror, policy, mode.write_mode()).await?;
 
-        let mut update = Update::from_adoption(adoption);
+        let mut update = MirrorUpdate::from_adoption(adoption);
         update.summary.failures.extend(all.gaps.iter().cloned());
 
         let from = context.settings.source_mirror().map(|from| StoredNames::new(context, from));
@@ -164,7 +164,7 @@ impl AddRequest<'_> {
         from: Option<&StoredNames<'_>>,
         mirror: &Mirror,
         selection: &PackageSelection,
-        update: &mut Update,
+        update: &mut MirrorUpdate,
     ) -> Result<(), Diagnostic> {
         let context = &group.context;
         let options = self.wanted_options(context);
@@ -179,13 +179,14 @@ impl AddRequest<'_> {
         let origins = &writer.clients.modules;
         let offered = OfferedVersions::ListedOrPruned;
         let run = ModuleRun::new(origins, mirror, offered, &*reporter, &module_options);
-        let mut wanted = Box::pin(Wanted::find(group, named.clone(), options, run)).await;
+        let mut wanted =
+            Box::pin(MirrorRequirements::find(group, named.clone(), options, run)).await;
 
         update.remainder.merge(omitted_packages(&wanted, &named, options));
         if !reads_registries(context) && !self.targets.providers_only {
             update
                 .remainder
-                .hint(Excuse::Filtered, format!("`--from` takes no modules; {COPY_HINT}"));
+                .hint(OmissionReason::Filtered, format!("`--from` takes no modules; {COPY_HINT}"));
         }
 
         record_matches(&named, update);
@@ -210,8 +211,8 @@ impl AddRequest<'_> {
         Ok(())
     }
 
-    fn wanted_options(&self, context: &RunContext<'_>) -> WantedOptions {
-        WantedOptions {
+    fn wanted_options(&self, context: &RunContext<'_>) -> RequirementOptions {
+        RequirementOptions {
             verb: "mirror",
             limit: self.limit,
             prereleases: self.prereleases,
@@ -231,7 +232,11 @@ impl AddRequest<'_> {
 }
 
 /// The error for a refused release. Its hints select the root modules that lock it.
-fn refusal_error(refused: BlockedRelease, roots: &[NamedRoot], wanted: &Wanted<'_>) -> Diagnostic {
+fn refusal_error(
+    refused: BlockedRelease,
+    roots: &[NamedRoot],
+    wanted: &MirrorRequirements<'_>,
+) -> Diagnostic {
     let mut dirs = BTreeSet::new();
     for required in &wanted.providers {
         if let Some(locked) = &required.previous
@@ -247,18 +252,18 @@ fn refusal_error(refused: BlockedRelease, roots: &[NamedRoot], wanted: &Wanted<'
 }
 
 /// Counts the matches of patterns, and excuses those that the listing rules out.
-fn record_matches(named: &NamedPackages, update: &mut Update) {
+fn record_matches(named: &NamedPackages, update: &mut MirrorUpdate) {
     update.patterns.extend(named.patterns.iter().cloned());
 
     let providers =
-        named.providers.iter().filter(|required| required.necessity == Necessity::Matched);
+        named.providers.iter().filter(|required| required.necessity == RequirementKind::Matched);
     update.matched.extend(providers.map(|required| required.addr.to_string()));
 
     let modules = named.modules.iter().filter(|module| module.is_matched);
     update.matched.extend(modules.map(|module| module.request.addr.to_string()));
 
     for (addresses, excuse) in
-        [(&named.blocked, Excuse::Blocked), (&named.built_in, Excuse::BuiltIn)]
+        [(&named.blocked, OmissionReason::Blocked), (&named.built_in, OmissionReason::BuiltIn)]
     {
         update.matched.extend(addresses.iter().cloned());
         update.remainder.excuse_addresses(addresses, excuse);
@@ -267,26 +272,26 @@ fn record_matches(named: &NamedPackages, update: &mut Update) {
 
 /// The modules on this machine's disk, and the packages that `direct` or the options leave out.
 fn omitted_packages(
-    wanted: &Wanted<'_>,
+    wanted: &MirrorRequirements<'_>,
     named: &NamedPackages,
-    options: WantedOptions,
-) -> Remainder {
-    let mut remainder = Remainder::default();
+    options: RequirementOptions,
+) -> OmittedPackages {
+    let mut remainder = OmittedPackages::default();
     for local in wanted.modules.outcomes.iter().filter(|row| row.action == Action::Skipped) {
-        remainder.excuse(PackageName::new(&local.source), Excuse::Local);
+        remainder.excuse(PackageName::new(&local.source), OmissionReason::Local);
     }
 
     for name in &wanted.direct {
-        remainder.excuse(PackageName::new(name), Excuse::Direct);
+        remainder.excuse(PackageName::new(name), OmissionReason::Direct);
     }
     for addr in &named.filtered {
-        remainder.excuse(PackageName::new(addr), Excuse::Filtered);
+        remainder.excuse(PackageName::new(addr), OmissionReason::Filtered);
     }
     if options.providers_only {
         for (_, ResolvedCall { call, version, .. }) in &wanted.calls {
             let version = version.as_ref().map(ToString::to_string);
             let name = PackageName { version, ..PackageName::new(call.source.redacted()) };
-            remainder.excuse(name, Excuse::Filtered);
+            remainder.excuse(name, OmissionReason::Filtered);
         }
     }
 
@@ -294,7 +299,10 @@ fn omitted_packages(
 }
 
 /// The gaps, and the outcomes of the modules.
-fn take_module_results(wanted: &mut Wanted<'_>, options: WantedOptions) -> Summary {
+fn take_module_results(
+    wanted: &mut MirrorRequirements<'_>,
+    options: RequirementOptions,
+) -> Summary {
     let mut summary = Summary::default();
     summary.failures.extend(wanted.gap_errors(options));
     summary.failures.extend(wanted.modules.unselected.drain(..).map(|(_, error)| error));

@@ -6,13 +6,13 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{Clients, FetchRules, IgnoredSettings, MirrorAccess, RunContext};
 use provender_packages::provider::{
-    PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy, add_signers,
+    PlatformChoice, ProviderDownloader, ProviderRequirement, SignaturePolicy, add_signers,
 };
 use provender_packages::report::Reporter;
 use provender_protocols::signature::KnownSigners;
 
-use crate::add::update::Update;
-use crate::providers::{MirroredProviders, PresentCheck, ProviderMirror, ProviderOptions};
+use crate::add::update::MirrorUpdate;
+use crate::providers::{ExistingPackageCheck, MirroredProviders, ProviderMirror, ProviderOptions};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, UpdateReport, open_mirror};
 
@@ -27,7 +27,7 @@ pub struct Destination<'a> {
     pub keys_file: Option<&'a Path>,
     pub overwrite: Overwrite,
     /// How closely to check the providers that it has.
-    pub check: PresentCheck,
+    pub check: ExistingPackageCheck,
     pub mode: UpdateMode,
 }
 
@@ -82,13 +82,13 @@ impl Destination<'_> {
                 .note("note: found nothing new to adopt, and no root module or address to mirror");
         }
 
-        Some(Update::from_adoption(adoption).into_report(&mirror, self.mode).await)
+        Some(MirrorUpdate::from_adoption(adoption).into_report(&mirror, self.mode).await)
     }
 
     fn fetch_rules(&self) -> FetchRules<'static> {
         if self.new_keys == NewKeyPolicy::Accept
             || self.overwrite == Overwrite::Replace
-            || self.check == PresentCheck::Bytes
+            || self.check == ExistingPackageCheck::Bytes
         {
             FetchRules { ignored_settings: IgnoredSettings::FromServers, ..FetchRules::MIRROR }
         } else {
@@ -128,7 +128,7 @@ impl<'a> ProviderWriter<'a> {
         let Self { context, destination, mirror, trust, clients } = self;
 
         let cache = context.existing_cache();
-        let fetcher = &ProviderFetcher {
+        let fetcher = &ProviderDownloader {
             signatures: destination.signatures,
             ..clients.fetcher(reporter, cache.as_ref())
         };

@@ -11,8 +11,8 @@ use provender_settings::BlockedRelease;
 
 use crate::policy::skipped_entry;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, EntryId, Excuse, IndexCheck, Mirror, PackageName,
-    Remainder, Status,
+    Catalog, CatalogId, CatalogSnapshot, EntryId, IndexCheck, Mirror, OmissionReason,
+    OmittedPackages, PackageName, Status,
 };
 
 /// How many catalogs are read at once.
@@ -20,7 +20,7 @@ const READ_AHEAD: usize = 8;
 
 /// What a run has selected or passed over, by catalog.
 #[derive(Default)]
-pub(crate) struct Selected(BTreeMap<CatalogId, SelectedEntries>);
+pub(crate) struct SelectedByCatalog(BTreeMap<CatalogId, SelectedEntries>);
 
 #[derive(Default)]
 struct SelectedEntries {
@@ -32,13 +32,13 @@ struct SelectedEntries {
 
 /// What decides whether a selected package may be absent.
 #[derive(Clone, Copy)]
-pub(crate) struct RunState {
+pub(crate) struct OmissionContext {
     pub(crate) mode: WriteMode,
     /// Whether errors already say what the mirror lacks.
     pub(crate) has_failed: bool,
 }
 
-impl Selected {
+impl SelectedByCatalog {
     pub(crate) fn add_package(&mut self, PackageId { addr, version, platform }: PackageId) {
         let entries = self.0.entry(CatalogId::Provider(addr)).or_default();
         entries.taken.entry(EntryId::Provider(version)).or_default().insert(Some(platform));
@@ -66,9 +66,9 @@ impl Selected {
     pub(crate) async fn subtract(
         &self,
         mirror: &Mirror,
-        run: RunState,
-    ) -> Result<Remainder, Diagnostic> {
-        let mut remainder = Remainder::default();
+        run: OmissionContext,
+    ) -> Result<OmittedPackages, Diagnostic> {
+        let mut remainder = OmittedPackages::default();
 
         let mut catalogs = self.read(mirror);
         while let Some(result) = catalogs.next().await {
@@ -116,20 +116,20 @@ impl Selected {
 }
 
 impl SelectedEntries {
-    fn excuse_skipped(&self, catalog: &Catalog, remainder: &mut Remainder) {
+    fn excuse_skipped(&self, catalog: &Catalog, remainder: &mut OmittedPackages) {
         for (id, status) in &self.skipped {
             let name = PackageName::for_entry(catalog, id);
             let is_listed = catalog.get(id).is_some_and(|entry| entry.status.is_listed());
 
             if catalog.is_deleted(id) {
-                remainder.excuse(name, Excuse::Deleted);
+                remainder.excuse(name, OmissionReason::Deleted);
             } else if !is_listed && !self.taken.contains_key(id) {
                 remainder.excuse_status(name, status);
             }
         }
     }
 
-    fn fail_unlisted(&self, catalog: &Catalog, remainder: &mut Remainder) {
+    fn fail_unlisted(&self, catalog: &Catalog, remainder: &mut OmittedPackages) {
         for (id, platform) in self.unlisted(catalog) {
             let name =
                 PackageName { platform: platform.cloned(), ..PackageName::for_entry(catalog, id) };
@@ -185,7 +185,7 @@ mod tests {
             let mut catalog = Catalog::new("modules/example.com/acme/vpc/aws".parse().unwrap());
             catalog.insert(from_value(entry.clone()).unwrap());
 
-            let mut remainder = Remainder::default();
+            let mut remainder = OmittedPackages::default();
             selected.fail_unlisted(&catalog, &mut remainder);
             assert_eq!(remainder.errors().count(), errors, "{entry}");
         }

@@ -8,10 +8,10 @@ use provender_foundation::address::PackagePattern;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{Action, Summary, WriteMode};
 
-use crate::add::subtraction::{RunState, Selected};
+use crate::add::subtraction::{OmissionContext, SelectedByCatalog};
 use crate::adopt::{AdoptedProvider, Adoption};
 use crate::providers::MirroredProviders;
-use crate::{Excuse, MatchCount, Mirror, Remainder};
+use crate::{MatchCount, Mirror, OmissionReason, OmittedPackages};
 
 /// Whether a command changes the mirror, or only reports what it would change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,8 +40,8 @@ pub struct UpdateReport {
     pub adopted: Vec<AdoptedProvider>,
     #[serde(flatten)]
     pub summary: Summary,
-    #[serde(skip_serializing_if = "Remainder::is_empty")]
-    pub remainder: Remainder,
+    #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
+    pub remainder: OmittedPackages,
     /// `None` if no pattern has a match.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub matches: Option<MatchCount>,
@@ -55,11 +55,11 @@ pub struct UpdateReport {
 
 /// The results of a run so far.
 #[derive(Default)]
-pub(crate) struct Update {
+pub(crate) struct MirrorUpdate {
     pub(crate) summary: Summary,
-    pub(crate) remainder: Remainder,
+    pub(crate) remainder: OmittedPackages,
     adopted: Vec<AdoptedProvider>,
-    pub(super) selected: Selected,
+    pub(super) selected: SelectedByCatalog,
     /// The addresses that patterns have matched.
     pub(super) matched: BTreeSet<String>,
     /// Each pattern with the addresses that its source offers.
@@ -68,15 +68,15 @@ pub(crate) struct Update {
     pub(crate) changes_status: bool,
 }
 
-impl Update {
+impl MirrorUpdate {
     pub(crate) fn from_adoption(adoption: Adoption) -> Self {
         let summary = Summary { failures: adoption.failures, ..Summary::default() };
         Self { summary, adopted: adoption.providers, ..Self::default() }
     }
 
     /// The results of an importer, which reports only the statuses that it changes.
-    pub(crate) fn from_transfer(summary: Summary, remainder: Remainder) -> Self {
-        let mut selected = Selected::default();
+    pub(crate) fn from_transfer(summary: Summary, remainder: OmittedPackages) -> Self {
+        let mut selected = SelectedByCatalog::default();
         for kept in summary.packages.iter().filter(|row| row.action == Action::Kept) {
             selected.add_package(kept.id.clone());
         }
@@ -91,7 +91,7 @@ impl Update {
         self.remainder.merge(remainder);
         for skipped in summary.packages.iter().filter(|row| row.action == Action::Skipped) {
             selected.remove(&skipped.id);
-            self.remainder.excuse(&skipped.id, Excuse::Unpublished);
+            self.remainder.excuse(&skipped.id, OmissionReason::Unpublished);
         }
 
         for id in selected {
@@ -102,7 +102,7 @@ impl Update {
 
     /// Adds what the run has selected or passed over, and the mirror does not list, to the remainder.
     pub(super) async fn subtract(&mut self, mirror: &Mirror, mode: WriteMode) {
-        let run = RunState { mode, has_failed: self.has_failed() };
+        let run = OmissionContext { mode, has_failed: self.has_failed() };
 
         match self.selected.subtract(mirror, run).await {
             Ok(remainder) => self.remainder.merge(remainder),

@@ -15,14 +15,14 @@ use provender_protocols::signature::Verdict;
 
 use crate::adopt::misplaced_hashes::is_misplaced;
 use crate::adopt::survey::{ListedArchive, unread_file};
-use crate::adopt::{Layout, Survey, UnindexedPackage};
+use crate::adopt::{Layout, MirrorScan, UnindexedPackage};
 use crate::backend::LocalCopy;
 use crate::catalog::{ProviderPackage, ProviderRelease, contradicts};
 use crate::providers::find_package;
 use crate::verify::ArchiveHashes;
 use crate::{
-    Catalog, CatalogSnapshot, Contents, Entry, EntryId, EntryOrigin, Mirror, MirrorPath, Overwrite,
-    Status,
+    Catalog, CatalogSnapshot, Entry, EntryContents, EntryId, EntryOrigin, Mirror, MirrorPath,
+    Overwrite, Status,
 };
 
 /// The fewest packages for which the catalog is written before the end.
@@ -38,7 +38,7 @@ pub(crate) struct ReadArchive {
 }
 
 /// The result of reading a file, or why it is not a valid package.
-type Inspected<T> = Result<T, String>;
+type InspectedArchive<T> = Result<T, String>;
 
 impl ReadArchive {
     pub(super) fn matches_index(&self) -> bool {
@@ -58,7 +58,7 @@ impl Mirror {
     /// of its work. Publishes nothing. Returns the errors.
     pub(super) async fn store(
         &self,
-        survey: &Survey,
+        survey: &MirrorScan,
         snapshot: &mut CatalogSnapshot,
         reporter: &dyn Reporter,
         jobs: usize,
@@ -101,7 +101,7 @@ impl Mirror {
     /// Returns the errors for the packages that contradict the catalog.
     async fn commit(
         &self,
-        survey: &Survey,
+        survey: &MirrorScan,
         snapshot: &mut CatalogSnapshot,
         archives: &[ReadArchive],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
@@ -112,7 +112,7 @@ impl Mirror {
     /// Adds `archives`, and the packages of `survey` that need no reading. Returns the errors.
     pub(crate) fn add(
         &self,
-        survey: &Survey,
+        survey: &MirrorScan,
         archives: &[ReadArchive],
         catalog: &mut Catalog,
     ) -> Vec<Diagnostic> {
@@ -141,7 +141,7 @@ impl Mirror {
     /// An archive that another writer has moved since the survey yields `None`.
     pub(super) fn read_archives<'a>(
         &'a self,
-        survey: &Survey,
+        survey: &MirrorScan,
         reporter: &'a dyn Reporter,
         jobs: usize,
     ) -> BoxStream<'a, Result<Option<ReadArchive>, Diagnostic>> {
@@ -174,7 +174,7 @@ impl Mirror {
     pub(crate) async fn inspect_archive(
         &self,
         archive: ListedArchive,
-    ) -> Result<Inspected<ReadArchive>, Diagnostic> {
+    ) -> Result<InspectedArchive<ReadArchive>, Diagnostic> {
         let ListedArchive { id, path, foreign_name, size, hashes } = archive;
 
         let copy = self.backend().fetch(&unread_file(&id, path.clone(), size)).await?;
@@ -208,7 +208,7 @@ impl Mirror {
     }
 }
 
-impl Survey {
+impl MirrorScan {
     /// Adds the external archives, and lists the restored versions again.
     pub(super) fn add_unread(&self, catalog: &mut Catalog) {
         for (id, external) in &self.external {
@@ -234,7 +234,7 @@ impl Survey {
 async fn inspect(
     id: &PackageId,
     copy: LocalCopy,
-) -> Result<Inspected<ProviderPackage>, Diagnostic> {
+) -> Result<InspectedArchive<ProviderPackage>, Diagnostic> {
     let id = id.clone();
 
     run_cpu_bound(move || {
@@ -274,7 +274,7 @@ pub(super) fn add_package(
     let is_new = find_package(catalog, id).is_none();
     let mut release = ProviderRelease::new(id.version.clone());
     release.packages.insert(id.platform.clone(), package.clone());
-    catalog.merge(Contents::Provider(release), Overwrite::Refuse)?;
+    catalog.merge(EntryContents::Provider(release), Overwrite::Refuse)?;
 
     let entry = entry_for(catalog, id);
     if is_new {
@@ -292,7 +292,7 @@ pub(super) fn add_package(
 /// The entry of a package's version, which is created if necessary. `None` if a catalog cannot have
 /// this version.
 pub(super) fn entry_for<'c>(catalog: &'c mut Catalog, id: &PackageId) -> Option<&'c mut Entry> {
-    let entry = Entry::new(Contents::Provider(ProviderRelease::new(id.version.clone())));
+    let entry = Entry::new(EntryContents::Provider(ProviderRelease::new(id.version.clone())));
     let entry_id = entry.id();
     if catalog.get(&entry_id).is_none() && entry.contents.validate(&catalog.id).is_ok() {
         catalog.insert(entry);

@@ -7,7 +7,7 @@ use futures_util::{StreamExt, stream};
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, with_causes};
 
-use crate::adopt::survey::Survey;
+use crate::adopt::survey::MirrorScan;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::catalog::UPGRADE_HINT;
 use crate::layout::CATALOGS_DIR;
@@ -15,7 +15,7 @@ use crate::{CatalogId, Mirror, MirrorPath};
 
 /// Where a mirror has packages.
 #[derive(Debug, Default)]
-pub(crate) struct Inventory {
+pub(crate) struct MirrorInventory {
     pub(crate) catalogs: BTreeSet<CatalogId>,
     /// With or without a catalog, and in every spelling that the tools accept (facts/providers 6.3).
     pub(crate) provider_dirs: BTreeMap<CatalogId, Vec<MirrorPath>>,
@@ -28,7 +28,7 @@ pub(crate) struct Inventory {
 }
 
 impl Mirror {
-    pub(crate) async fn inventory(&self) -> Result<Inventory, Diagnostic> {
+    pub(crate) async fn inventory(&self) -> Result<MirrorInventory, Diagnostic> {
         let mut inventory = self.find_provider_dirs().await?;
         self.add_catalogs(&mut inventory).await?;
         Ok(inventory)
@@ -37,10 +37,10 @@ impl Mirror {
     /// The inventory of a location that a command reads.
     ///
     /// Fails if it has no catalog, index or package, like a disk that is not mounted.
-    pub(crate) async fn existing_inventory(&self) -> Result<Inventory, Diagnostic> {
+    pub(crate) async fn existing_inventory(&self) -> Result<MirrorInventory, Diagnostic> {
         let inventory = self.inventory().await?;
         if !inventory.later_kinds.is_empty()
-            || self.has_any(&inventory, Survey::is_provider).await?
+            || self.has_any(&inventory, MirrorScan::is_provider).await?
         {
             return Ok(inventory);
         }
@@ -51,14 +51,14 @@ impl Mirror {
 
     /// Whether the location is certainly a mirror. Files that cannot be parsed do not count.
     pub(crate) async fn has_packages(&self) -> Result<bool, Diagnostic> {
-        self.has_any(&self.inventory().await?, Survey::has_package_files).await
+        self.has_any(&self.inventory().await?, MirrorScan::has_package_files).await
     }
 
     /// Whether there is a catalog, or a directory that `is_provider`.
     async fn has_any(
         &self,
-        inventory: &Inventory,
-        is_provider: fn(&Survey) -> bool,
+        inventory: &MirrorInventory,
+        is_provider: fn(&MirrorScan) -> bool,
     ) -> Result<bool, Diagnostic> {
         if !inventory.catalogs.is_empty() {
             return Ok(true);
@@ -90,7 +90,10 @@ impl Mirror {
         }
     }
 
-    pub(super) async fn add_catalogs(&self, inventory: &mut Inventory) -> Result<(), Diagnostic> {
+    pub(super) async fn add_catalogs(
+        &self,
+        inventory: &mut MirrorInventory,
+    ) -> Result<(), Diagnostic> {
         for path in self.backend().catalog_paths().await? {
             if let Some(id) = CatalogId::from_path(&path) {
                 inventory.catalogs.insert(id);
@@ -103,7 +106,7 @@ impl Mirror {
     }
 
     /// An inventory without catalogs.
-    pub(super) async fn find_provider_dirs(&self) -> Result<Inventory, Diagnostic> {
+    pub(super) async fn find_provider_dirs(&self) -> Result<MirrorInventory, Diagnostic> {
         let is_host = |name: &String| {
             provider_in(&format!("{name}/namespace/type")).is_some()
                 && !CatalogId::OTHER_DIRS.contains(&name.as_str())
@@ -113,7 +116,7 @@ impl Mirror {
         };
 
         let root = self.backend().list_dir(None).await?;
-        let mut inventory = Inventory::default();
+        let mut inventory = MirrorInventory::default();
         for link in hosts(root.linked_dirs) {
             inventory.links.insert(link.clone(), self.backend().display_path(&link));
         }
@@ -131,7 +134,7 @@ impl Mirror {
     async fn subdirectories(
         &self,
         dirs: Vec<MirrorPath>,
-        inventory: &mut Inventory,
+        inventory: &mut MirrorInventory,
     ) -> Vec<MirrorPath> {
         let list = |dir: MirrorPath| async move {
             let listing = self.backend().list_dir(Some(&dir)).await;
@@ -163,7 +166,7 @@ impl Mirror {
     }
 }
 
-impl Inventory {
+impl MirrorInventory {
     /// The ids of all catalogs, and of the providers that have only a directory. Sorted.
     pub(crate) fn ids(&self) -> Vec<CatalogId> {
         let ids: BTreeSet<_> = self.catalogs.iter().chain(self.provider_dirs.keys()).collect();

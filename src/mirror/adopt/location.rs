@@ -5,7 +5,7 @@ use url::Url;
 
 use provender_foundation::address::{PackageId, parse_packed_name};
 
-use crate::catalog::ForeignName;
+use crate::catalog::ForeignArchiveName;
 use crate::layout::{MirrorPath, archive_name};
 
 /// Stands for the unknown URL of the mirror. No relative address can guess its path.
@@ -30,7 +30,7 @@ pub(crate) fn archive_path(dir: &MirrorPath, url: &str) -> Option<MirrorPath> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ArchiveName {
     Standard,
-    Foreign(ForeignName),
+    Foreign(ForeignArchiveName),
 }
 
 impl ArchiveName {
@@ -48,10 +48,10 @@ impl ArchiveName {
             return None;
         }
 
-        ForeignName::try_from(name.to_owned()).ok().map(Self::Foreign)
+        ForeignArchiveName::try_from(name.to_owned()).ok().map(Self::Foreign)
     }
 
-    pub(super) fn into_foreign(self) -> Option<ForeignName> {
+    pub(super) fn into_foreign(self) -> Option<ForeignArchiveName> {
         match self {
             Self::Standard => None,
             Self::Foreign(name) => Some(name),

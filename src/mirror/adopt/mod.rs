@@ -35,12 +35,12 @@ use futures_util::future::BoxFuture;
 use serde::Serialize;
 
 pub(crate) use archives::ReadArchive;
-pub(crate) use inventory::Inventory;
+pub(crate) use inventory::MirrorInventory;
 pub(crate) use location::archive_path;
 pub(crate) use source::SourceMirror;
-pub(crate) use survey::{Survey, unread_file};
+pub(crate) use survey::{MirrorScan, unread_file};
 pub(crate) use unindexed::{Layout, UnindexedPackage};
-pub(crate) use view::{Preview, warn_about_external};
+pub(crate) use view::{PreviewScope, warn_about_external};
 
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
@@ -161,7 +161,7 @@ impl Mirror {
 
     async fn republish(
         &self,
-        survey: &Survey,
+        survey: &MirrorScan,
         snapshot: &mut CatalogSnapshot,
     ) -> Result<(), Diagnostic> {
         if survey.has_packages() || survey.is_stale {

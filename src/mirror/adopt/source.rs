@@ -21,25 +21,27 @@ use provender_settings::{ReleaseRules, RuleAction};
 use crate::adopt::archives::add_package;
 use crate::adopt::pack::link_error;
 use crate::adopt::survey::is_unpublished;
-use crate::adopt::{DEFAULT_JOBS, Inventory, Layout, Survey, UnindexedPackage, misplaced_hashes};
+use crate::adopt::{
+    DEFAULT_JOBS, Layout, MirrorInventory, MirrorScan, UnindexedPackage, misplaced_hashes,
+};
 use crate::backend::LocalCopy;
 use crate::catalog::ProviderPackage;
 use crate::policy::find_rule;
-use crate::remainder::{Excuse, PackageName, Remainder};
+use crate::remainder::{OmissionReason, OmittedPackages, PackageName};
 use crate::transfer::CopyFilter;
 use crate::{Catalog, CatalogId, Entry, EntryId, Mirror, MirrorPath, PackageFile};
 
 /// A mirror whose packages count as adopted if no catalog has them. It is never written.
 pub(crate) struct SourceMirror {
     mirror: Mirror,
-    inventory: Inventory,
+    inventory: MirrorInventory,
     filter: CopyFilter,
     /// For the unindexed packages whose denial no run of `mirror` has recorded yet.
     rules: ReleaseRules,
     temp_dir: PathBuf,
     /// The packages of the catalogs read so far that no index lists.
     unindexed: Mutex<BTreeMap<PackageId, UnindexedPackage>>,
-    remainder: Mutex<Remainder>,
+    remainder: Mutex<OmittedPackages>,
 }
 
 impl Deref for SourceMirror {
@@ -62,10 +64,10 @@ impl SourceMirror {
         let inventory = Box::pin(mirror.existing_inventory()).await?;
         inventory.warn_about_links();
 
-        let mut remainder = Remainder::default();
+        let mut remainder = OmittedPackages::default();
         for (path, error) in inventory.later_catalogs() {
             if filter.providers_only {
-                remainder.excuse(PackageName::new(path), Excuse::Filtered);
+                remainder.excuse(PackageName::new(path), OmissionReason::Filtered);
             } else {
                 remainder.fail(PackageName::new(path), error);
             }
@@ -99,7 +101,7 @@ impl SourceMirror {
     }
 
     /// What the mirror has, but the catalogs read so far leave out.
-    pub(crate) fn take_remainder(&self) -> Remainder {
+    pub(crate) fn take_remainder(&self) -> OmittedPackages {
         mem::take(&mut self.remainder.lock())
     }
 
@@ -158,7 +160,7 @@ impl SourceMirror {
         }
     }
 
-    async fn with_indexed(&self, survey: &Survey) -> Result<Catalog, Diagnostic> {
+    async fn with_indexed(&self, survey: &MirrorScan) -> Result<Catalog, Diagnostic> {
         let archives = self.read_archives(survey, &SilentReporter, DEFAULT_JOBS);
         let archives: Vec<_> = archives.try_collect().await?;
         let archives: Vec<_> = archives.into_iter().flatten().collect();
@@ -179,7 +181,7 @@ impl SourceMirror {
         Ok(catalog)
     }
 
-    async fn add_unindexed_packages(&self, survey: &Survey, catalog: &mut Catalog) {
+    async fn add_unindexed_packages(&self, survey: &MirrorScan, catalog: &mut Catalog) {
         let mut wanted = Vec::new();
         for package in &survey.unindexed {
             match self.find_excuse(catalog, &package.id) {
@@ -209,24 +211,24 @@ impl SourceMirror {
         }
     }
 
-    fn find_excuse(&self, catalog: &Catalog, id: &PackageId) -> Option<Excuse> {
+    fn find_excuse(&self, catalog: &Catalog, id: &PackageId) -> Option<OmissionReason> {
         let platforms = self.filter.platforms.as_ref();
         if platforms.is_some_and(|platforms| !platforms.contains(&id.platform)) {
-            return Some(Excuse::Filtered);
+            return Some(OmissionReason::Filtered);
         }
 
         let rule = find_rule(catalog, &EntryId::Provider(id.version.clone()), &self.rules);
         if rule.is_some_and(|rule| rule.action == RuleAction::Deny) {
-            return Some(Excuse::Denied);
+            return Some(OmissionReason::Denied);
         }
 
         // As for an indexed archive: a signed version cannot have a package that others have built.
-        is_unpublished(catalog, id).then_some(Excuse::External)
+        is_unpublished(catalog, id).then_some(OmissionReason::External)
     }
 
     async fn describe(
         &self,
-        survey: &Survey,
+        survey: &MirrorScan,
         package: &UnindexedPackage,
     ) -> Result<ProviderPackage, Diagnostic> {
         let PackageId { addr, version, platform } = &package.id;
@@ -249,7 +251,7 @@ impl SourceMirror {
         self.read_unindexed(package, &self.temp_dir).await
     }
 
-    fn fail_linked_versions(&self, survey: &Survey, catalog: &Catalog) {
+    fn fail_linked_versions(&self, survey: &MirrorScan, catalog: &Catalog) {
         for (version, link) in &survey.linked_versions {
             let entry = catalog.get(&EntryId::Provider(version.clone()));
             let is_excused = self.rules.check_provider(&survey.addr, version).is_err()
@@ -262,21 +264,21 @@ impl SourceMirror {
         }
     }
 
-    fn excuse_external(&self, survey: &Survey, catalog: &Catalog) {
+    fn excuse_external(&self, survey: &MirrorScan, catalog: &Catalog) {
         let listed = catalog.entries().filter(|entry| entry.status.is_listed());
 
         for release in listed.filter_map(Entry::release) {
             for platform in release.external.keys().cloned() {
                 let version = release.version.clone();
                 let id = PackageId { addr: survey.addr.clone(), version, platform };
-                self.remainder.lock().excuse(&id, Excuse::External);
+                self.remainder.lock().excuse(&id, OmissionReason::External);
             }
         }
     }
 }
 
 /// Whether `link` leads to a directory of the mirror that is transferred under its own name.
-fn is_alias(mirror: &Mirror, inventory: &Inventory, link: &MirrorPath) -> bool {
+fn is_alias(mirror: &Mirror, inventory: &MirrorInventory, link: &MirrorPath) -> bool {
     let Some(Ok(root)) = mirror.backend().local_dir().map(canonicalize) else { return false };
     let Ok(target) = canonicalize(root.join(link)) else { return false };
 

@@ -16,21 +16,21 @@ use provender_protocols::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
 use provender_protocols::signature::Shasums;
 
 use crate::adopt::location::{ArchiveName, archive_path};
-use crate::adopt::unindexed::Search;
-use crate::adopt::{AdoptedProvider, Inventory, Layout, UnindexedPackage};
+use crate::adopt::unindexed::UnpackedSearch;
+use crate::adopt::{AdoptedProvider, Layout, MirrorInventory, UnindexedPackage};
 use crate::backend::{DirListing, MAX_CONCURRENT_REQUESTS};
-use crate::catalog::{ExternalArchive, ForeignName};
+use crate::catalog::{ExternalArchive, ForeignArchiveName};
 use crate::index::{mirror_index, version_document};
 use crate::providers::find_package;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Contents, EntryId, Mirror, MirrorPath, PackageFile,
+    Catalog, CatalogId, CatalogSnapshot, EntryContents, EntryId, Mirror, MirrorPath, PackageFile,
 };
 
 const INDEX_FILE: &str = "index.json";
 
 /// How the files of a provider differ from its catalog.
 #[derive(Debug)]
-pub(crate) struct Survey {
+pub(crate) struct MirrorScan {
     pub(crate) addr: ProviderAddr,
     /// The catalog that the files were compared with.
     pub(crate) snapshot: CatalogSnapshot,
@@ -69,7 +69,7 @@ pub(crate) struct InvalidIndex {
 pub(crate) struct ListedArchive {
     pub(crate) id: PackageId,
     pub(crate) path: MirrorPath,
-    pub(super) foreign_name: Option<ForeignName>,
+    pub(super) foreign_name: Option<ForeignArchiveName>,
     /// In bytes.
     pub(crate) size: u64,
     /// The hashes that the index file lists for the archive.
@@ -77,7 +77,7 @@ pub(crate) struct ListedArchive {
 }
 
 /// A `VERSION.json` that another program may have written.
-struct ForeignDocument {
+struct ForeignIndexFile {
     dir: MirrorPath,
     version: Version,
     archives: BTreeMap<Platform, ArchiveEntry>,
@@ -96,30 +96,33 @@ impl Mirror {
     pub(crate) async fn survey(
         &self,
         snapshot: CatalogSnapshot,
-    ) -> Result<Option<Survey>, Diagnostic> {
+    ) -> Result<Option<MirrorScan>, Diagnostic> {
         let survey = self.survey_index(snapshot).await?;
-        survey.as_ref().map_or(Ok(()), Survey::check_index)?;
+        survey.as_ref().map_or(Ok(()), MirrorScan::check_index)?;
         Ok(survey)
     }
 
     /// Like [`Self::survey`], but also finds the unindexed packages, and leaves
-    /// [`Survey::check_index`] to the caller.
+    /// [`MirrorScan::check_index`] to the caller.
     pub(crate) async fn survey_fully(
         &self,
-        inventory: &Inventory,
+        inventory: &MirrorInventory,
         snapshot: CatalogSnapshot,
-    ) -> Result<Option<Survey>, Diagnostic> {
+    ) -> Result<Option<MirrorScan>, Diagnostic> {
         let Some(mut survey) = self.survey_index(snapshot).await? else { return Ok(None) };
 
-        self.add_unindexed(&mut survey, inventory, Search::AllVersions).await?;
+        self.add_unindexed(&mut survey, inventory, UnpackedSearch::AllVersions).await?;
         Ok(Some(survey))
     }
 
-    async fn survey_index(&self, snapshot: CatalogSnapshot) -> Result<Option<Survey>, Diagnostic> {
+    async fn survey_index(
+        &self,
+        snapshot: CatalogSnapshot,
+    ) -> Result<Option<MirrorScan>, Diagnostic> {
         let id = snapshot.catalog.id.clone();
         let CatalogId::Provider(addr) = &id else { return Ok(None) };
 
-        let mut survey = Survey::new(addr.clone(), snapshot);
+        let mut survey = MirrorScan::new(addr.clone(), snapshot);
         let mut documents = Vec::new();
         // The tools write the index of a non-ASCII host beside its packages.
         for dir in id.dirs() {
@@ -139,7 +142,7 @@ impl Mirror {
         let claimed = cataloged.flat_map(|file| [file.other_path(), file.path]).collect();
         let mut files = StoredFiles { sizes, claimed };
 
-        for ForeignDocument { dir, version, archives } in documents {
+        for ForeignIndexFile { dir, version, archives } in documents {
             for (platform, listed) in archives {
                 let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
                 let path = archive_path(&dir, &listed.url);
@@ -154,10 +157,10 @@ impl Mirror {
     /// Reads each `VERSION.json` in `dir` that differs from the catalog.
     async fn read_documents(
         &self,
-        survey: &mut Survey,
+        survey: &mut MirrorScan,
         dir: &MirrorPath,
         listing: &DirListing,
-    ) -> Result<Vec<ForeignDocument>, Diagnostic> {
+    ) -> Result<Vec<ForeignIndexFile>, Diagnostic> {
         let catalog = survey.snapshot.catalog.clone();
         let (mut versions, unknown): (Vec<_>, Vec<_>) = changed_versions(&catalog, dir, listing)
             .into_iter()
@@ -194,7 +197,7 @@ impl Mirror {
 
     async fn read_index(
         &self,
-        survey: &mut Survey,
+        survey: &mut MirrorScan,
         dir: &MirrorPath,
     ) -> Result<Result<MirrorIndex, InvalidIndex>, Diagnostic> {
         let path = dir.join(INDEX_FILE);
@@ -212,10 +215,10 @@ impl Mirror {
     /// A damaged document is skipped if the catalog has its version, and so can replace it.
     async fn read_versions(
         &self,
-        survey: &mut Survey,
+        survey: &mut MirrorScan,
         dir: &MirrorPath,
         versions: Vec<Version>,
-    ) -> Result<Vec<ForeignDocument>, Diagnostic> {
+    ) -> Result<Vec<ForeignIndexFile>, Diagnostic> {
         let read = |version: Version| async move {
             let path = dir.join(format!("{version}.json"));
             let bytes = self.backend().read_file(&path).await?;
@@ -229,7 +232,7 @@ impl Mirror {
 
             match bytes.map(|bytes| VersionDocument::parse(&bytes)) {
                 Some(Ok(VersionDocument { archives })) => {
-                    documents.push(ForeignDocument { dir: dir.clone(), version, archives });
+                    documents.push(ForeignIndexFile { dir: dir.clone(), version, archives });
                 }
                 Some(Err(error)) if survey.snapshot.catalog.get(&entry).is_none() => {
                     let subject = FindingSubject::version(&survey.addr, &version);
@@ -259,7 +262,7 @@ impl Mirror {
     /// Adds to `survey` what an index says about the package `id`, whose address leads to `path`.
     async fn classify(
         &self,
-        survey: &mut Survey,
+        survey: &mut MirrorScan,
         files: &mut StoredFiles,
         id: PackageId,
         path: Option<MirrorPath>,
@@ -328,7 +331,7 @@ impl Mirror {
     }
 
     /// The providers whose files differ from their catalogs, and the errors for unreadable indexes.
-    pub(crate) async fn survey_all(&self) -> (Vec<Survey>, Vec<Diagnostic>) {
+    pub(crate) async fn survey_all(&self) -> (Vec<MirrorScan>, Vec<Diagnostic>) {
         const READ_AHEAD: usize = 8;
 
         let mut inventory = match self.find_provider_dirs().await {
@@ -353,7 +356,7 @@ impl Mirror {
         let mut results = stream::iter(ids).map(survey).buffered(READ_AHEAD).boxed();
         while let Some(result) = results.next().await {
             match result {
-                Ok(survey) => surveys.extend(survey.filter(Survey::has_difference)),
+                Ok(survey) => surveys.extend(survey.filter(MirrorScan::has_difference)),
                 Err(error) => failures.push(error),
             }
         }
@@ -363,15 +366,15 @@ impl Mirror {
 
     async fn survey_for_adoption(
         &self,
-        inventory: &Inventory,
+        inventory: &MirrorInventory,
         id: CatalogId,
-    ) -> Result<Option<Survey>, Diagnostic> {
+    ) -> Result<Option<MirrorScan>, Diagnostic> {
         // Whatever needs this provider fails with the same error.
         let snapshot = self.read(&id).await.inspect_err(|error| tracing::info!("{error}"));
         let Ok(snapshot) = snapshot else { return Ok(None) };
         let Some(mut survey) = self.survey(snapshot).await? else { return Ok(None) };
 
-        self.add_unindexed(&mut survey, inventory, Search::UnsignedVersions).await?;
+        self.add_unindexed(&mut survey, inventory, UnpackedSearch::UnsignedVersions).await?;
         if !survey.is_stale {
             survey.is_stale = self.has_misplaced_hashes(&survey.snapshot.catalog).await?;
         }
@@ -407,7 +410,7 @@ impl StoredFiles {
     }
 }
 
-impl Survey {
+impl MirrorScan {
     fn new(addr: ProviderAddr, snapshot: CatalogSnapshot) -> Self {
         Self {
             addr,
@@ -544,7 +547,7 @@ fn is_listed(catalog: &Catalog, version: &Version) -> bool {
 fn is_accounted_for(catalog: &Catalog, id: &PackageId, listed: &ArchiveEntry) -> bool {
     let entry = EntryId::Provider(id.version.clone());
     let is_evicted = match catalog.evicted(&entry) {
-        Some(Contents::Provider(release)) => (release.packages.get(&id.platform))
+        Some(EntryContents::Provider(release)) => (release.packages.get(&id.platform))
             .is_some_and(|package| listed.hashes.contains(&PackageHash::zh(package.sha256))),
         Some(_) | None => false,
     };

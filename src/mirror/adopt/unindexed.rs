@@ -7,7 +7,7 @@ use provender_foundation::address::{PackageId, ProviderAddr, parse_packed_name};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
 
-use crate::adopt::{Inventory, Survey};
+use crate::adopt::{MirrorInventory, MirrorScan};
 use crate::backend::DirListing;
 use crate::layout::archive_name;
 use crate::providers::find_package;
@@ -35,7 +35,7 @@ pub(crate) enum Layout {
 
 /// Which directories of versions are searched for unpacked packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Search {
+pub(super) enum UnpackedSearch {
     AllVersions,
     /// Saves a listing if every such directory is explained by the registry protocol's files.
     UnsignedVersions,
@@ -51,9 +51,9 @@ impl Mirror {
     /// Adds the packages that neither the catalog nor an index has to `survey`.
     pub(super) async fn add_unindexed(
         &self,
-        survey: &mut Survey,
-        inventory: &Inventory,
-        search: Search,
+        survey: &mut MirrorScan,
+        inventory: &MirrorInventory,
+        search: UnpackedSearch,
     ) -> Result<(), Diagnostic> {
         let dirs = inventory.provider_dirs.get(&survey.snapshot.catalog.id);
 
@@ -84,7 +84,7 @@ impl Mirror {
     }
 
     /// Keeps one form of each unknown package. A directory never takes the place of an archive.
-    fn select_unindexed(&self, survey: &mut Survey, mut found: Vec<UnindexedPackage>) {
+    fn select_unindexed(&self, survey: &mut MirrorScan, mut found: Vec<UnindexedPackage>) {
         let mut seen: BTreeSet<_> = survey.packages().cloned().collect();
         found.sort_by_key(|package| (package.layout, package.link.is_some()));
 
@@ -174,15 +174,16 @@ impl UnindexedPackage {
     }
 }
 
-impl Survey {
-    fn may_have_unindexed(&self, listing: &DirListing, search: Search) -> bool {
+impl MirrorScan {
+    fn may_have_unindexed(&self, listing: &DirListing, search: UnpackedSearch) -> bool {
         let is_unknown_archive = |name: &String| {
             parse_packed_name(name, self.addr.ty()).is_some_and(|(version, platform)| {
                 !self.is_cataloged(&PackageId { addr: self.addr.clone(), version, platform })
             })
         };
-        let is_searched =
-            |version: Version| search == Search::AllVersions || !self.has_checksums(&version);
+        let is_searched = |version: Version| {
+            search == UnpackedSearch::AllVersions || !self.has_checksums(&version)
+        };
 
         listing.dirs.iter().filter_map(|name| name.parse().ok()).any(is_searched)
             || listing.others.iter().any(is_unknown_archive)

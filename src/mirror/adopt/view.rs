@@ -12,12 +12,12 @@ use provender_foundation::version::Version;
 use provender_packages::report::pluralize;
 
 use crate::adopt::archives::{entry_for, mark_adopted, unauthenticated};
-use crate::adopt::{Inventory, Layout, Survey, UnindexedPackage};
+use crate::adopt::{Layout, MirrorInventory, MirrorScan, UnindexedPackage};
 use crate::{Catalog, CatalogId, Entry, EntryOrigin, Mirror};
 
 /// Which packages a preview has besides those of the catalogs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Preview {
+pub(crate) enum PreviewScope {
     /// Those that a writer would adopt.
     Indexed,
     /// Those that a transfer would take.
@@ -31,7 +31,7 @@ impl Mirror {
     /// Fails if the location cannot be listed, or is not a mirror.
     pub(crate) async fn preview_all(
         &self,
-        preview: Preview,
+        preview: PreviewScope,
     ) -> Result<BoxStream<'_, Result<Arc<Catalog>, Diagnostic>>, Diagnostic> {
         const READ_AHEAD: usize = 4;
 
@@ -47,14 +47,14 @@ impl Mirror {
     /// `None` for a directory without a catalog and without packages.
     async fn preview(
         &self,
-        inventory: Arc<Inventory>,
+        inventory: Arc<MirrorInventory>,
         id: CatalogId,
-        preview: Preview,
+        preview: PreviewScope,
     ) -> Result<Option<Arc<Catalog>>, Diagnostic> {
         let snapshot = self.read(&id).await?;
         let survey = match preview {
-            Preview::Indexed => self.survey(snapshot.clone()).await?,
-            Preview::All => self.survey_fully(&inventory, snapshot.clone()).await?,
+            PreviewScope::Indexed => self.survey(snapshot.clone()).await?,
+            PreviewScope::All => self.survey_fully(&inventory, snapshot.clone()).await?,
         };
         let Some(survey) = survey else { return Ok(Some(snapshot.catalog)) };
 
@@ -93,7 +93,7 @@ impl Mirror {
     }
 
     /// Names the packages that clients of a web server do not get.
-    pub(super) fn warn_about_unindexed(&self, survey: &Survey) {
+    pub(super) fn warn_about_unindexed(&self, survey: &MirrorScan) {
         let mut packed = BTreeSet::new();
         let mut unpacked = BTreeSet::new();
         for UnindexedPackage { id, layout, link, .. } in &survey.unindexed {
@@ -119,7 +119,7 @@ impl Mirror {
     }
 }
 
-impl Survey {
+impl MirrorScan {
     pub(crate) fn preview(&self) -> Catalog {
         let mut catalog = Catalog::clone(&self.snapshot.catalog);
         let unknown = Sha256Digest::compute(&[]);

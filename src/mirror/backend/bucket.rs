@@ -21,7 +21,7 @@ use object_store::{
 use tokio::sync::OnceCell;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::bucket::{
     BucketKind, BucketLocation, BucketSettings, TransferError, Uploader, config_error, download,
@@ -222,7 +222,7 @@ impl FileStore for BucketStore {
         self.location.to_string()
     }
 
-    fn root(&self) -> Option<&RootedPath> {
+    fn root(&self) -> Option<&ConfinedPath> {
         None
     }
 
@@ -405,7 +405,7 @@ impl FileStore for BucketStore {
         })
     }
 
-    fn staging_path(&self, path: &MirrorPath) -> RootedPath {
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.scratch.staging_path(path)
     }
 

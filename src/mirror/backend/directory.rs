@@ -12,8 +12,8 @@ use futures_util::future::join_all;
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{
-    self, DirWalk, DiskError, Durability, FileFingerprint, FileLock, RootedPath, TempDir, TempFile,
-    WalkLimits,
+    self, ConfinedPath, DirWalk, DiskError, Durability, FileFingerprint, FileLock, TempDir,
+    TempFile, WalkLimits,
 };
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
@@ -44,7 +44,7 @@ const FILES_PER_THREAD: usize = 8;
 
 #[derive(Debug)]
 pub(super) struct DirectoryStore {
-    root: RootedPath,
+    root: ConfinedPath,
     /// Lets the tasks of this process queue for the lock file, instead of polling it.
     swap_guard: tokio::sync::Mutex<()>,
     /// The directories whose leftovers this process has removed.
@@ -70,7 +70,7 @@ impl Mirror {
 impl DirectoryStore {
     pub(super) fn new(dir: PathBuf) -> Self {
         Self {
-            root: RootedPath::new(dir).inheriting_access(),
+            root: ConfinedPath::new(dir).inheriting_access(),
             swap_guard: tokio::sync::Mutex::default(),
             cleaned: parking_lot::Mutex::default(),
         }
@@ -80,7 +80,7 @@ impl DirectoryStore {
     async fn with_file<T: Send + 'static>(
         &self,
         path: &MirrorPath,
-        work: impl FnOnce(&RootedPath) -> Result<T, DiskError> + Send + 'static,
+        work: impl FnOnce(&ConfinedPath) -> Result<T, DiskError> + Send + 'static,
     ) -> Result<T, Diagnostic> {
         let path = self.root.join(path);
         Ok(run_blocking(move || work(&path)).await?)
@@ -92,7 +92,7 @@ impl FileStore for DirectoryStore {
         self.root.user_display().to_string()
     }
 
-    fn root(&self) -> Option<&RootedPath> {
+    fn root(&self) -> Option<&ConfinedPath> {
         Some(&self.root)
     }
 
@@ -105,7 +105,7 @@ impl FileStore for DirectoryStore {
 
     fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>> {
         Box::pin(async move {
-            let start = |dir: &RootedPath| {
+            let start = |dir: &ConfinedPath| {
                 let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
                 Ok(dir.checked_exists()?.then(walk))
             };
@@ -113,7 +113,7 @@ impl FileStore for DirectoryStore {
             let mut rest = self.with_file(dir, start).await?;
 
             while let Some(mut walk) = rest {
-                let next = |dir: &RootedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
+                let next = |dir: &ConfinedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
                 let (Page { paths, sizes }, walk) = self.with_file(dir, next).await?;
 
                 rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
@@ -291,14 +291,14 @@ impl FileStore for DirectoryStore {
             }
 
             let remove =
-                |(dir, depth): &(RootedPath, usize)| fs::remove_stale_temps_below(dir, *depth);
+                |(dir, depth): &(ConfinedPath, usize)| fs::remove_stale_temps_below(dir, *depth);
             if let Err(error) = run_blocking(move || dirs.iter().try_for_each(remove)).await {
                 tracing::info!("{error}");
             }
         })
     }
 
-    fn staging_path(&self, path: &MirrorPath) -> RootedPath {
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.root.join(path)
     }
 
@@ -353,7 +353,7 @@ impl FileStore for DirectoryStore {
     }
 }
 
-fn announce_wait(lock: &RootedPath) {
+fn announce_wait(lock: &ConfinedPath) {
     tracing::warn!("waiting for another process to unlock `{}`", lock.user_display());
 }
 
@@ -422,7 +422,7 @@ fn next_files(root: &Path, walk: &mut DirWalk) -> Result<Page, DiskError> {
     Ok(page)
 }
 
-fn revision(path: &RootedPath) -> Result<Option<Revision>, DiskError> {
+fn revision(path: &ConfinedPath) -> Result<Option<Revision>, DiskError> {
     if !path.checked_exists()? {
         return Ok(None);
     }
@@ -437,7 +437,7 @@ fn to_revision(FileFingerprint { size, mtime_ns, inode, .. }: &FileFingerprint) 
 
 /// Prepares the file that replaces the one at `path`. Inodes are reused and clocks are coarse, so it
 /// gets a later modification time: then no two states of a catalog have the same revision.
-fn write_successor(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskError> {
+fn write_successor(path: &ConfinedPath, bytes: &[u8]) -> Result<TempFile, DiskError> {
     /// The resolution of the coarsest file systems.
     const MAX_TICK: Duration = Duration::from_secs(2);
 
@@ -463,7 +463,7 @@ fn write_successor(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskErro
 }
 
 /// A directory is renamed first, so that the tools never find a part of an unpacked package.
-fn remove(path: &RootedPath) -> Result<(), DiskError> {
+fn remove(path: &ConfinedPath) -> Result<(), DiskError> {
     if metadata(path.unchecked())?.is_some_and(|metadata| metadata.is_dir()) {
         let trash = TempDir::create_beside(path)?;
         unless_missing(fs::move_into_place(
@@ -480,8 +480,8 @@ fn remove(path: &RootedPath) -> Result<(), DiskError> {
 }
 
 /// The tools would take an empty directory for an unpacked package.
-fn remove_empty_parents(path: &RootedPath) {
-    let parents = std::iter::successors(path.parent_dir(), RootedPath::parent_dir);
+fn remove_empty_parents(path: &ConfinedPath) {
+    let parents = std::iter::successors(path.parent_dir(), ConfinedPath::parent_dir);
     for dir in parents.take_while(|dir| dir.unchecked() != dir.root()) {
         if dir.remove_empty_dir().is_err() {
             break;

@@ -11,7 +11,7 @@ use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{FileLock, RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, FileLock, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
@@ -22,7 +22,7 @@ use crate::backend::{
 use crate::catalog::{Catalog, CatalogId, Entry};
 use crate::index::{IndexFile, entry_files, list_files, list_paths};
 use crate::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
-use crate::plan::{IndexCheck, MirrorPlan, Observation, ObservedFile};
+use crate::plan::{IndexCheck, MirrorPlan, ObservedFile, ObservedFiles};
 use crate::store::overwrite::Overwrite;
 
 /// How many index files are in memory, and open, at once.
@@ -45,7 +45,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn location(&self) -> String;
 
     /// The directory, if the files are on this machine.
-    fn root(&self) -> Option<&RootedPath>;
+    fn root(&self) -> Option<&ConfinedPath>;
 
     /// Fails if the top directory exists and cannot be listed.
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
@@ -113,7 +113,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
         Box::pin(async move {})
     }
 
-    fn staging_path(&self, path: &MirrorPath) -> RootedPath;
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
 
     /// Returns `false` if the file exists and may not be replaced.
     fn put<'a>(
@@ -231,7 +231,7 @@ impl<S: FileStore> MirrorRead for FileBackend<S> {
 
 impl<S: FileStore> MirrorWrite for FileBackend<S> {
     fn local_dir(&self) -> Option<&Path> {
-        self.store.root().map(RootedPath::root)
+        self.store.root().map(ConfinedPath::root)
     }
 
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
@@ -332,7 +332,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
                 (path, ObservedFile { size, sha256 })
             };
             // Unlike `collect`, this reuses the memory of the listing.
-            let mut observed = Observation::new();
+            let mut observed = ObservedFiles::new();
             observed.extend(listing.into_iter().map(observe));
 
             // Not on the blocking pool, because the allocator keeps freed memory for each thread.
@@ -381,7 +381,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         })
     }
 
-    fn staging_path(&self, path: &MirrorPath) -> RootedPath {
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.store.staging_path(path)
     }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, TempFile};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempDir, TempFile};
 use provender_foundation::task::run_blocking;
 
 use crate::backend::chunks::ChunkReader;
@@ -28,7 +28,7 @@ impl TransferDir {
         self.0.path().unchecked()
     }
 
-    pub(super) fn staging_path(&self, path: &MirrorPath) -> RootedPath {
+    pub(super) fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.0.path().join(path.as_ref().file_name().unwrap_or_default())
     }
 
@@ -43,7 +43,7 @@ impl TransferDir {
 /// A package that is being copied to this machine.
 pub(super) struct Download {
     pub(super) file: TempFile,
-    target: RootedPath,
+    target: ConfinedPath,
     dir: TempDir,
 }
 

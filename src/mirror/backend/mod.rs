@@ -39,7 +39,7 @@ pub(crate) use pull_client::PullClient;
 pub use pull_target::{PULL_PATH, PULL_THROUGH_HEADER, PullTarget};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{FileLock, RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, FileLock, TempFile};
 
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};
@@ -238,7 +238,7 @@ pub trait MirrorWrite: MirrorRead {
     ) -> BoxFuture<'a, Result<(), Diagnostic>>;
 
     /// The local path beside which the temporary file for a package at `path` has to be created.
-    fn staging_path(&self, path: &MirrorPath) -> RootedPath;
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
 
     /// Stores a finished file from beside its [`Self::staging_path`], for a package that was
     /// missing. Returns `false`, and changes nothing, if another writer came first.

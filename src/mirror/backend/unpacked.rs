@@ -10,7 +10,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::archive::{hash_directory, inspect, unpack};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs::{
-    RootedPath, TempDir, TempFile, WalkLimits, fingerprint_files, walk,
+    ConfinedPath, TempDir, TempFile, WalkLimits, fingerprint_files, walk,
 };
 use provender_foundation::task::run_cpu_bound;
 
@@ -26,13 +26,13 @@ struct UnpackedCopy {
 }
 
 impl UnpackedCopy {
-    fn matches_archive(&self, root: &RootedPath) -> bool {
+    fn matches_archive(&self, root: &ConfinedPath) -> bool {
         let packed = inspect(root.join(&self.archive.path).unchecked(), self.id.addr.ty());
         let unpacked = hash_directory(root.join(&self.dir).unchecked());
         matches!((packed, unpacked), (Ok(packed), Ok(unpacked)) if packed.h1_directory == unpacked)
     }
 
-    fn write(&self, root: &RootedPath) -> Result<(), Diagnostic> {
+    fn write(&self, root: &ConfinedPath) -> Result<(), Diagnostic> {
         let archive = root.join(&self.archive.path);
         let target = root.join(&self.dir);
         let staged = TempDir::create_beside(&target)?;
@@ -68,7 +68,7 @@ fn copies(catalog: &Catalog) -> impl Iterator<Item = UnpackedCopy> {
 /// Refuses a package whose unpacked copy would have a file that a web server may show as a page, run,
 /// or read as its settings.
 pub(super) async fn check_file_names(
-    root: &RootedPath,
+    root: &ConfinedPath,
     file: &PackageFile,
     content: &TempFile,
 ) -> Result<(), Diagnostic> {
@@ -102,7 +102,7 @@ fn is_inert(name: &str) -> bool {
 
 /// Adds the copies that have to be written or deleted to `plan`. Their files are not strays. Blocks.
 pub(super) fn extend_plan(
-    root: &RootedPath,
+    root: &ConfinedPath,
     catalog: &Catalog,
     check: &IndexCheck,
     plan: &mut MirrorPlan,
@@ -128,7 +128,7 @@ pub(super) fn extend_plan(
 
 /// Writes the copies that are among `paths`.
 pub(super) async fn write(
-    root: &RootedPath,
+    root: &ConfinedPath,
     catalog: &Catalog,
     paths: &BTreeSet<&MirrorPath>,
 ) -> Result<(), Diagnostic> {

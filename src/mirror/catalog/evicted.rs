@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use crate::catalog::{Catalog, Contents, Entry, EntryId, ModuleRelease};
+use crate::catalog::{Catalog, Entry, EntryContents, EntryId, ModuleRelease};
 
 impl Catalog {
     /// The evicted entries. Some of their packages may be in the mirror again.
@@ -12,7 +12,7 @@ impl Catalog {
     }
 
     /// The contents of an evicted entry, accumulated over all its evictions.
-    pub fn evicted(&self, id: &EntryId) -> Option<&Contents> {
+    pub fn evicted(&self, id: &EntryId) -> Option<&EntryContents> {
         self.evicted.get(id).map(|entry| &entry.contents)
     }
 
@@ -22,7 +22,7 @@ impl Catalog {
 
         let mut contents = self.evicted(id).unwrap_or(&entry.contents).clone();
         // Each pull of a repository makes new bundles, so the earlier ones identify nothing.
-        if let Contents::Repository(repository) = &mut contents {
+        if let EntryContents::Repository(repository) = &mut contents {
             repository.bundles.clear();
         }
         contents.add(entry.contents.clone());
@@ -52,8 +52,8 @@ impl Catalog {
         let evicted = self.evicted(&new.id())?;
 
         // A later version of this program may pack the same commit or archive into other bytes.
-        if let Contents::Module(ModuleRelease { package: Some(old), .. }) = evicted
-            && let Contents::Module(ModuleRelease { package: Some(new), .. }) = &new.contents
+        if let EntryContents::Module(ModuleRelease { package: Some(old), .. }) = evicted
+            && let EntryContents::Module(ModuleRelease { package: Some(new), .. }) = &new.contents
             && old.identity() == new.identity()
             && old.subdir == new.subdir
         {

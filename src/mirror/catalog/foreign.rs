@@ -8,7 +8,7 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_protocols::signature::{Shasums, Verdict};
 
-use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderRelease};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderRelease};
 use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 
 /// The name that another program has given an archive, relative to the provider's directory.
@@ -16,7 +16,7 @@ use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 /// It stays in that directory, and is not the name of an index file or a hidden file (promise 2).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
-pub struct ForeignName(String);
+pub struct ForeignArchiveName(String);
 
 /// An archive that an index lists, but that the mirror does not manage. It is never read or
 /// deleted.
@@ -28,7 +28,7 @@ pub struct ExternalArchive {
     pub(crate) hashes: Vec<PackageHash>,
 }
 
-impl TryFrom<String> for ForeignName {
+impl TryFrom<String> for ForeignArchiveName {
     type Error = &'static str;
 
     fn try_from(name: String) -> Result<Self, Self::Error> {
@@ -43,7 +43,7 @@ impl TryFrom<String> for ForeignName {
     }
 }
 
-impl fmt::Display for ForeignName {
+impl fmt::Display for ForeignArchiveName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -117,11 +117,11 @@ impl Catalog {
 
 impl Entry {
     pub(crate) fn release(&self) -> Option<&ProviderRelease> {
-        if let Contents::Provider(release) = &self.contents { Some(release) } else { None }
+        if let EntryContents::Provider(release) = &self.contents { Some(release) } else { None }
     }
 
     pub(crate) fn release_mut(&mut self) -> Option<&mut ProviderRelease> {
-        if let Contents::Provider(release) = &mut self.contents { Some(release) } else { None }
+        if let EntryContents::Provider(release) = &mut self.contents { Some(release) } else { None }
     }
 
     pub(crate) fn has_external(&self) -> bool {
@@ -193,7 +193,7 @@ mod tests {
             ("index.json", false),
             ("1.0.0/download/linux/amd64", false),
         ] {
-            let parsed = serde_json::from_value::<ForeignName>(name.into());
+            let parsed = serde_json::from_value::<ForeignArchiveName>(name.into());
             assert_eq!(parsed.is_ok(), is_valid, "{name}");
         }
     }

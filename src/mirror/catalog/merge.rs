@@ -9,7 +9,8 @@ use provender_protocols::signature::Shasums;
 
 use crate::Overwrite;
 use crate::catalog::{
-    Catalog, Contents, Entry, ModulePackage, ProviderRelease, Status, UpstreamChanges, contradicts,
+    Catalog, Entry, EntryContents, ModulePackage, ProviderRelease, Status, UpstreamChanges,
+    contradicts,
 };
 
 impl Catalog {
@@ -23,7 +24,11 @@ impl Catalog {
     ///
     /// Fails with exit code 10 if `contents` are invalid for this catalog, or contradict an entry
     /// that may not be replaced. The catalog is then unchanged (promise 3).
-    pub fn merge(&mut self, contents: Contents, overwrite: Overwrite) -> Result<bool, Diagnostic> {
+    pub fn merge(
+        &mut self,
+        contents: EntryContents,
+        overwrite: Overwrite,
+    ) -> Result<bool, Diagnostic> {
         let entry = Entry::new(contents);
         if let Err(reason) = entry.contents.validate(&self.id) {
             let name = self.entry_name(&entry);
@@ -86,15 +91,15 @@ impl Catalog {
     /// The address and version of an entry, or its source, for messages.
     pub fn entry_name(&self, entry: &Entry) -> String {
         match &entry.contents {
-            Contents::Provider(release) => format!("{} {}", self.name(), release.version),
-            Contents::Module(release) => format!("{} {}", self.name(), release.version),
-            Contents::Repository(repository) => repository.source.clone(),
-            Contents::Archive(archive) => archive.source.clone(),
+            EntryContents::Provider(release) => format!("{} {}", self.name(), release.version),
+            EntryContents::Module(release) => format!("{} {}", self.name(), release.version),
+            EntryContents::Repository(repository) => repository.source.clone(),
+            EntryContents::Archive(archive) => archive.source.clone(),
         }
     }
 }
 
-impl Contents {
+impl EntryContents {
     /// Adds `new`, which wins a conflict. Returns the description of a conflict.
     pub(super) fn add(&mut self, new: Self) -> Option<String> {
         match (self, new) {
@@ -268,7 +273,7 @@ mod tests {
     }
 
     /// Each word is a package. Its first letter is the platform, and the whole word its content.
-    fn release(packages: &str, listed: &str) -> Contents {
+    fn release(packages: &str, listed: &str) -> EntryContents {
         let package = |word: &str| {
             let package = ProviderPackage {
                 filename: word.to_owned(),
@@ -293,7 +298,7 @@ mod tests {
             reported: [].into(),
         };
 
-        Contents::Provider(ProviderRelease {
+        EntryContents::Provider(ProviderRelease {
             checksums: (!listed.is_empty()).then_some(checksums),
             packages: packages.split_whitespace().map(package).collect(),
             ..ProviderRelease::new("1.0.0".parse().unwrap())

@@ -26,7 +26,7 @@ use jiff::tz::Offset;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use foreign::contradicts;
-pub use foreign::{ExternalArchive, ForeignName};
+pub use foreign::{ExternalArchive, ForeignArchiveName};
 pub use id::{CatalogId, EntryId};
 pub(crate) use module::Bundle;
 pub use module::{Archive, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
@@ -44,7 +44,7 @@ use provender_foundation::json::JsonError;
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::ModuleVersion;
 
-use crate::catalog::unknown::{StrictStatus, UnknownPart};
+use crate::catalog::unknown::{StrictStatus, UnknownCatalogPart};
 
 /// The largest catalog that is read or written, in bytes (promise 8).
 /// 10,000 packages take about 6 MiB.
@@ -65,9 +65,9 @@ pub struct Catalog {
     /// The contents of the entries that a size limit has removed. Never served.
     evicted: BTreeMap<EntryId, Arc<Entry>>,
     /// The published versions that are pending or deleted. Never served.
-    reserved: BTreeMap<EntryId, Reservation>,
+    reserved: BTreeMap<EntryId, VersionReservation>,
     /// See [`Self::check_understood`].
-    unknown: UnknownPart,
+    unknown: UnknownCatalogPart,
 }
 
 /// A version of a provider or module, a repository, or an archive.
@@ -99,12 +99,12 @@ pub struct Entry {
     #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
     pub upstream: UpstreamChanges,
     /// Must be of the same kind as the catalog.
-    pub contents: Contents,
+    pub contents: EntryContents,
 }
 
 /// The digests of a published version that is not among the entries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Reservation {
+pub(crate) struct VersionReservation {
     pub(crate) state: ReservationState,
     pub(crate) entry: Entry,
 }
@@ -121,7 +121,7 @@ pub(crate) enum ReservationState {
 /// The packages of an entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Contents {
+pub enum EntryContents {
     /// One archive for each mirrored platform of a version.
     Provider(ProviderRelease),
     /// One version of a registry module.
@@ -133,7 +133,7 @@ pub enum Contents {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Document<K, E, V> {
+struct CatalogDocument<K, E, V> {
     format: u32,
     id: CatalogId,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -143,7 +143,7 @@ struct Document<K, E, V> {
     #[serde(default = "Vec::new", skip_serializing_if = "Vec::is_empty")]
     evicted: Vec<V>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    reserved: Vec<Reservation>,
+    reserved: Vec<VersionReservation>,
 }
 
 impl Catalog {
@@ -156,7 +156,7 @@ impl Catalog {
             entries: BTreeMap::new(),
             evicted: BTreeMap::new(),
             reserved: BTreeMap::new(),
-            unknown: UnknownPart::default(),
+            unknown: UnknownCatalogPart::default(),
         }
     }
 
@@ -166,7 +166,7 @@ impl Catalog {
     /// in this catalog.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let (document, unknown) = unknown::read(document)?;
-        let Document::<Vec<PinnedKey>, Vec<Entry>, Entry> {
+        let CatalogDocument::<Vec<PinnedKey>, Vec<Entry>, Entry> {
             format,
             id,
             host_has_other_services,
@@ -242,7 +242,7 @@ impl Catalog {
             status: &'e Status,
             #[serde(skip_serializing_if = "Option::is_none")]
             deprecation: Option<&'e str>,
-            contents: &'e Contents,
+            contents: &'e EntryContents,
         }
 
         let entries = self.entries().map(|entry| {
@@ -266,10 +266,10 @@ impl Catalog {
         &self,
         entries: impl Serialize,
         evicted: Vec<&Entry>,
-        reserved: Vec<Reservation>,
+        reserved: Vec<VersionReservation>,
     ) -> Vec<u8> {
         let keys: Vec<&PinnedKey> = self.keys.values().map(Arc::as_ref).collect();
-        let document = Document {
+        let document = CatalogDocument {
             format: FORMAT,
             id: self.id.clone(),
             host_has_other_services: self.host_has_other_services,
@@ -315,7 +315,7 @@ impl Catalog {
 
     /// Adds or replaces an entry. A module version gets its normal form, in which it is stored.
     pub fn insert(&mut self, mut entry: Entry) {
-        if let Contents::Module(release) = &mut entry.contents {
+        if let EntryContents::Module(release) = &mut entry.contents {
             release.version = release.version.normalized();
         }
         self.entries.insert(entry.id(), Arc::new(entry));
@@ -405,8 +405,8 @@ impl Catalog {
             (
                 _,
                 Some(
-                    Contents::Repository(Repository { source, .. })
-                    | Contents::Archive(Archive { source, .. }),
+                    EntryContents::Repository(Repository { source, .. })
+                    | EntryContents::Archive(Archive { source, .. }),
                 ),
             ) => source.clone(),
             (id, _) => id.to_string(),
@@ -416,7 +416,7 @@ impl Catalog {
 
 impl Entry {
     /// A listed entry that nobody has requested.
-    pub fn new(contents: Contents) -> Self {
+    pub fn new(contents: EntryContents) -> Self {
         Self {
             status: Status::Listed,
             deprecation: None,
@@ -449,9 +449,9 @@ impl Entry {
     /// When its source released the version, if the source has said so.
     pub fn released(&self) -> Option<Timestamp> {
         match &self.contents {
-            Contents::Provider(release) => release.released,
-            Contents::Module(release) => release.released,
-            Contents::Repository(_) | Contents::Archive(_) => None,
+            EntryContents::Provider(release) => release.released,
+            EntryContents::Module(release) => release.released,
+            EntryContents::Repository(_) | EntryContents::Archive(_) => None,
         }
     }
 
@@ -474,14 +474,14 @@ impl Entry {
     /// The key of the entry in its catalog. A module version gets its normal form.
     pub fn id(&self) -> EntryId {
         match &self.contents {
-            Contents::Provider(release) => EntryId::Provider(release.version.clone()),
-            Contents::Module(release) => EntryId::Module(release.version.normalized()),
-            Contents::Repository(_) | Contents::Archive(_) => EntryId::Source,
+            EntryContents::Provider(release) => EntryId::Provider(release.version.clone()),
+            EntryContents::Module(release) => EntryId::Module(release.version.normalized()),
+            EntryContents::Repository(_) | EntryContents::Archive(_) => EntryId::Source,
         }
     }
 }
 
-impl Contents {
+impl EntryContents {
     /// What people see as the versions of a repository: its tags, the highest first, or else a short
     /// commit id. Empty for other contents.
     pub fn revisions(&self) -> Vec<String> {

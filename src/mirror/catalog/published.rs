@@ -6,8 +6,8 @@
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 
 use crate::catalog::{
-    Catalog, Contents, Entry, EntryId, Provenance, ProviderRelease, Reservation, ReservationState,
-    UpstreamChanges,
+    Catalog, Entry, EntryContents, EntryId, Provenance, ProviderRelease, ReservationState,
+    UpstreamChanges, VersionReservation,
 };
 use crate::{EntryOrigin, Overwrite};
 
@@ -31,12 +31,15 @@ impl Catalog {
         matching.map(|reserved| &reserved.entry)
     }
 
-    pub(crate) fn reservations(&self) -> impl Iterator<Item = &Reservation> {
+    pub(crate) fn reservations(&self) -> impl Iterator<Item = &VersionReservation> {
         self.reserved.values()
     }
 
     /// Keeps the reservations that `select` accepts. It may change their state.
-    pub(crate) fn retain_reservations(&mut self, mut select: impl FnMut(&mut Reservation) -> bool) {
+    pub(crate) fn retain_reservations(
+        &mut self,
+        mut select: impl FnMut(&mut VersionReservation) -> bool,
+    ) {
         self.reserved.retain(|_, reservation| select(reservation));
     }
 
@@ -56,15 +59,16 @@ impl Catalog {
     pub(crate) fn reserve(&mut self, entry: &Entry) {
         if self.immutable_entry(&entry.id()).is_none() {
             let state = ReservationState::Pending;
-            self.reserved.insert(entry.id(), Reservation { state, entry: entry.to_record() });
+            self.reserved
+                .insert(entry.id(), VersionReservation { state, entry: entry.to_record() });
         }
     }
 
     /// Reserves a number that another mirror has reserved. Returns whether the catalog has changed.
     ///
     /// A version that has packages here is never marked as deleted, since that would delete them.
-    pub(crate) fn add_reservation(&mut self, reservation: &Reservation) -> bool {
-        let Reservation { state, entry } = reservation;
+    pub(crate) fn add_reservation(&mut self, reservation: &VersionReservation) -> bool {
+        let VersionReservation { state, entry } = reservation;
         let id = entry.id();
 
         let has_packages = self.get(&id).is_some_and(|stored| !stored.files(&self.id).is_empty());
@@ -75,7 +79,7 @@ impl Catalog {
         };
 
         if is_new {
-            self.reserved.insert(id, Reservation { state, entry: entry.to_record() });
+            self.reserved.insert(id, VersionReservation { state, entry: entry.to_record() });
         }
         is_new
     }
@@ -110,14 +114,18 @@ impl Catalog {
         let Some(published) = self.immutable_entry(id) else { return };
         let entry = published.to_record();
 
-        self.reserved.insert(id.clone(), Reservation { state: ReservationState::Deleted, entry });
+        self.reserved
+            .insert(id.clone(), VersionReservation { state: ReservationState::Deleted, entry });
         self.remove(id);
     }
 
     /// What may be merged in place of `new`; `None` if its version was never published.
     ///
     /// Fails with exit code 10 if `new` would change what clients get for a published version.
-    pub(super) fn unchanged_contents(&self, new: &Entry) -> Result<Option<Contents>, Diagnostic> {
+    pub(super) fn unchanged_contents(
+        &self,
+        new: &Entry,
+    ) -> Result<Option<EntryContents>, Diagnostic> {
         let id = new.id();
         let refuse = |problem: &str| {
             ExitCode::Verification
@@ -167,12 +175,12 @@ fn is_alias(one: &EntryId, other: &EntryId) -> bool {
 }
 
 /// The packages of `new` with the documents of `published`; `None` if they differ.
-fn same_contents(published: &Contents, new: &Contents) -> Option<Contents> {
+fn same_contents(published: &EntryContents, new: &EntryContents) -> Option<EntryContents> {
     match (published, new) {
-        (Contents::Provider(old), Contents::Provider(new)) => {
-            same_release(old, new).map(Contents::Provider)
+        (EntryContents::Provider(old), EntryContents::Provider(new)) => {
+            same_release(old, new).map(EntryContents::Provider)
         }
-        (Contents::Module(old), Contents::Module(new)) => {
+        (EntryContents::Module(old), EntryContents::Module(new)) => {
             let (old, new) = old.package.as_ref().zip(new.package.as_ref())?;
             (old.sha256 == new.sha256 && old.subdir == new.subdir).then(|| published.clone())
         }

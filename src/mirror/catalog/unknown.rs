@@ -16,7 +16,7 @@ use crate::catalog::{Catalog, EntryOrigin, FORMAT, ReservationState, Status};
 
 pub(crate) const UPGRADE_HINT: &str = "upgrade `provender` on this machine";
 
-/// The names of the variants of [`Contents`](super::Contents).
+/// The names of the variants of [`EntryContents`](super::EntryContents).
 const CONTENTS_KINDS: [&str; 4] = ["provider", "module", "repository", "archive"];
 
 /// In characters.
@@ -24,7 +24,7 @@ const MAX_NAME_LEN: usize = 60;
 
 /// Describes the first unknown part of a catalog, such as ``the field `legal_hold` ``.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct UnknownPart(Option<String>);
+pub(super) struct UnknownCatalogPart(Option<String>);
 
 impl Catalog {
     /// Checks that the catalog may be changed or copied. Reading needs no such check.
@@ -43,8 +43,10 @@ impl Catalog {
 }
 
 /// Reads a catalog's document. Only one with unknown variants takes a second pass.
-pub(super) fn read<T: DeserializeOwned>(document: &[u8]) -> Result<(T, UnknownPart), JsonError> {
-    let mut unknown = UnknownPart::default();
+pub(super) fn read<T: DeserializeOwned>(
+    document: &[u8],
+) -> Result<(T, UnknownCatalogPart), JsonError> {
+    let mut unknown = UnknownCatalogPart::default();
 
     let mut parser = serde_json::Deserializer::from_slice(document);
     let error = match unknown.deserialize(&mut parser) {
@@ -65,7 +67,7 @@ pub(super) fn read<T: DeserializeOwned>(document: &[u8]) -> Result<(T, UnknownPa
     }
 }
 
-impl UnknownPart {
+impl UnknownCatalogPart {
     fn record(&mut self, kind: &str, name: &str) {
         self.0.get_or_insert_with(|| {
             let name: String = name.escape_debug().take(MAX_NAME_LEN).collect();

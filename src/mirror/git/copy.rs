@@ -12,7 +12,7 @@ use provender_protocols::git::{
 };
 
 use crate::catalog::Repository;
-use crate::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
+use crate::{Catalog, CatalogId, EntryContents, EntryId, PackageFile, ReadOnlyMirror};
 
 /// A repository in a temporary directory, with the refs of a catalog. It is deleted when dropped.
 #[derive(Debug)]
@@ -40,8 +40,8 @@ impl RepositoryCopies {
 /// The repository that a catalog describes, whatever its status.
 pub fn stored_repository(catalog: &Catalog) -> Option<&Repository> {
     match &catalog.get(&EntryId::Source)?.contents {
-        Contents::Repository(repository) => Some(repository),
-        Contents::Provider(_) | Contents::Module(_) | Contents::Archive(_) => None,
+        EntryContents::Repository(repository) => Some(repository),
+        EntryContents::Provider(_) | EntryContents::Module(_) | EntryContents::Archive(_) => None,
     }
 }
 

@@ -24,7 +24,8 @@ use crate::git::copy::{RepositoryCopy, bundle_files, stored_repository};
 use crate::git::name::source_id;
 use crate::policy::check_denied_source;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Overwrite, StagedFile,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite,
+    StagedFile,
 };
 
 /// Adds repositories to a mirror.
@@ -126,7 +127,7 @@ impl RepositoryWriter<'_> {
         new.record_updates(old);
         new.urls.extend(source.public_address());
         if new != *old {
-            let contents = Contents::Repository(new);
+            let contents = EntryContents::Repository(new);
             self.mirror
                 .update(snapshot, |catalog| catalog.merge(contents.clone(), self.overwrite))
                 .await?;
@@ -333,7 +334,9 @@ pub async fn refresh_repository(
 
 /// Leaves out the tags that had other commits when the repository was evicted (promise 3).
 fn refuse_tags_moved_since_eviction(catalog: &Catalog, new: &mut Repository) {
-    let Some(Contents::Repository(evicted)) = catalog.evicted(&EntryId::Source) else { return };
+    let Some(EntryContents::Repository(evicted)) = catalog.evicted(&EntryId::Source) else {
+        return;
+    };
 
     new.refs.retain(|name, object| {
         let Some(tag) = name.strip_prefix(TAG_PREFIX) else { return true };
@@ -420,7 +423,7 @@ async fn put_bundle(mirror: &Mirror, id: &CatalogId, path: &Path) -> Result<Bund
     let staged = StagedFile::copy(mirror, id, path).await?;
     let bundle = Bundle { sha256: staged.sha256, size: staged.size };
     let contents =
-        Contents::Repository(Repository { bundles: vec![bundle], ..Repository::default() });
+        EntryContents::Repository(Repository { bundles: vec![bundle], ..Repository::default() });
 
     // The name is the digest, so no other content can belong there.
     staged.put(mirror, id, &Entry::new(contents), Overwrite::Replace).await?;
@@ -476,7 +479,7 @@ async fn rebuild(
     let bundle = put_bundle(mirror, &id, path.unchecked()).await?;
 
     let replace = |catalog: &mut Catalog| {
-        if let Some(Entry { contents: Contents::Repository(repository), .. }) =
+        if let Some(Entry { contents: EntryContents::Repository(repository), .. }) =
             catalog.get_mut(&EntryId::Source)
         {
             repository.bundles.retain(|other| *other != bundle && !old.bundles.contains(other));

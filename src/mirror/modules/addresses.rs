@@ -7,25 +7,25 @@ use provender_foundation::diagnostic::{Classify, Diagnostic};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{LatestVersions, ModuleVersion};
 use provender_packages::module::{
-    FetchedModulePackage, ModuleFetchError, ModuleInstallError, ModuleJob, ModuleVisit,
+    FetchedModulePackage, ModuleDownloadError, ModuleInstallError, ModuleJob, ModuleVisit,
     ModuleVisitor, OfflineVersions, ResolvedModuleJob, module_versions_error, visit_modules,
 };
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome, is_broken_release};
-use provender_project::SuppliedPackage;
+use provender_project::LoadedPackage;
 
 use crate::modules::packages::{CallTrees, call_label};
 use crate::modules::request::ModuleMirrorRequirement;
-use crate::modules::run::{Access, ModuleRun};
-use crate::modules::tree::MirrorTree;
-use crate::{Excuse, PackageName};
+use crate::modules::run::{ModuleRun, PackageAccess};
+use crate::modules::tree::MirroredModuleTree;
+use crate::{OmissionReason, PackageName};
 
 /// What a run takes of one module.
-enum Selection {
+enum SelectedModuleVersions {
     /// Newest first.
     Versions(Vec<ModuleVersion>),
     /// Nothing, which is allowed because only a pattern has matched it.
-    Skipped(Excuse),
+    Skipped(OmissionReason),
 }
 
 /// How many versions are walked together, unless there are more jobs. Their parsed files are in
@@ -34,7 +34,7 @@ const BATCH_LEN: usize = 48;
 
 pub(super) struct AddressWalk<'w, 'r> {
     run: &'w mut ModuleRun<'r>,
-    trees: Vec<MirrorTree>,
+    trees: Vec<MirroredModuleTree>,
 }
 
 impl<'w, 'r> AddressWalk<'w, 'r> {
@@ -53,10 +53,10 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
 
         for (module, selection) in modules.iter().zip(selections) {
             match selection {
-                Ok(Selection::Versions(selected)) => {
+                Ok(SelectedModuleVersions::Versions(selected)) => {
                     self.add_trees(module, selected, offline).await;
                 }
-                Ok(Selection::Skipped(excuse)) => {
+                Ok(SelectedModuleVersions::Skipped(excuse)) => {
                     let name = PackageName::new(module.request.addr.to_string());
                     self.run.results.skipped.excuse(name, excuse);
                 }
@@ -93,7 +93,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     ) {
         for (index, version) in versions.into_iter().enumerate() {
             if module.except.as_ref() != Some(&version) {
-                let mut tree = MirrorTree::new(module, version, self.run.options.tool);
+                let mut tree = MirroredModuleTree::new(module, version, self.run.options.tool);
                 // Versions for a root module are in addition to the one that it selects.
                 tree.is_optional = index > 0 || module.required_by.is_some();
                 self.trees.push(tree);
@@ -103,7 +103,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
                 self.walk_trees(offline).await;
 
                 clear_parse_cache();
-                if let Access::Storage(packages, _) = &mut self.run.access {
+                if let PackageAccess::Storage(packages, _) = &mut self.run.access {
                     packages.discard_unpacked().await;
                 }
             }
@@ -114,7 +114,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         &self,
         module: &ModuleMirrorRequirement,
         offline: OfflineVersions<'_>,
-    ) -> Result<Selection, ModuleInstallError> {
+    ) -> Result<SelectedModuleVersions, ModuleInstallError> {
         let addr = &module.request.addr;
         let constraints = &module.request.constraints.clone().unwrap_or_default();
         let latest = match module.limit {
@@ -127,8 +127,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         let offered = match origins.available_versions(addr, offline).await {
             Err(error) if may_skip => {
                 let rules = &origins.policy.rules;
-                let excuse = Excuse::from_module_error(&error.to_diagnostic(), addr, rules);
-                return excuse.map(Selection::Skipped).ok_or(error);
+                let excuse = OmissionReason::from_module_error(&error.to_diagnostic(), addr, rules);
+                return excuse.map(SelectedModuleVersions::Skipped).ok_or(error);
             }
             offered => offered?,
         };
@@ -139,20 +139,20 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
 
         let is_named = module.limit == VersionLimit::Default && constraints.is_exact();
         if chosen.has_only_unusable() && (module.is_matched || !is_named) {
-            return Ok(Selection::Versions(Vec::new()));
+            return Ok(SelectedModuleVersions::Versions(Vec::new()));
         }
 
         let versions = chosen.into_versions(origins.policy.warnings())?;
 
         if versions.is_empty() && may_skip {
-            return Ok(Selection::Skipped(Excuse::NoRelease));
+            return Ok(SelectedModuleVersions::Skipped(OmissionReason::NoRelease));
         }
         if versions.is_empty() && locked.is_none() {
             // Returns the same error as for a call.
             origins.select_version(addr, Some(constraints), offline, None).await?;
         }
 
-        Ok(Selection::Versions(versions))
+        Ok(SelectedModuleVersions::Versions(versions))
     }
 
     /// Passes the module's directory to its tree.
@@ -160,7 +160,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         &mut self,
         job: &ModuleJob,
         FetchedModulePackage { downloaded, subdir }: FetchedModulePackage,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), ModuleDownloadError> {
         let root = &downloaded.root_dir;
         let dir = root.clone();
         let found = run_blocking(move || subdir.find(&dir)).await?;
@@ -178,8 +178,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     fn fail(&mut self, job: &ModuleJob, source: ModuleInstallError) {
         let label = call_label(job, &self.trees, self.run.access.scratch());
         let verb = match self.run.access {
-            Access::Storage(..) => "mirror",
-            Access::Client(_) => "verify",
+            PackageAccess::Storage(..) => "mirror",
+            PackageAccess::Client(_) => "verify",
         };
         let is_too_new = source.is_too_new();
         let error = Diagnostic::from(source).context(format!("cannot {verb} {label}"));
@@ -198,7 +198,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     }
 }
 
-impl CallTrees for Vec<MirrorTree> {
+impl CallTrees for Vec<MirroredModuleTree> {
     fn key(&self, job: &ModuleJob) -> String {
         self[job.tree_index].display_key(&job.call.key)
     }
@@ -231,16 +231,16 @@ impl ModuleVisitor for AddressWalk<'_, '_> {
         (!jobs.is_empty()).then_some(jobs)
     }
 
-    async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, SuppliedPackage)> {
+    async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, LoadedPackage)> {
         self.run.access.supply(calls, &self.trees).await
     }
 
-    async fn record(&mut self, job: ModuleJob, result: SuppliedPackage) {
+    async fn record(&mut self, job: ModuleJob, result: LoadedPackage) {
         match result {
             Ok(Some(package)) => {
                 if let Err(error) = self.record_module(&job, package).await {
                     self.fail(&job, error.into());
-                } else if matches!(self.run.access, Access::Client(_)) {
+                } else if matches!(self.run.access, PackageAccess::Client(_)) {
                     let outcome = self.outcome(&job, Action::Verified);
                     self.run.results.outcomes.push(outcome);
                 }

@@ -9,14 +9,14 @@ use provender_foundation::address::{Getter, ModuleAddr, PackageDir, RemoteModule
 use provender_foundation::archive::{check_size, pack_module};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::secret::redact_known_secrets;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackageSource,
-    ModuleResolver, ScratchDir, Subdir, find_subdir, is_archive,
+    ModuleDownload, ModuleDownloadError, ModuleInstallError, ModulePackageSource, ModuleResolver,
+    ScratchDir, Subdir, UnverifiedModule, find_subdir, is_archive,
 };
 use provender_protocols::git::LockedCommit;
 use provender_protocols::http::SpecifiedBy;
@@ -26,33 +26,33 @@ use crate::catalog::{Archive, ModulePackage, ModuleRelease};
 use crate::git::repair_repository;
 use crate::modules::reader::stored_package;
 use crate::policy::date_or_warn;
-use crate::{CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, StagedFile};
+use crate::{CatalogId, Entry, EntryContents, EntryId, Mirror, Overwrite, PackageFile, StagedFile};
 
 /// A package that is ready to be stored.
-pub(super) struct Download {
+pub(super) struct StagedModule {
     pub(crate) file: StagedFile,
-    pub(crate) contents: Contents,
-    pub(crate) files: DownloadedModule,
+    pub(crate) contents: EntryContents,
+    pub(crate) files: UnverifiedModule,
     /// The module's directory in the package, according to the registry.
     pub(crate) prefix: PackageDir,
 }
 
 /// Downloads packages for one catalog of a mirror into an empty directory.
-pub(super) struct Downloader<'d> {
+pub(super) struct ModuleStager<'d> {
     pub(crate) origins: &'d ModuleResolver,
     pub(crate) mirror: &'d Mirror,
     pub(crate) catalog: &'d CatalogId,
-    pub(crate) dir: &'d RootedPath,
+    pub(crate) dir: &'d ConfinedPath,
     /// The commit to take if the origin leads to a git branch.
     pub(crate) locked: Option<LockedCommit>,
 }
 
-impl Downloader<'_> {
+impl ModuleStager<'_> {
     pub(super) async fn release(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<Download, ModuleInstallError> {
+    ) -> Result<StagedModule, ModuleInstallError> {
         let locked = self.locked.as_ref();
         let (fetched, date) = tokio::join!(
             Box::pin(fetch_release(self.origins, (addr, version), locked, self.dir)),
@@ -62,19 +62,19 @@ impl Downloader<'_> {
 
         let (file, mut package) = self.pack(&files, &format!("module `{addr}` {version}")).await?;
         package.subdir = (!prefix.is_root()).then(|| prefix.to_string());
-        let contents = Contents::Module(ModuleRelease {
+        let contents = EntryContents::Module(ModuleRelease {
             version: version.normalized(),
             released: date_or_warn(addr, date),
             package: Some(package),
         });
 
-        Ok(Download { file, contents, files, prefix })
+        Ok(StagedModule { file, contents, files, prefix })
     }
 
     pub(super) async fn archive(
         &self,
         module: &SpecifiedModule,
-    ) -> Result<Download, ModuleInstallError> {
+    ) -> Result<StagedModule, ModuleInstallError> {
         let source = redact_known_secrets(&module.module.redacted().to_string());
         let has_bytes = module.module.getter() != Getter::Oci
             && is_archive(&module.module, self.origins.tool());
@@ -91,14 +91,14 @@ impl Downloader<'_> {
             (files, packed)
         };
 
-        let contents = Contents::Archive(Archive { source, package });
-        Ok(Download { file, contents, files, prefix: PackageDir::root() })
+        let contents = EntryContents::Archive(Archive { source, package });
+        Ok(StagedModule { file, contents, files, prefix: PackageDir::root() })
     }
 
     async fn fetch_archive(
         &self,
         module: &SpecifiedModule,
-    ) -> Result<(DownloadedModule, StagedFile), ModuleInstallError> {
+    ) -> Result<(UnverifiedModule, StagedFile), ModuleInstallError> {
         let getter = self.origins.getter.clone();
         let dir = self.dir.clone();
         let (archive, digest) = getter.fetch_archive(module, &dir).await?;
@@ -110,7 +110,7 @@ impl Downloader<'_> {
         let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
         archive.discard();
 
-        let files = DownloadedModule::new(
+        let files = UnverifiedModule::new(
             PackageIdentity::Archive(digest),
             self.dir.unchecked().to_owned(),
         );
@@ -119,7 +119,7 @@ impl Downloader<'_> {
 
     async fn pack(
         &self,
-        files: &DownloadedModule,
+        files: &UnverifiedModule,
         label: &str,
     ) -> Result<(StagedFile, ModulePackage), Diagnostic> {
         let dir = files.root_dir.clone();
@@ -146,8 +146,8 @@ pub(crate) async fn fetch_release(
     origins: &ModuleResolver,
     (addr, version): (&ModuleAddr, &ModuleVersion),
     locked: Option<&LockedCommit>,
-    dir: &RootedPath,
-) -> Result<(DownloadedModule, PackageDir), ModuleInstallError> {
+    dir: &ConfinedPath,
+) -> Result<(UnverifiedModule, PackageDir), ModuleInstallError> {
     let (origin, prefix) = origins.locate(addr, version).await?;
     let fetched = origins.fetch_release((addr, version), &origin, locked, dir).await?;
 
@@ -156,14 +156,14 @@ pub(crate) async fn fetch_release(
 }
 
 async fn check_files(
-    fetched: FetchedModule,
-    dir: &RootedPath,
-) -> Result<DownloadedModule, ModuleInstallError> {
-    let FetchedModule::Files(identity) = fetched else {
-        return Err(ModuleFetchError::local_path_in_download().into());
+    fetched: ModuleDownload,
+    dir: &ConfinedPath,
+) -> Result<UnverifiedModule, ModuleInstallError> {
+    let ModuleDownload::Files(identity) = fetched else {
+        return Err(ModuleDownloadError::local_path_in_download().into());
     };
 
-    let files = DownloadedModule::new(identity, dir.unchecked().to_owned());
+    let files = UnverifiedModule::new(identity, dir.unchecked().to_owned());
     let dir = files.root_dir.clone();
     run_blocking(move || check_size(&dir)).await?;
     Ok(files)
@@ -184,13 +184,13 @@ fn describe(file: &StagedFile, origin: &PackageIdentity) -> ModulePackage {
 /// pattern, only the matching directory is kept, since the tools no longer understand patterns
 /// (facts/modules 2.3, 6.4). A plain directory is kept with its neighbours, which the module may call.
 fn resolve_prefix(
-    files: DownloadedModule,
+    files: UnverifiedModule,
     prefix: PackageDir,
-) -> Result<(DownloadedModule, PackageDir), ModuleFetchError> {
+) -> Result<(UnverifiedModule, PackageDir), ModuleDownloadError> {
     let dir = &files.root_dir;
     if prefix.is_pattern() && !prefix.to_path(dir).is_dir() {
         let part = find_subdir(dir, &prefix)?.to_path(dir);
-        return Ok((DownloadedModule::new(files.identity, part), PackageDir::root()));
+        return Ok((UnverifiedModule::new(files.identity, part), PackageDir::root()));
     }
 
     let prefix = Subdir::Literal(prefix).find(dir)?;
@@ -248,18 +248,18 @@ pub(crate) async fn repair_module(
 
     let stored = stored_package(&catalog, &file.entry);
     let locked = stored.and_then(|(package, _)| package.commit.as_ref()).map(LockedCommit::trusted);
-    let downloader = Downloader { origins, mirror, catalog: &catalog.id, dir: &dir, locked };
+    let downloader = ModuleStager { origins, mirror, catalog: &catalog.id, dir: &dir, locked };
     let download = match (&catalog.id, &file.entry, &entry.contents) {
         (CatalogId::Module(addr), EntryId::Module(version), _) => {
             downloader.release(addr, version).await?
         }
-        (_, _, Contents::Archive(archive)) => {
+        (_, _, EntryContents::Archive(archive)) => {
             downloader.archive(&recorded_source(archive, origins)?).await?
         }
-        (_, _, Contents::Repository(_)) => {
+        (_, _, EntryContents::Repository(_)) => {
             return repair_repository(&origins.getter.git, mirror, &mut snapshot).await;
         }
-        (_, _, Contents::Provider(_) | Contents::Module(_)) => return Ok(()),
+        (_, _, EntryContents::Provider(_) | EntryContents::Module(_)) => return Ok(()),
     };
 
     if download.file.sha256 != file.sha256 {

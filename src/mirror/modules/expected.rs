@@ -5,7 +5,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::PackageDir;
 use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_packages::module::{
-    DownloadedModule, ModuleFetchError, ModuleInstallError, ModuleMismatch, check_directory,
+    ModuleDownloadError, ModuleInstallError, ModuleMismatch, UnverifiedModule, check_directory,
     check_downloaded,
 };
 use provender_protocols::git::LockedCommit;
@@ -36,13 +36,13 @@ impl ExpectedModule {
     /// Compares a package, in which a registry names `prefix` as the module's directory.
     pub(super) async fn check(
         &self,
-        files: &DownloadedModule,
+        files: &UnverifiedModule,
         prefix: &PackageDir,
     ) -> Result<(), ModuleInstallError> {
         for locked in &self.0 {
             if locked.version.is_some() {
                 let named = PackageDir::from_source(locked.source.as_str())
-                    .map_err(ModuleFetchError::from)?;
+                    .map_err(ModuleDownloadError::from)?;
                 check_directory(locked, &prefix.join(&named))?;
             }
 

@@ -18,7 +18,7 @@ mod writer;
 
 pub(crate) use download::{fetch_release, repair_module};
 pub use download::{release_identity, release_subdir};
-pub(crate) use reader::{ModuleReader, unpack_package};
+pub(crate) use reader::{MirrorModuleReader, unpack_package};
 pub use reader::{archive_id, stored_package};
 pub(crate) use request::{ModuleMirrorRequirement, ModuleOptions};
 pub(crate) use run::{MirroredModules, ModuleRun, OfferedVersions};

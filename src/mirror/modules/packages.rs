@@ -13,10 +13,10 @@ use provender_packages::module::{
     ScratchDir,
 };
 use provender_packages::report::{Action, ModuleOutcome, Reporter};
-use provender_project::SuppliedPackage;
+use provender_project::LoadedPackage;
 
 use crate::modules::expected::ExpectedModule;
-use crate::modules::writer::{ModuleWriter, StoredPackage};
+use crate::modules::writer::{MirrorModuleWriter, StoredPackage};
 use crate::{CatalogId, EntryId};
 
 /// The trees that calls belong to.
@@ -32,7 +32,7 @@ pub(super) trait CallTrees {
 }
 
 pub(super) struct ModulePackages<'r> {
-    writer: ModuleWriter<'r>,
+    writer: MirrorModuleWriter<'r>,
     reporter: &'r dyn Reporter,
     /// By [`ModulePackage::key`]. Each is locked while its package is stored.
     states: Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<PackageStates>>>>,
@@ -86,7 +86,7 @@ impl PackageStates {
 }
 
 impl<'r> ModulePackages<'r> {
-    pub(super) fn new(writer: ModuleWriter<'r>, reporter: &'r dyn Reporter) -> Self {
+    pub(super) fn new(writer: MirrorModuleWriter<'r>, reporter: &'r dyn Reporter) -> Self {
         Self {
             writer,
             reporter,
@@ -125,7 +125,7 @@ impl<'r> ModulePackages<'r> {
         &self,
         calls: Vec<ResolvedModuleJob>,
         trees: &dyn CallTrees,
-    ) -> Vec<(ModuleJob, SuppliedPackage)> {
+    ) -> Vec<(ModuleJob, LoadedPackage)> {
         let Some(key) = calls.first().map(|call| call.package.key()) else { return Vec::new() };
         let states = Arc::clone(self.states.lock().entry(key).or_default());
         let mut states = states.lock().await;

@@ -11,10 +11,10 @@ use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{DiskError, RootedPath, open_file};
+use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
 use provender_foundation::task::run_blocking;
-use provender_packages::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
+use provender_packages::module::{ModuleDownloadError, ModuleDownloader, verify_checksum};
 use provender_packages::provider::AIR_GAP_HINT;
 use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
@@ -28,7 +28,7 @@ use crate::git::{
     RepositoryCopies, RepositoryCopy, repository_address, source_id, stored_repository,
 };
 use crate::policy::check_denied_source;
-use crate::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
+use crate::{Catalog, CatalogId, EntryContents, EntryId, PackageFile, ReadOnlyMirror};
 
 /// The query keys that do not identify the package: options for the tools, and credentials for S3.
 const IGNORED_KEYS: [&str; 7] = [
@@ -56,14 +56,14 @@ pub fn archive_id(url: &str) -> Option<CatalogId> {
 
 /// Gets the packages of remote sources from a mirror instead of their servers.
 #[derive(Debug)]
-pub(crate) struct ModuleReader {
+pub(crate) struct MirrorModuleReader {
     mirror: ReadOnlyMirror,
-    getter: ModuleFetcher,
+    getter: ModuleDownloader,
     copies: RepositoryCopies,
 }
 
-impl ModuleReader {
-    pub(crate) fn new(mirror: ReadOnlyMirror, getter: ModuleFetcher) -> Self {
+impl MirrorModuleReader {
+    pub(crate) fn new(mirror: ReadOnlyMirror, getter: ModuleDownloader) -> Self {
         Self { mirror, getter, copies: RepositoryCopies::default() }
     }
 
@@ -74,7 +74,7 @@ impl ModuleReader {
         &self,
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
     ) -> Result<PackageIdentity, Diagnostic> {
         let source = &module.module;
         if source.getter() == Getter::Git {
@@ -111,7 +111,7 @@ impl ModuleReader {
     async fn check_out(
         &self,
         source: GitSource,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
     ) -> Result<PackageIdentity, Diagnostic> {
         let mut checkout = GitCheckout::new(source, dest, self.getter.limits)
             .with_lfs_pointers(self.getter.git.mirrored_lfs_pointers);
@@ -201,9 +201,9 @@ pub fn stored_package<'c>(
 ) -> Option<(&'c ModulePackage, PackageFile)> {
     let entry = catalog.get(id)?;
     let package = match &entry.contents {
-        Contents::Module(release) => release.package.as_ref()?,
-        Contents::Archive(archive) => &archive.package,
-        Contents::Provider(_) | Contents::Repository(_) => return None,
+        EntryContents::Module(release) => release.package.as_ref()?,
+        EntryContents::Archive(archive) => &archive.package,
+        EntryContents::Provider(_) | EntryContents::Repository(_) => return None,
     };
 
     Some((package, entry.files(&catalog.id).pop()?))
@@ -225,7 +225,7 @@ pub(super) fn checksum(source: &RemoteModule) -> Result<Option<ModuleChecksum>, 
 pub(crate) async fn unpack_package(
     mirror: &ReadOnlyMirror,
     file: &PackageFile,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
     limits: ModuleLimits,
 ) -> Result<(), Diagnostic> {
     unpack_checked(mirror, file, None, dest, limits).await
@@ -235,13 +235,13 @@ pub(super) async fn unpack_checked(
     mirror: &ReadOnlyMirror,
     file: &PackageFile,
     checksum: Option<ModuleChecksum>,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
     limits: ModuleLimits,
 ) -> Result<(), Diagnostic> {
     let archive = mirror.fetch_verified(file).await?;
     let dest = dest.clone();
 
-    let unpack = move || -> Result<(), ModuleFetchError> {
+    let unpack = move || -> Result<(), ModuleDownloadError> {
         verify_checksum(&archive, checksum.as_ref())?;
         Ok(unpack_module(&archive, detect_format(&archive)?, &dest, limits)?)
     };

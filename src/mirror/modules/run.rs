@@ -17,8 +17,8 @@ use provender_packages::module::{
 use provender_packages::provider::ProviderRequirement;
 use provender_packages::report::{ModuleOutcome, Reporter};
 use provender_project::{
-    CachedSupplier, ModuleFiles, ModuleReading, ModuleSupplier, NamedRoot, Needs, SuppliedPackage,
-    find_needs,
+    CachedModuleLoader, LoadedPackage, ModuleFiles, ModuleLoader, ModuleReadOptions, NamedRoot,
+    RequiredPackages, find_needs,
 };
 use provender_settings::{BlockedRelease, ReleaseRules, display_path_in_repository};
 
@@ -26,11 +26,11 @@ use crate::modules::addresses::AddressWalk;
 use crate::modules::packages::{CallTrees, ModulePackages};
 use crate::modules::reader::stored_package;
 use crate::modules::request::{ModuleMirrorRequirement, ModuleOptions};
-use crate::modules::writer::ModuleWriter;
+use crate::modules::writer::MirrorModuleWriter;
 use crate::policy::{is_too_new, refused_releases};
-use crate::{CatalogId, Entry, EntryId, Mirror, Remainder};
+use crate::{CatalogId, Entry, EntryId, Mirror, OmittedPackages};
 
-/// The results of a run, apart from the [`Needs`] of its root modules.
+/// The results of a run, apart from the [`RequiredPackages`] of its root modules.
 #[derive(Default)]
 pub(crate) struct MirroredModules {
     /// The outcome of each package.
@@ -40,7 +40,7 @@ pub(crate) struct MirroredModules {
     /// The named modules of which no version could be selected, and why.
     pub(crate) unselected: Vec<(ModuleMirrorRequirement, Diagnostic)>,
     /// The matches of patterns that are left out as a whole.
-    pub(crate) skipped: Remainder,
+    pub(crate) skipped: OmittedPackages,
     /// The failed `outcomes` of named modules, each with its call and the selected version.
     pub(crate) failed_calls: Vec<(ModuleOutcome, UnresolvedCall, Option<ModuleVersion>)>,
     /// What the modules that were named by their addresses require.
@@ -53,16 +53,16 @@ pub(crate) struct MirroredModules {
 pub(crate) struct ModuleRun<'r> {
     pub(super) origins: &'r ModuleResolver,
     pub(super) options: &'r ModuleOptions,
-    pub(super) access: Access<'r>,
+    pub(super) access: PackageAccess<'r>,
     pub(super) results: MirroredModules,
 }
 
 /// How a run reaches the packages of its mirror.
-pub(super) enum Access<'r> {
+pub(super) enum PackageAccess<'r> {
     /// Through its storage, to which it adds what is missing.
     Storage(Box<ModulePackages<'r>>, StoredVersions<'r>),
     /// As `install --mirror` does, which also works for a web server.
-    Client(&'r CachedSupplier<'r>),
+    Client(&'r CachedModuleLoader<'r>),
 }
 
 /// Which versions in a mirror a run without access to registries can select.
@@ -89,16 +89,19 @@ impl<'r> ModuleRun<'r> {
         reporter: &'r dyn Reporter,
         options: &'r ModuleOptions,
     ) -> Self {
-        let writer = ModuleWriter::new(origins, mirror, options);
+        let writer = MirrorModuleWriter::new(origins, mirror, options);
         let packages = Box::new(ModulePackages::new(writer, reporter));
-        let access = Access::Storage(packages, StoredVersions { mirror, offered });
+        let access = PackageAccess::Storage(packages, StoredVersions { mirror, offered });
 
         Self { origins, options, access, results: MirroredModules::default() }
     }
 
     /// A run that stores nothing, and gets from `supplier` what the clients of a mirror get.
-    pub(crate) fn for_client(supplier: &'r CachedSupplier<'r>, options: &'r ModuleOptions) -> Self {
-        let access = Access::Client(supplier);
+    pub(crate) fn for_client(
+        supplier: &'r CachedModuleLoader<'r>,
+        options: &'r ModuleOptions,
+    ) -> Self {
+        let access = PackageAccess::Client(supplier);
         Self { origins: supplier.resolver(), options, access, results: MirroredModules::default() }
     }
 
@@ -107,12 +110,16 @@ impl<'r> ModuleRun<'r> {
     }
 
     /// Finds the needs of `roots`, and stores the modules among them. `verb` is for errors.
-    pub(crate) async fn add_roots(&self, roots: &[NamedRoot], verb: &'static str) -> Vec<Needs> {
+    pub(crate) async fn add_roots(
+        &self,
+        roots: &[NamedRoot],
+        verb: &'static str,
+    ) -> Vec<RequiredPackages> {
         let names = roots.iter().map(|root| display_path_in_repository(&root.module.dir));
-        let supplier = &StoringSupplier { run: self, names: names.collect() };
+        let supplier = &MirroringModuleLoader { run: self, names: names.collect() };
 
         let jobs = self.options.jobs;
-        let reading = ModuleReading { supplier, files: ModuleFiles::Mirrored, verb, jobs };
+        let reading = ModuleReadOptions { supplier, files: ModuleFiles::Mirrored, verb, jobs };
         Box::pin(find_needs(roots, reading)).await
     }
 
@@ -122,28 +129,28 @@ impl<'r> ModuleRun<'r> {
         roots: &[NamedRoot],
         context: &RunContext<'_>,
         verb: &'static str,
-    ) -> Vec<Needs> {
+    ) -> Vec<RequiredPackages> {
         let cache = match self.access {
-            Access::Storage(..) => context.writable_cache(),
-            Access::Client(_) => None,
+            PackageAccess::Storage(..) => context.writable_cache(),
+            PackageAccess::Client(_) => None,
         };
         let jobs = self.options.jobs;
         let supplier =
-            &CachedSupplier::new(self.origins, cache.as_ref(), &self.options.temp_dir, jobs);
+            &CachedModuleLoader::new(self.origins, cache.as_ref(), &self.options.temp_dir, jobs);
 
         let files = ModuleFiles::PackagesOrInstalled;
-        Box::pin(find_needs(roots, ModuleReading { supplier, files, verb, jobs })).await
+        Box::pin(find_needs(roots, ModuleReadOptions { supplier, files, verb, jobs })).await
     }
 
     /// Stores the requested versions of `modules`.
     pub(crate) async fn add_addresses(&mut self, modules: &[ModuleMirrorRequirement]) {
         let stored;
         let offline = match self.access {
-            Access::Storage(_, versions) => {
+            PackageAccess::Storage(_, versions) => {
                 stored = versions;
                 OfflineVersions::Mirror(&stored)
             }
-            Access::Client(supplier) => supplier.offline_versions(),
+            PackageAccess::Client(supplier) => supplier.offline_versions(),
         };
 
         Box::pin(AddressWalk::new(self).add(modules, offline)).await;
@@ -153,7 +160,7 @@ impl<'r> ModuleRun<'r> {
     pub(crate) async fn finish(mut self) -> MirroredModules {
         let mut results = self.results;
         results.failures.extend(self.access.flush().await);
-        if let Access::Storage(packages, _) = self.access {
+        if let PackageAccess::Storage(packages, _) = self.access {
             results.entries = packages.entries.into_inner();
             results.outcomes.extend(packages.outcomes.into_inner());
         }
@@ -167,7 +174,7 @@ impl<'r> ModuleRun<'r> {
     }
 }
 
-impl Access<'_> {
+impl PackageAccess<'_> {
     pub(super) fn scratch(&self) -> &ScratchDir {
         match self {
             Self::Storage(packages, _) => packages.scratch(),
@@ -187,7 +194,7 @@ impl Access<'_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
         trees: &dyn CallTrees,
-    ) -> Vec<(ModuleJob, SuppliedPackage)> {
+    ) -> Vec<(ModuleJob, LoadedPackage)> {
         match self {
             Self::Storage(packages, _) => packages.supply(calls, trees).await,
             Self::Client(supplier) => supplier.supply(calls).await,
@@ -196,21 +203,21 @@ impl Access<'_> {
 }
 
 /// Supplies the packages of root modules from the mirror, after storing those that it lacks.
-struct StoringSupplier<'s, 'r> {
+struct MirroringModuleLoader<'s, 'r> {
     run: &'s ModuleRun<'r>,
     /// The root modules as catalogs name them.
     names: Vec<String>,
 }
 
-impl ModuleSupplier for StoringSupplier<'_, '_> {
+impl ModuleLoader for MirroringModuleLoader<'_, '_> {
     fn resolver(&self) -> &ModuleResolver {
         self.run.origins
     }
 
     fn offline_versions(&self) -> OfflineVersions<'_> {
         match &self.run.access {
-            Access::Storage(_, versions) => OfflineVersions::Mirror(versions),
-            Access::Client(supplier) => supplier.offline_versions(),
+            PackageAccess::Storage(_, versions) => OfflineVersions::Mirror(versions),
+            PackageAccess::Client(supplier) => supplier.offline_versions(),
         }
     }
 
@@ -221,12 +228,12 @@ impl ModuleSupplier for StoringSupplier<'_, '_> {
     fn supply(
         &self,
         calls: Vec<ResolvedModuleJob>,
-    ) -> LocalBoxFuture<'_, Vec<(ModuleJob, SuppliedPackage)>> {
+    ) -> LocalBoxFuture<'_, Vec<(ModuleJob, LoadedPackage)>> {
         self.run.access.supply(calls, self).boxed_local()
     }
 }
 
-impl CallTrees for StoringSupplier<'_, '_> {
+impl CallTrees for MirroringModuleLoader<'_, '_> {
     fn key(&self, job: &ModuleJob) -> String {
         job.call.key.to_string()
     }

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use provender_configuration::{ModuleWalk, PartKind, UnresolvedCall};
+use provender_configuration::{ModuleWalk, UnresolvedCall, UnresolvedPartKind};
 use provender_foundation::address::{
-    CallKey, ModuleAddr, ModuleSource, Origin, RegistryModule, Tool,
+    CallKey, ModuleAddr, ModuleSource, RegistryModule, SourceAuthor, Tool,
 };
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::{ReadRoot, to_slash_string};
 use provender_foundation::version::ModuleVersion;
-use provender_packages::provider::{Necessity, ProviderRequirement, VersionLimit};
+use provender_packages::provider::{ProviderRequirement, RequirementKind, VersionLimit};
 use provender_packages::report::deny_hint;
 use provender_protocols::http::SpecifiedBy;
 
@@ -20,7 +20,7 @@ use crate::modules::request::ModuleMirrorRequirement;
 const SUBMODULES: &str = "modules";
 
 /// A version of a module, with the modules in its package that callers can use directly.
-pub(super) struct MirrorTree {
+pub(super) struct MirroredModuleTree {
     pub(super) walk: ModuleWalk,
     addr: ModuleAddr,
     version: ModuleVersion,
@@ -38,7 +38,7 @@ pub(super) struct MirrorTree {
     pub(super) is_optional: bool,
 }
 
-impl MirrorTree {
+impl MirroredModuleTree {
     pub(super) fn new(
         module: &ModuleMirrorRequirement,
         version: ModuleVersion,
@@ -76,7 +76,7 @@ impl MirrorTree {
 
         let mut call = UnresolvedCall::from_command_line(self.seeds.len(), source, None);
         if self.specified_by == SpecifiedBy::ThirdParty {
-            call.origin = Origin::ThirdParty;
+            call.origin = SourceAuthor::ThirdParty;
         }
         let key = call.key.clone();
 
@@ -209,7 +209,7 @@ impl MirrorTree {
 
         let required = self.walk.requirements();
         for part in self.walk.unread_parts() {
-            if part.kind == PartKind::Local {
+            if part.kind == UnresolvedPartKind::Local {
                 tracing::warn!("{}", with_causes(&part.to_diagnostic()));
             } else {
                 fail(part.to_diagnostic());
@@ -218,9 +218,9 @@ impl MirrorTree {
         self.walk.failures.into_iter().map(Diagnostic::from).for_each(fail);
 
         let necessity = match hint {
-            Some(hint) if self.is_matched => Necessity::ForMatchedModule { hint },
-            Some(hint) => Necessity::ForExtraModule { hint },
-            None => Necessity::IfUsable,
+            Some(hint) if self.is_matched => RequirementKind::ForMatchedModule { hint },
+            Some(hint) => RequirementKind::ForExtraModule { hint },
+            None => RequirementKind::IfUsable,
         };
         let requirement = |(addr, constraints)| ProviderRequirement {
             addr,
@@ -258,7 +258,7 @@ mod tests {
         let addr = ModuleAddr::parse("a/b/c", Tool::Terraform).unwrap();
         let request = ModuleRequest { addr, constraints: None };
         let module = ModuleMirrorRequirement::new(request, VersionLimit::Default);
-        let mut tree = MirrorTree::new(&module, "1.0.0".parse().unwrap(), Tool::Terraform);
+        let mut tree = MirroredModuleTree::new(&module, "1.0.0".parse().unwrap(), Tool::Terraform);
         let call = tree.walk.advance().remove(0);
 
         tree.record_module(&call, &package, &package, None);

@@ -10,13 +10,13 @@ use parking_lot::Mutex;
 use provender_foundation::address::{Getter, ModuleAddr, PackageDir};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackage,
-    ModuleResolver, ScratchDir,
+    ModuleDownload, ModuleDownloadError, ModuleInstallError, ModulePackage, ModuleResolver,
+    ScratchDir, UnverifiedModule,
 };
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{GitCheckout, GitSource, source_errors};
@@ -24,20 +24,20 @@ use provender_protocols::http::SpecifiedBy;
 use provender_protocols::registry::SpecifiedModule;
 
 use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
-use crate::modules::download::{Download, Downloader};
+use crate::modules::download::{ModuleStager, StagedModule};
 use crate::modules::expected::ExpectedModule;
 use crate::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
 use crate::modules::request::ModuleOptions;
 use crate::policy::{check_denied_source, check_refused};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Mirror, Overwrite, today,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite, today,
 };
 
 /// How many catalogs are written at once. Each has several open files.
 const MAX_CONCURRENT_UPDATES: usize = 8;
 
 /// Adds packages to a mirror. Registry versions and archives are listed by [`Self::flush`].
-pub(crate) struct ModuleWriter<'w> {
+pub(crate) struct MirrorModuleWriter<'w> {
     origins: &'w ModuleResolver,
     mirror: &'w Mirror,
     options: &'w ModuleOptions,
@@ -49,7 +49,7 @@ pub(crate) struct ModuleWriter<'w> {
 
 /// A package whose files are in the scratch directory of its writer, unless it is a local one.
 pub(crate) struct StoredPackage {
-    pub(crate) files: DownloadedModule,
+    pub(crate) files: UnverifiedModule,
     /// The module's directory in the package, according to the registry.
     pub(crate) prefix: PackageDir,
     pub(crate) action: Action,
@@ -59,12 +59,12 @@ pub(crate) struct StoredPackage {
 
 #[derive(Default)]
 struct CatalogChange {
-    added: Vec<Contents>,
+    added: Vec<EntryContents>,
     /// The root modules and files that need each entry.
     requests: BTreeMap<EntryId, BTreeSet<String>>,
 }
 
-impl<'w> ModuleWriter<'w> {
+impl<'w> MirrorModuleWriter<'w> {
     pub(crate) fn new(
         origins: &'w ModuleResolver,
         mirror: &'w Mirror,
@@ -141,14 +141,14 @@ impl<'w> ModuleWriter<'w> {
         }
 
         let dir = self.create_temp_dir().await?;
-        let downloader = Downloader {
+        let downloader = ModuleStager {
             origins: self.origins,
             mirror: self.mirror,
             catalog: &catalog.id,
             dir: &dir,
             locked: expected.commit(),
         };
-        let Download { file, contents, files, prefix } = match package {
+        let StagedModule { file, contents, files, prefix } = match package {
             ModulePackage::Release(addr, version) => downloader.release(addr, version).await?,
             ModulePackage::Remote(module) => downloader.archive(module).await?,
         };
@@ -186,8 +186,8 @@ impl<'w> ModuleWriter<'w> {
 
         let prefix = stored.subdir.as_deref().unwrap_or_default().parse();
         Ok(Some(StoredPackage {
-            files: DownloadedModule::new(stored.identity(), dir.unchecked().to_owned()),
-            prefix: prefix.map_err(ModuleFetchError::from)?,
+            files: UnverifiedModule::new(stored.identity(), dir.unchecked().to_owned()),
+            prefix: prefix.map_err(ModuleDownloadError::from)?,
             action: Action::Kept,
             entries: Vec::new(),
         }))
@@ -235,7 +235,7 @@ impl<'w> ModuleWriter<'w> {
         }
 
         let identity = identity.ok_or_else(source_errors::bad_url)?;
-        let files = DownloadedModule::new(identity, dir.unchecked().to_owned());
+        let files = UnverifiedModule::new(identity, dir.unchecked().to_owned());
         let prefix = PackageDir::root();
         expected.check(&files, &prefix).await?;
         Ok(Some(StoredPackage { files, prefix, action, entries }))
@@ -248,16 +248,16 @@ impl<'w> ModuleWriter<'w> {
         expected: &ExpectedModule,
     ) -> Result<StoredPackage, ModuleInstallError> {
         if module.specified_by == SpecifiedBy::ThirdParty {
-            return Err(ModuleFetchError::local_path_in_download().into());
+            return Err(ModuleDownloadError::local_path_in_download().into());
         }
 
         let dir = self.create_temp_dir().await?;
         let locked = expected.commit();
         let files = match self.origins.getter.fetch(module, locked.as_ref(), &dir).await? {
-            FetchedModule::Files(identity) => {
-                DownloadedModule::new(identity, dir.unchecked().to_owned())
+            ModuleDownload::Files(identity) => {
+                UnverifiedModule::new(identity, dir.unchecked().to_owned())
             }
-            FetchedModule::Symlink(dir) => DownloadedModule::new(PackageIdentity::Directory, dir),
+            ModuleDownload::Symlink(dir) => UnverifiedModule::new(PackageIdentity::Directory, dir),
         };
 
         let prefix = PackageDir::root();
@@ -265,7 +265,7 @@ impl<'w> ModuleWriter<'w> {
         Ok(StoredPackage { files, prefix, action: Action::Skipped, entries: Vec::new() })
     }
 
-    async fn create_temp_dir(&self) -> Result<RootedPath, DiskError> {
+    async fn create_temp_dir(&self) -> Result<ConfinedPath, DiskError> {
         let dir = self.scratch.next_path().await?;
         fs::create_dir_all(&dir)?;
         Ok(dir)
@@ -333,7 +333,7 @@ pub async fn mirror_release(
     version: ModuleVersion,
 ) -> Result<(), Diagnostic> {
     let options = ModuleOptions::new(origins.tool(), 1, origins.getter.git.temp_dir.clone());
-    let mut writer = ModuleWriter::new(origins, mirror, &options);
+    let mut writer = MirrorModuleWriter::new(origins, mirror, &options);
 
     let package = ModulePackage::Release(addr, version);
     let expected = ExpectedModule::default();

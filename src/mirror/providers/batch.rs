@@ -18,8 +18,8 @@ use crate::index::entry_files;
 use crate::policy::apply_rules;
 use crate::trust::{TrustPolicy, check_consistency};
 use crate::{
-    Catalog, CatalogSnapshot, Contents, Entry, EntryId, EntryOrigin, Mirror, MirrorPath, Overwrite,
-    today,
+    Catalog, CatalogSnapshot, Entry, EntryContents, EntryId, EntryOrigin, Mirror, MirrorPath,
+    Overwrite, today,
 };
 
 const MIN_BATCH_LEN: usize = 16;
@@ -29,11 +29,11 @@ const MIN_BATCH_LEN: usize = 16;
 const MAX_LOOKBACK: usize = 64;
 
 /// The requested entries of a catalog, with the root modules and files that need each.
-pub(super) type Requests = BTreeMap<EntryId, BTreeSet<String>>;
+pub(super) type RequestedEntries = BTreeMap<EntryId, BTreeSet<String>>;
 
 /// A verified package that is not in the catalog yet.
 #[derive(Debug)]
-pub(super) struct Addition {
+pub(super) struct PendingPackage {
     pub(crate) id: PackageId,
     pub(crate) package: ProviderPackage,
     pub(crate) released: Option<Timestamp>,
@@ -56,11 +56,11 @@ pub(super) struct BatchContext<'a> {
 #[derive(Debug)]
 pub(super) struct CatalogBatch {
     snapshot: CatalogSnapshot,
-    requests: Requests,
+    requests: RequestedEntries,
     /// The entries that contradict their signatures. Nothing is written until they are repaired.
     damaged: Vec<EntryId>,
     overwrite: Overwrite,
-    pending: Vec<Addition>,
+    pending: Vec<PendingPackage>,
     /// The number of pending packages that triggers a write of the catalog.
     batch_len: usize,
     /// The keys that were pinned before the run, or have signed its packages.
@@ -71,7 +71,7 @@ pub(super) struct CatalogBatch {
     rejected: Vec<(PackageId, Diagnostic)>,
 }
 
-impl Addition {
+impl PendingPackage {
     /// Fails if the package contradicts what `catalog` has of its version (promise 3).
     pub(super) fn check(&self, catalog: &Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {
         let mut trial = catalog.only(&EntryId::Provider(self.id.version.clone()));
@@ -91,7 +91,7 @@ impl Addition {
             packages: [(self.id.platform.clone(), self.package.clone())].into(),
             external: BTreeMap::new(),
         };
-        catalog.merge(Contents::Provider(release), overwrite)?;
+        catalog.merge(EntryContents::Provider(release), overwrite)?;
 
         let name = self.checksums.as_ref().and_then(|checksums| checksums.key);
         catalog.keys.extend(name.zip(self.key.clone()));
@@ -102,7 +102,7 @@ impl Addition {
 impl CatalogBatch {
     pub(super) fn new(
         snapshot: CatalogSnapshot,
-        requests: Requests,
+        requests: RequestedEntries,
         damaged: Vec<EntryId>,
         overwrite: Overwrite,
     ) -> Self {
@@ -128,7 +128,7 @@ impl CatalogBatch {
     }
 
     /// Adds a package, and writes the catalog if the batch is full.
-    pub(super) async fn push(&mut self, mut new: Addition, context: &BatchContext<'_>) {
+    pub(super) async fn push(&mut self, mut new: PendingPackage, context: &BatchContext<'_>) {
         if let Some(key) = &mut new.key {
             *key = Arc::clone(self.keys.entry(key.digest()).or_insert_with(|| Arc::clone(key)));
         }
@@ -178,7 +178,7 @@ impl CatalogBatch {
             let is_new = |id: &&EntryId| catalog.get(id).is_none();
             let adopted: Vec<&EntryId> = unrequested.iter().filter(is_new).collect();
 
-            let add = |new: &Addition| {
+            let add = |new: &PendingPackage| {
                 if let Some(trust) = &trust {
                     trust.check_signer(&new.id.addr, new.signer.as_ref())?;
                 }
@@ -226,7 +226,7 @@ fn batch_len(catalog: &Catalog) -> usize {
 }
 
 /// Records today's requests for the entries that exist.
-pub(super) fn record_requests(catalog: &mut Catalog, requests: &Requests) {
+pub(super) fn record_requests(catalog: &mut Catalog, requests: &RequestedEntries) {
     let today = today();
     for (id, required_by) in requests {
         catalog.request(id, today, required_by);
@@ -239,7 +239,7 @@ pub fn find_package<'c>(
     id: &PackageId,
 ) -> Option<(&'c ProviderRelease, &'c ProviderPackage)> {
     let entry = catalog.get(&EntryId::Provider(id.version.clone()))?;
-    let Contents::Provider(release) = &entry.contents else { return None };
+    let EntryContents::Provider(release) = &entry.contents else { return None };
     Some((release, release.packages.get(&id.platform)?))
 }
 

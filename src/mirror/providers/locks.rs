@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
-    CachedFetcher, PackageMeta, ProviderRequirement, VersionChoice, WorkerSlot,
+    CachedProviderFetcher, PackageMeta, ProviderRequirement, VersionChoice, WorkerSlot,
 };
 use provender_project::{HashOwners, LockCoverage, PackageHasher, has_checksum_list};
 
@@ -59,7 +59,7 @@ impl<'a> HashesByVersion<'a> {
     /// platform, that is only a warning.
     pub(super) async fn find_errors(
         &self,
-        source: CachedFetcher<'_>,
+        source: CachedProviderFetcher<'_>,
         tool: Tool,
     ) -> Vec<Diagnostic> {
         let mirrored = std::mem::take(&mut *self.mirrored.lock());
@@ -108,7 +108,7 @@ impl<'a> HashesByVersion<'a> {
     /// Downloads other platforms only if the checksums and the mirrored packages do not tell.
     async fn is_replaced(
         &self,
-        source: CachedFetcher<'_>,
+        source: CachedProviderFetcher<'_>,
         owners: &mut HashOwners,
         id: &PackageId,
         hashes: &[PackageHash],

@@ -15,5 +15,5 @@ mod unindexed;
 pub use batch::find_package;
 pub(crate) use package::pinned_key;
 pub use package::preview_package;
+pub use run::{ExistingPackageCheck, ProviderMirror, ProviderOptions};
 pub(crate) use run::{MirroredProviders, mirrored_platforms};
-pub use run::{PresentCheck, ProviderMirror, ProviderOptions};

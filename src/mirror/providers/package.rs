@@ -13,37 +13,39 @@ use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
 use provender_packages::provider::verify::{
-    FetchedPackage, PackageExpectation, VerifiedPackage, authenticate,
+    PackageExpectation, UnverifiedPackage, VerifiedPackage, authenticate,
 };
 use provender_packages::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceError, SourceTrust,
     UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
-use provender_packages::report::{Action, PackageOutcome, Stage};
+use provender_packages::report::{Action, PackageOutcome, PackageStage};
 use provender_protocols::signature::{
     GpgEnforcement, Signer, SigningKey, Verdict, verify_detached,
 };
 
 use crate::backend::LocalCopy;
-use crate::catalog::{Checksums, ForeignName, PinnedKey, ProviderPackage};
+use crate::catalog::{Checksums, ForeignArchiveName, PinnedKey, ProviderPackage};
 use crate::layout::{provider_archive, stored_archive};
 use crate::policy::date_or_warn;
-use crate::providers::batch::{Addition, find_package};
-use crate::providers::run::{FileState, Job, PresentCheck, ProviderMirror, Run};
+use crate::providers::batch::{PendingPackage, find_package};
+use crate::providers::run::{
+    ExistingPackageCheck, FileState, PackageJob, ProviderMirror, ProviderRun,
+};
 use crate::trust::{TrustError, TrustPolicy, verify_release};
 use crate::{Catalog, CatalogId, Entry, EntryId, Overwrite, PackageFile};
 
 /// The outcome for a package, and the addition to its catalog, if any.
-type Mirrored = (PackageOutcome, Option<Addition>);
+type MirroredOutcome = (PackageOutcome, Option<PendingPackage>);
 
-impl Run<'_> {
+impl ProviderRun<'_> {
     /// Adds the package that `meta` describes to the mirror, unless it is already stored.
     pub(super) async fn mirror_package(
         &self,
-        job: &Job,
+        job: &PackageJob,
         meta: &PackageMeta,
         slot: &WorkerSlot,
-    ) -> Result<Mirrored, Diagnostic> {
+    ) -> Result<MirroredOutcome, Diagnostic> {
         let signer = meta.shasums().and_then(|sums| sums.verified.signer());
         job.provider.trust.check_signer(&job.id.addr, signer)?;
         if !matches!(meta.location, PackageLocation::Url(_)) {
@@ -64,7 +66,7 @@ impl Run<'_> {
             self.signers.lock().add(&job.id.addr, [signer.fingerprint.clone()], &today());
         }
 
-        Ok((outcome, addition.map(|addition| Addition { released, ..addition })))
+        Ok((outcome, addition.map(|addition| PendingPackage { released, ..addition })))
     }
 
     async fn release_date(&self, meta: &PackageMeta) -> Option<Timestamp> {
@@ -78,9 +80,9 @@ impl Run<'_> {
     /// `None` if that does not settle it.
     fn compare_unauthenticated(
         &self,
-        job: &Job,
+        job: &PackageJob,
         meta: &PackageMeta,
-    ) -> Result<Option<Addition>, Diagnostic> {
+    ) -> Result<Option<PendingPackage>, Diagnostic> {
         let ProviderMirror { fetcher, options, .. } = self.context;
         let PackageExpectation::Registry(expected) = meta.expectation() else { return Ok(None) };
         let Some((_, stored)) = find_package(&job.provider.catalog, &job.id) else {
@@ -88,7 +90,7 @@ impl Run<'_> {
         };
 
         let is_settled = job.state == FileState::Cataloged
-            && options.check == PresentCheck::Size
+            && options.check == ExistingPackageCheck::Size
             && stored.verdict == Verdict::Unauthenticated
             && stored.sha256 == expected.announced;
         if !is_settled {
@@ -104,10 +106,10 @@ impl Run<'_> {
 
     async fn verify_or_download(
         &self,
-        job: &Job,
+        job: &PackageJob,
         meta: &PackageMeta,
         slot: &WorkerSlot,
-    ) -> Result<Mirrored, Diagnostic> {
+    ) -> Result<MirroredOutcome, Diagnostic> {
         let ProviderMirror { mirror, fetcher, .. } = self.context;
 
         let staging = mirror.backend().staging_path(&provider_archive(&job.id));
@@ -130,9 +132,9 @@ impl Run<'_> {
     /// usable one, even if the registry has withdrawn the package. Otherwise skips it or fails.
     pub(super) async fn without_source(
         &self,
-        job: &Job,
+        job: &PackageJob,
         error: SourceError,
-    ) -> Result<Mirrored, Diagnostic> {
+    ) -> Result<MirroredOutcome, Diagnostic> {
         let may_keep = error.exit_code() != ExitCode::Verification;
         if may_keep && self.is_intact(job).await {
             return Ok((self.kept(&job.provider, job.id.clone()), None));
@@ -157,13 +159,13 @@ impl Run<'_> {
     }
 
     /// Whether the mirror has the package as its catalog describes it, as far as this run checks.
-    pub(super) async fn is_intact(&self, job: &Job) -> bool {
-        let Job { provider, id, state, .. } = job;
+    pub(super) async fn is_intact(&self, job: &PackageJob) -> bool {
+        let PackageJob { provider, id, state, .. } = job;
         let Some((release, package)) = find_package(&provider.catalog, id) else { return false };
         if *state != FileState::Cataloged || !self.is_acceptable(provider, id) {
             return false;
         }
-        if self.context.options.check == PresentCheck::Size {
+        if self.context.options.check == ExistingPackageCheck::Size {
             return true;
         }
 
@@ -176,9 +178,9 @@ impl Run<'_> {
     /// Verifies the archive that the mirror has; `None` if the package has to be downloaded.
     async fn verify_stored(
         &self,
-        job: &Job,
+        job: &PackageJob,
         meta: &PackageMeta,
-    ) -> Result<Option<Addition>, Diagnostic> {
+    ) -> Result<Option<PendingPackage>, Diagnostic> {
         let Some(announced) = meta.announced_digest() else { return Ok(None) };
         let Some((fetched, _copy)) = self.read_stored(job, announced).await? else {
             return Ok(None);
@@ -193,7 +195,10 @@ impl Run<'_> {
     }
 
     /// Lists an archive that only another program verified, if unsigned packages are allowed.
-    async fn adopt_unverified(&self, job: &Job) -> Result<Option<Addition>, Diagnostic> {
+    async fn adopt_unverified(
+        &self,
+        job: &PackageJob,
+    ) -> Result<Option<PendingPackage>, Diagnostic> {
         if job.state != FileState::Stray || !self.accepts_unsigned(job) {
             return Ok(None);
         }
@@ -218,9 +223,9 @@ impl Run<'_> {
     /// The archive in the mirror with its actual digest, and the guard of its local file.
     async fn read_stored(
         &self,
-        job: &Job,
+        job: &PackageJob,
         expected: Sha256Digest,
-    ) -> Result<Option<(FetchedPackage, LocalCopy)>, Diagnostic> {
+    ) -> Result<Option<(UnverifiedPackage, LocalCopy)>, Diagnostic> {
         let backend = self.context.mirror.backend();
         let Some(size) = backend.size(&package_file(job, expected, 0)).await? else {
             return Ok(None);
@@ -229,17 +234,17 @@ impl Run<'_> {
         let copy = backend.fetch(&package_file(job, expected, size)).await?;
         let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
         let path = copy.to_path_buf();
-        Ok(Some((FetchedPackage { id: job.id.clone(), path, digest: digest?, size }, copy)))
+        Ok(Some((UnverifiedPackage { id: job.id.clone(), path, digest: digest?, size }, copy)))
     }
 
     async fn store(
         &self,
-        job: &Job,
+        job: &PackageJob,
         meta: &PackageMeta,
         VerifiedDownload { package, file: content }: VerifiedDownload,
-    ) -> Result<Addition, Diagnostic> {
+    ) -> Result<PendingPackage, Diagnostic> {
         let ProviderMirror { mirror, fetcher, options, .. } = self.context;
-        fetcher.reporter.on_stage(&job.id, Stage::Verifying);
+        fetcher.reporter.on_stage(&job.id, PackageStage::Verifying);
 
         let file = package_file(job, package.digest(), package.size());
         let addition = match self.inspect(job, meta, package).await {
@@ -259,16 +264,16 @@ impl Run<'_> {
             FileState::Missing | FileState::Cataloged => error,
         })?;
 
-        Ok(Addition { written: Some(file.path), ..addition })
+        Ok(PendingPackage { written: Some(file.path), ..addition })
     }
 
     /// Finds the `h1:` hashes of an archive, and checks that it does not contradict the catalog.
     async fn inspect(
         &self,
-        job: &Job,
+        job: &PackageJob,
         meta: &PackageMeta,
         package: VerifiedPackage,
-    ) -> Result<Addition, Diagnostic> {
+    ) -> Result<PendingPackage, Diagnostic> {
         let digest = package.digest();
         let size = package.size();
         let verdict = package.verdict().clone();
@@ -289,11 +294,11 @@ impl Run<'_> {
     /// Checks a package against the lock files, the project's rules and the catalog.
     fn check(
         &self,
-        job: &Job,
+        job: &PackageJob,
         meta: &PackageMeta,
-        mut addition: Addition,
+        mut addition: PendingPackage,
         h1_directory: PackageHash,
-    ) -> Result<Addition, Diagnostic> {
+    ) -> Result<PendingPackage, Diagnostic> {
         let ProviderMirror { source, options, .. } = self.context;
 
         let package = &addition.package;
@@ -313,7 +318,7 @@ impl Run<'_> {
 
     /// Whether the version has an adopted archive for a platform that its publisher does not offer. An
     /// entry's SHA256SUMS lists all its packages, so the version stays unsigned, if it may.
-    fn has_own_build(&self, job: &Job, meta: &PackageMeta) -> bool {
+    fn has_own_build(&self, job: &PackageJob, meta: &PackageMeta) -> bool {
         let ProviderMirror { fetcher, options, trust, .. } = self.context;
         let entry = job.provider.catalog.get(&EntryId::Provider(job.id.version.clone()));
         let (Some(release), Some(sums)) = (entry.and_then(Entry::release), meta.shasums()) else {
@@ -373,17 +378,17 @@ pub fn preview_package(
     Ok(preview)
 }
 
-fn finished(addition: Addition, action: Action) -> Mirrored {
+fn finished(addition: PendingPackage, action: Action) -> MirroredOutcome {
     let verdict = Some(addition.package.verdict.clone());
     let size = Some(addition.package.size);
     (PackageOutcome::new(addition.id.clone(), action, verdict, size), Some(addition))
 }
 
-fn foreign_name(job: &Job) -> Option<&ForeignName> {
+fn foreign_name(job: &PackageJob) -> Option<&ForeignArchiveName> {
     find_package(&job.provider.catalog, &job.id)?.1.foreign_name.as_ref()
 }
 
-fn package_file(job: &Job, sha256: Sha256Digest, size: u64) -> PackageFile {
+fn package_file(job: &PackageJob, sha256: Sha256Digest, size: u64) -> PackageFile {
     let id = &job.id;
     PackageFile {
         catalog: CatalogId::Provider(id.addr.clone()),
@@ -401,7 +406,7 @@ fn addition(
     size: u64,
     h1: PackageHash,
     verdict: Verdict,
-) -> Addition {
+) -> PendingPackage {
     let id = meta.id.clone();
     let (filename, reported) =
         if let ExpectedChecksums::Registry { filename, packages, .. } = &meta.checksums {
@@ -430,7 +435,7 @@ fn addition(
         reported,
     });
 
-    Addition {
+    PendingPackage {
         id,
         package,
         released: None,

@@ -17,8 +17,8 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
-    CachedFetcher, PackageSource, PlatformChoice, Prepared, ProviderFetcher, ProviderRequirement,
-    Resolution, SourceError, VersionChoice, resolve, run_largest_first,
+    CachedProviderFetcher, PackageSource, PlatformChoice, PreparedWork, ProviderDownloader,
+    ProviderRequirement, Resolution, SourceError, VersionChoice, resolve, run_largest_first,
 };
 use provender_packages::report::{
     Action, MatchedReleases, PackageOutcome, Summary, WriteMode, package_span, provider_span,
@@ -30,14 +30,14 @@ use provender_settings::BlockedRelease;
 use crate::layout::provider_archive;
 use crate::policy::{check_refused, refused_releases, warn_about_typos};
 use crate::providers::batch::{
-    Addition, BatchContext, CatalogBatch, Requests, find_package, record_requests,
+    BatchContext, CatalogBatch, PendingPackage, RequestedEntries, find_package, record_requests,
 };
 use crate::providers::locks::HashesByVersion;
 use crate::providers::unindexed::UnindexedPackages;
 use crate::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Excuse, IndexCheck, Mirror,
-    MirrorPath, MirrorPlan, Overwrite, PackageFile, PackageName, Remainder,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, IndexCheck, Mirror,
+    MirrorPath, MirrorPlan, OmissionReason, OmittedPackages, Overwrite, PackageFile, PackageName,
 };
 
 /// A dry run asks for the size of this many packages, or of one for each provider if that is more.
@@ -46,7 +46,7 @@ const MAX_SIZE_REQUESTS: usize = 100;
 
 /// How closely to check the packages that a mirror already has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PresentCheck {
+pub enum ExistingPackageCheck {
     /// The file has the size in its catalog.
     Size,
     /// The file is hashed, and compared with its origin (`mirror verify --fix`).
@@ -56,7 +56,7 @@ pub enum PresentCheck {
 /// How to mirror providers.
 #[derive(Debug, Clone, Copy)]
 pub struct ProviderOptions {
-    pub check: PresentCheck,
+    pub check: ExistingPackageCheck,
     /// Whether a release that its publisher has replaced is accepted.
     pub overwrite: Overwrite,
     pub mode: WriteMode,
@@ -71,7 +71,7 @@ pub struct ProviderOptions {
 impl Default for ProviderOptions {
     fn default() -> Self {
         Self {
-            check: PresentCheck::Size,
+            check: ExistingPackageCheck::Size,
             overwrite: Overwrite::Refuse,
             mode: WriteMode::Write,
             collects_keys: false,
@@ -85,7 +85,7 @@ impl Default for ProviderOptions {
 pub struct ProviderMirror<'a> {
     pub mirror: &'a Mirror,
     pub source: &'a dyn PackageSource,
-    pub fetcher: &'a ProviderFetcher<'a>,
+    pub fetcher: &'a ProviderDownloader<'a>,
     pub trust: &'a TrustPolicy,
     pub options: ProviderOptions,
 }
@@ -95,13 +95,13 @@ pub(crate) struct MirroredProviders {
     pub(crate) summary: Summary,
     pub(crate) selected: BTreeSet<PackageId>,
     /// What the selection has passed over, apart from the releases that the rules block.
-    pub(crate) remainder: Remainder,
+    pub(crate) remainder: OmittedPackages,
     /// The required releases that the rules or the mirror refuse. `summary` lacks their errors.
     pub(crate) refused: Vec<BlockedRelease>,
 }
 
 /// The state that the packages of a run share.
-pub(super) struct Run<'a> {
+pub(super) struct ProviderRun<'a> {
     pub(crate) context: &'a ProviderMirror<'a>,
     pub(crate) locked: &'a HashesByVersion<'a>,
     /// `None` if the packages have to end up in the catalog.
@@ -118,7 +118,7 @@ pub(super) struct Run<'a> {
 }
 
 /// The state that the jobs of one provider share. It is dropped after the last job.
-pub(super) struct Provider {
+pub(super) struct ProviderState {
     /// The catalog as it was before the run.
     pub(crate) catalog: Arc<Catalog>,
     pub(crate) trust: TrustPolicy,
@@ -127,8 +127,8 @@ pub(super) struct Provider {
 }
 
 /// A package whose metadata has to be requested from the source.
-pub(super) struct Job {
-    pub(crate) provider: Arc<Provider>,
+pub(super) struct PackageJob {
+    pub(crate) provider: Arc<ProviderState>,
     pub(crate) id: PackageId,
     pub(crate) state: FileState,
     /// `false` for a stray archive that nobody requested. It is reported only if it is refused.
@@ -175,11 +175,11 @@ impl ProviderMirror<'_> {
         let optional = std::mem::take(&mut resolution.optional);
 
         let unindexed = UnindexedPackages::new(temp_dir);
-        let run = Run {
+        let run = ProviderRun {
             unindexed: Some(&unindexed),
             matched,
             skips_unpublished: true,
-            ..Run::new(self, &locked)
+            ..ProviderRun::new(self, &locked)
         };
         let summary = run.run(resolution).await;
         selected.retain(|id| !unindexed.is_kept(id));
@@ -187,7 +187,7 @@ impl ProviderMirror<'_> {
         let mut summary = Summary { optional, matched: run.matched, ..summary };
         summary.suggest_denials();
 
-        let source = CachedFetcher { source: self.source, fetcher: self.fetcher };
+        let source = CachedProviderFetcher { source: self.source, fetcher: self.fetcher };
         summary.failures.extend(locked.find_errors(source, self.options.tool).await);
 
         let refused = run.refused.into_inner();
@@ -204,7 +204,7 @@ impl ProviderMirror<'_> {
 
         let policy = self.source.policy();
         let refuse = |id| async move {
-            // `Run::plan` reports a catalog that cannot be read.
+            // `ProviderRun::plan` reports a catalog that cannot be read.
             if let Ok(snapshot) = self.mirror.read(&id).await {
                 policy.refuse(refused_releases(&snapshot.catalog, &policy.rules));
             }
@@ -216,7 +216,7 @@ impl ProviderMirror<'_> {
     pub async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
         let resolution = Resolution { packages, ..Resolution::default() };
         let locked = HashesByVersion::default();
-        let run = Run::new(self, &locked);
+        let run = ProviderRun::new(self, &locked);
 
         let mut summary = run.run(resolution).await;
         summary.failures.extend(run.refused.into_inner().into_iter().map(Diagnostic::from));
@@ -228,7 +228,7 @@ impl ProviderMirror<'_> {
     }
 }
 
-impl<'a> Run<'a> {
+impl<'a> ProviderRun<'a> {
     fn new(context: &'a ProviderMirror<'a>, locked: &'a HashesByVersion<'a>) -> Self {
         Self {
             context,
@@ -257,7 +257,7 @@ impl<'a> Run<'a> {
             let span = provider_span(&addr);
             self.plan_or_fail(addr, ids, requests).instrument(span)
         });
-        let jobs: Vec<Job> = planned.buffered(limit).concat().await;
+        let jobs: Vec<PackageJob> = planned.buffered(limit).concat().await;
 
         match mode {
             WriteMode::Write => self.run_jobs(jobs).await,
@@ -279,8 +279,8 @@ impl<'a> Run<'a> {
         &self,
         addr: ProviderAddr,
         ids: Vec<PackageId>,
-        requests: Requests,
-    ) -> Vec<Job> {
+        requests: RequestedEntries,
+    ) -> Vec<PackageJob> {
         warn_about_port(&addr);
         self.plan(&addr, ids, requests).await.unwrap_or_else(|error| {
             self.summary.lock().failures.push(error.context(format!("cannot mirror `{addr}`")));
@@ -293,8 +293,8 @@ impl<'a> Run<'a> {
         &self,
         addr: &ProviderAddr,
         mut ids: Vec<PackageId>,
-        mut requests: Requests,
-    ) -> Result<Vec<Job>, Diagnostic> {
+        mut requests: RequestedEntries,
+    ) -> Result<Vec<PackageJob>, Diagnostic> {
         let ProviderMirror { mirror, trust, options, .. } = self.context;
         let mut snapshot = mirror.read_for_update(&CatalogId::Provider(addr.clone())).await?;
         self.remove_refused(&snapshot.catalog, &mut requests);
@@ -302,7 +302,7 @@ impl<'a> Run<'a> {
 
         let (plan, damaged) = self.observe(&mut snapshot, &requests).await?;
         let needs_update = !damaged.is_empty() || !are_recorded(&snapshot.catalog, &requests);
-        let provider = Arc::new(Provider {
+        let provider = Arc::new(ProviderState {
             catalog: Arc::clone(&snapshot.catalog),
             trust: trust.for_adding_to(&snapshot.catalog),
             batch: CatalogBatch::new(snapshot, requests, damaged, options.overwrite).into(),
@@ -320,7 +320,7 @@ impl<'a> Run<'a> {
         Ok(jobs)
     }
 
-    fn remove_refused(&self, catalog: &Catalog, requests: &mut Requests) {
+    fn remove_refused(&self, catalog: &Catalog, requests: &mut RequestedEntries) {
         let rules = &self.context.source.policy().rules;
         requests.retain(|id, required_by| {
             let Err(mut denied) = check_refused(catalog, id, rules) else { return true };
@@ -337,7 +337,7 @@ impl<'a> Run<'a> {
     async fn observe(
         &self,
         snapshot: &mut CatalogSnapshot,
-        requests: &Requests,
+        requests: &RequestedEntries,
     ) -> Result<(MirrorPlan, Vec<EntryId>), Diagnostic> {
         let ProviderMirror { mirror, options, trust, .. } = self.context;
         let may_write = options.mode == WriteMode::Write && snapshot.revision.is_some();
@@ -352,8 +352,8 @@ impl<'a> Run<'a> {
         }
 
         let compared = match options.check {
-            PresentCheck::Size => BTreeSet::new(),
-            PresentCheck::Bytes => requests.keys().cloned().collect(),
+            ExistingPackageCheck::Size => BTreeSet::new(),
+            ExistingPackageCheck::Bytes => requests.keys().cloned().collect(),
         };
         let check = IndexCheck::Entries(compared.clone());
         let mut plan = mirror.backend().plan(&snapshot.catalog, &check).await?;
@@ -402,18 +402,18 @@ impl<'a> Run<'a> {
 
     fn jobs(
         &self,
-        provider: &Arc<Provider>,
+        provider: &Arc<ProviderState>,
         addr: &ProviderAddr,
         ids: Vec<PackageId>,
         plan: &MirrorPlan,
-    ) -> Vec<Job> {
+    ) -> Vec<PackageJob> {
         let broken = plan.missing.iter().chain(plan.damaged.iter().map(|(file, _)| file));
         let broken: BTreeSet<PackageId> = broken.filter_map(PackageFile::package_id).collect();
         let mut strays: BTreeSet<PackageId> =
             plan.strays.iter().filter_map(|path| archive_at(addr, path)).collect();
         strays.retain(|id| find_package(&provider.catalog, id).is_none());
 
-        let job = |id, state, is_requested| Job {
+        let job = |id, state, is_requested| PackageJob {
             provider: Arc::clone(provider),
             id,
             state,
@@ -448,14 +448,14 @@ impl<'a> Run<'a> {
     }
 
     /// Whether a package in the catalog can be kept without asking its source.
-    fn is_sufficient(&self, provider: &Provider, id: &PackageId) -> bool {
+    fn is_sufficient(&self, provider: &ProviderState, id: &PackageId) -> bool {
         let ProviderMirror { source, trust, options, .. } = self.context;
 
         // The file of `--keys` takes keys only from the source, never from the catalog.
         let collects_key = options.collects_keys
             && (trust.new_keys == NewKeyPolicy::Accept
                 || trust.named.fingerprints(&id.addr).is_empty());
-        let must_ask = options.check == PresentCheck::Bytes
+        let must_ask = options.check == ExistingPackageCheck::Bytes
             || options.overwrite == Overwrite::Replace
             || collects_key;
 
@@ -467,7 +467,7 @@ impl<'a> Run<'a> {
     }
 
     /// Whether the catalog's hash, verdict and signer for a package meet the rules of this run.
-    pub(super) fn is_acceptable(&self, provider: &Provider, id: &PackageId) -> bool {
+    pub(super) fn is_acceptable(&self, provider: &ProviderState, id: &PackageId) -> bool {
         let Some((release, package)) = find_package(&provider.catalog, id) else { return false };
         if package.h1_reported && self.locked.needs_h1(id, package.sha256) {
             return false;
@@ -488,7 +488,7 @@ impl<'a> Run<'a> {
     }
 
     /// The outcome for a package whose file stays. A dry run names it if clients do not get it yet.
-    pub(super) fn kept(&self, provider: &Provider, id: PackageId) -> PackageOutcome {
+    pub(super) fn kept(&self, provider: &ProviderState, id: PackageId) -> PackageOutcome {
         let package = find_package(&provider.catalog, &id).map(|(_, package)| package);
         if let Some(package) = package {
             let hashes = [PackageHash::zh(package.sha256), package.h1.clone()];
@@ -505,36 +505,36 @@ impl<'a> Run<'a> {
         PackageOutcome::new(id, action, verdict, size)
     }
 
-    async fn run_jobs(&self, jobs: Vec<Job>) {
-        let prepare = |job: Job| async move {
+    async fn run_jobs(&self, jobs: Vec<PackageJob>) {
+        let prepare = |job: PackageJob| async move {
             match self.context.source.package_meta(&job.id).await {
                 Ok(meta) => {
                     let size = self.context.fetcher.estimated_size(&meta);
-                    Prepared::Work { size, work: (job, Box::new(meta)) }
+                    PreparedWork::Work { size, work: (job, Box::new(meta)) }
                 }
                 Err(error) => {
                     let result = Box::pin(self.without_source(&job, error)).await;
                     self.finish_job(job, result).await;
-                    Prepared::Done(())
+                    PreparedWork::Done(())
                 }
             }
         };
 
-        let work = |(job, meta): (Job, Box<_>), slot| async move {
+        let work = |(job, meta): (PackageJob, Box<_>), slot| async move {
             let result = self.mirror_package(&job, &meta, &slot).await;
             self.finish_job(job, result).await;
         };
 
-        let span = |job: &Job| package_span(&job.id);
+        let span = |job: &PackageJob| package_span(&job.id);
         run_largest_first(jobs, self.context.options.jobs, span, prepare, work).await;
     }
 
     async fn finish_job(
         &self,
-        job: Job,
-        result: Result<(PackageOutcome, Option<Addition>), Diagnostic>,
+        job: PackageJob,
+        result: Result<(PackageOutcome, Option<PendingPackage>), Diagnostic>,
     ) {
-        let Job { provider, id, is_requested, .. } = job;
+        let PackageJob { provider, id, is_requested, .. } = job;
         let (outcome, addition) =
             result.unwrap_or_else(|error| (PackageOutcome::failed("mirror", id, error), None));
 
@@ -558,7 +558,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    async fn finish_provider(&self, provider: &Provider) {
+    async fn finish_provider(&self, provider: &ProviderState) {
         let context = self.context.batch_context();
         let finished = provider.batch.lock().await.finish(&context).await;
 
@@ -576,7 +576,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    async fn preview_jobs(&self, jobs: Vec<Job>, unlisted: &BTreeSet<PackageId>) {
+    async fn preview_jobs(&self, jobs: Vec<PackageJob>, unlisted: &BTreeSet<PackageId>) {
         let providers: BTreeSet<_> = jobs.iter().map(|job| &job.id.addr).collect();
         let sizes_left = &AtomicUsize::new(MAX_SIZE_REQUESTS.max(providers.len()));
 
@@ -585,7 +585,7 @@ impl<'a> Run<'a> {
         let ranks = sample_ranks(requested.iter().map(|job| &job.id), unlisted);
         requested.sort_by_cached_key(|job| ranks.get(&job.id).copied());
 
-        let preview = |job: Job| async move {
+        let preview = |job: PackageJob| async move {
             let outcome = if job.state == FileState::Stray || self.is_intact(&job).await {
                 self.kept(&job.provider, job.id)
             } else if unlisted.contains(&job.id) {
@@ -611,7 +611,7 @@ impl<'a> Run<'a> {
         stream::iter(requested).for_each_concurrent(self.context.options.jobs, preview).await;
     }
 
-    async fn preview_download(&self, job: Job) -> PackageOutcome {
+    async fn preview_download(&self, job: PackageJob) -> PackageOutcome {
         let id = job.id.clone();
         let meta = self.context.source.package_meta(&id).instrument(package_span(&id)).await;
         if meta.as_ref().is_err_and(|error| error.exit_code() != ExitCode::Verification)
@@ -684,7 +684,7 @@ pub(crate) async fn mirrored_platforms(mirror: &Mirror) -> Result<BTreeSet<Platf
     let mut snapshots = pin!(mirror.read_all().await?);
     while let Some(snapshot) = snapshots.try_next().await? {
         for entry in snapshot.catalog.entries() {
-            if let Contents::Provider(release) = &entry.contents {
+            if let EntryContents::Provider(release) = &entry.contents {
                 platforms.extend(release.packages.keys().chain(release.external.keys()).cloned());
             }
         }
@@ -694,23 +694,25 @@ pub(crate) async fn mirrored_platforms(mirror: &Mirror) -> Result<BTreeSet<Platf
 }
 
 /// The releases that neither tool can run, and the matches that are left out as a whole.
-fn passed_over(resolution: &Resolution) -> Remainder {
-    let mut remainder = Remainder::default();
+fn passed_over(resolution: &Resolution) -> OmittedPackages {
+    let mut remainder = OmittedPackages::default();
 
     for (addr, version) in &resolution.unsupported {
         let version = Some(version.to_string());
         let name = PackageName { version, ..PackageName::new(addr.to_string()) };
-        remainder.excuse(name, Excuse::Unrunnable);
+        remainder.excuse(name, OmissionReason::Unrunnable);
     }
     for (addr, reason) in &resolution.skipped {
-        remainder.excuse(PackageName::new(addr.to_string()), Excuse::from(*reason));
+        remainder.excuse(PackageName::new(addr.to_string()), OmissionReason::from(*reason));
     }
 
     remainder
 }
 
-fn group_by_provider(resolution: Resolution) -> BTreeMap<ProviderAddr, (Vec<PackageId>, Requests)> {
-    let mut providers = BTreeMap::<_, (Vec<_>, Requests)>::new();
+fn group_by_provider(
+    resolution: Resolution,
+) -> BTreeMap<ProviderAddr, (Vec<PackageId>, RequestedEntries)> {
+    let mut providers = BTreeMap::<_, (Vec<_>, RequestedEntries)>::new();
     for id in resolution.packages {
         let (ids, requests) = providers.entry(id.addr.clone()).or_default();
         requests.entry(EntryId::Provider(id.version.clone())).or_default();
@@ -755,7 +757,7 @@ fn sample_ranks<'i>(
     ranks
 }
 
-fn are_recorded(catalog: &Catalog, requests: &Requests) -> bool {
+fn are_recorded(catalog: &Catalog, requests: &RequestedEntries) -> bool {
     let mut recorded = catalog.clone();
     record_requests(&mut recorded, requests);
     recorded == *catalog

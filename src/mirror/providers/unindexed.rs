@@ -14,7 +14,7 @@ use provender_protocols::signature::Verdict;
 
 use crate::Entry;
 use crate::adopt::UnindexedPackage;
-use crate::providers::run::{Job, Run};
+use crate::providers::run::{PackageJob, ProviderRun};
 
 /// The unindexed packages of a mirror, which is searched at most once.
 pub(super) struct UnindexedPackages<'a> {
@@ -34,11 +34,11 @@ impl<'a> UnindexedPackages<'a> {
     }
 }
 
-impl Run<'_> {
+impl ProviderRun<'_> {
     /// `None` if the mirror has no such package, or its provider needs a signature.
     pub(super) async fn keep_unindexed(
         &self,
-        job: &Job,
+        job: &PackageJob,
     ) -> Result<Option<PackageOutcome>, Diagnostic> {
         let Some(unindexed) = self.unindexed else { return Ok(None) };
         let is_signed =
@@ -59,7 +59,7 @@ impl Run<'_> {
         Ok(Some(PackageOutcome::new(job.id.clone(), Action::Kept, verdict, Some(package.size))))
     }
 
-    pub(super) fn accepts_unsigned(&self, job: &Job) -> bool {
+    pub(super) fn accepts_unsigned(&self, job: &PackageJob) -> bool {
         job.provider.trust.check_signer(&job.id.addr, None).is_ok()
             && self.context.fetcher.accepts(&Verdict::Unauthenticated)
     }

@@ -19,14 +19,14 @@ use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, WriteMode, pluralize};
 use provender_settings::PROJECT_FILE_NAME;
 
-use crate::adopt::Preview;
+use crate::adopt::PreviewScope;
 use crate::index::entry_files;
 use crate::list::{ListedEntry, Listing};
 use crate::policy::is_old_enough;
 use crate::prune::needed::PackagesToKeep;
-use crate::prune::retention::{Retention, Step};
+use crate::prune::retention::{PruneAction, Retention};
 use crate::{
-    Catalog, CatalogId, Entry, EntryId, Mirror, MirrorContext, Status, Targets, UpdateMode,
+    Catalog, CatalogId, Entry, EntryId, Mirror, MirrorContext, MirrorTargets, Status, UpdateMode,
     existing_mirror,
 };
 
@@ -37,7 +37,7 @@ pub struct PruneRequest<'a> {
     /// `None` for the configured mirror.
     pub mirror: Option<&'a str>,
     /// What to keep besides what the project file needs.
-    pub keep: Targets<'a>,
+    pub keep: MirrorTargets<'a>,
     /// How long an entry stays after it was last mirrored or served. `None` means 90 days, and
     /// requires targets.
     pub unused_for: Option<Duration>,
@@ -216,11 +216,11 @@ async fn plan(
     let mut plan = PrunePlan::default();
     let mut is_any_left = false;
 
-    let mut catalogs = mirror.preview_all(Preview::Indexed).await?;
+    let mut catalogs = mirror.preview_all(PreviewScope::Indexed).await?;
     while let Some(catalog) = catalogs.try_next().await? {
         for (entry, step) in retention.steps(&catalog) {
-            plan.report.kept_adopted += usize::from(step == Step::KeepAdopted);
-            if matches!(step, Step::Keep | Step::KeepAdopted) {
+            plan.report.kept_adopted += usize::from(step == PruneAction::KeepAdopted);
+            if matches!(step, PruneAction::Keep | PruneAction::KeepAdopted) {
                 is_any_left |= entry.status.is_listed();
                 continue;
             }
@@ -265,9 +265,9 @@ async fn prune_full_disk(
 ) -> Result<(), Diagnostic> {
     for id in ids {
         let catalog = mirror.read(id).await?.catalog;
-        let mut entries = retention.entries_to(Step::Delete, &catalog);
+        let mut entries = retention.entries_to(PruneAction::Delete, &catalog);
         if retention.grace.is_zero() {
-            entries.extend(retention.entries_to(Step::Hide, &catalog));
+            entries.extend(retention.entries_to(PruneAction::Hide, &catalog));
         }
 
         let mut paths = Vec::new();
@@ -299,14 +299,14 @@ async fn prune_catalog(
 ) -> Result<(), Diagnostic> {
     let mut snapshot = mirror.read(id).await?;
     let hide = |catalog: &mut Catalog| {
-        for entry in retention.entries_to(Step::Hide, catalog) {
+        for entry in retention.entries_to(PruneAction::Hide, catalog) {
             catalog.insert(Entry { status: Status::Pruned { at: retention.now }, ..entry });
         }
         Ok(())
     };
     mirror.update(&mut snapshot, hide).await?;
 
-    let expired = retention.entries_to(Step::Delete, &snapshot.catalog);
+    let expired = retention.entries_to(PruneAction::Delete, &snapshot.catalog);
     if expired.is_empty() {
         return Ok(());
     }

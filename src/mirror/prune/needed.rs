@@ -1,4 +1,4 @@
-//! Finds the packages in a mirror that are [`Wanted`].
+//! Finds the packages in a mirror that are [`MirrorRequirements`].
 
 use std::collections::BTreeSet;
 use std::mem;
@@ -13,9 +13,10 @@ use provender_settings::display_path_in_repository;
 
 use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
 use crate::wanted::{
-    Gap, NameSource, NamedPackages, StoredNames, TargetGroup, TargetGroups, Wanted, WantedOptions,
+    MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
+    TargetGroups, UnresolvedRequirement,
 };
-use crate::{CatalogId, EntryId, Mirror, MirrorContext, Targets};
+use crate::{CatalogId, EntryId, Mirror, MirrorContext, MirrorTargets};
 
 const VERB: &str = "read";
 
@@ -39,7 +40,7 @@ impl PackagesToKeep {
         context: &MirrorContext<'_>,
         location: &MirrorLocation,
         mirror: &Mirror,
-        targets: Targets<'_>,
+        targets: MirrorTargets<'_>,
     ) -> Result<Self, Diagnostic> {
         let TargetGroups { groups, gaps } = targets.groups_to_keep(context, location).await?;
         if let Some(error) = gaps.into_iter().next() {
@@ -87,7 +88,7 @@ impl PackagesToKeep {
         named: &NamedPackages,
         mirror: &Mirror,
         offered: OfferedVersions<'_>,
-    ) -> Wanted<'g> {
+    ) -> MirrorRequirements<'g> {
         let context = &group.context;
         let origins = offline_resolver(context);
         let module_options = ModuleOptions {
@@ -96,8 +97,9 @@ impl PackagesToKeep {
         };
         let run = ModuleRun::new(&origins, mirror, offered, &SilentReporter, &module_options);
 
-        let options = WantedOptions::new(VERB);
-        let mut wanted = Box::pin(Wanted::find(group, named.clone(), options, run)).await;
+        let options = RequirementOptions::new(VERB);
+        let mut wanted =
+            Box::pin(MirrorRequirements::find(group, named.clone(), options, run)).await;
 
         let policy = context.policy();
         self.providers.extend(wanted.providers.drain(..).map(|need| (need, Arc::clone(&policy))));
@@ -105,7 +107,7 @@ impl PackagesToKeep {
         wanted
     }
 
-    fn add_unknown_calls(&mut self, wanted: &Wanted<'_>) {
+    fn add_unknown_calls(&mut self, wanted: &MirrorRequirements<'_>) {
         if let Some(root) = wanted.may_call_any_module.first()
             && !mem::replace(&mut self.has_all_modules, true)
         {
@@ -120,7 +122,7 @@ async fn named_packages(
     group: &TargetGroup<'_>,
     stored: &StoredNames<'_>,
 ) -> Result<NamedPackages, Diagnostic> {
-    let options = WantedOptions::new(VERB);
+    let options = RequirementOptions::new(VERB);
     let named = NamedPackages::new(group, options, NameSource::OwnMirror(stored)).await?;
 
     for pattern in &named.unmatched {
@@ -130,24 +132,29 @@ async fn named_packages(
 }
 
 /// Fails with the first reason for which more may be wanted.
-fn require_complete(wanted: &Wanted<'_>, targets: Targets<'_>) -> Result<(), Diagnostic> {
+fn require_complete(
+    wanted: &MirrorRequirements<'_>,
+    targets: MirrorTargets<'_>,
+) -> Result<(), Diagnostic> {
     let mut errors = unreadable_modules(wanted);
     errors.extend(wanted.gaps.iter().filter_map(|gap| match gap {
-        Gap::Packages(error) | Gap::Providers(error) => Some(error.clone()),
-        Gap::Modules(error) => (!targets.providers_only).then(|| error.clone()),
+        UnresolvedRequirement::Packages(error) | UnresolvedRequirement::Providers(error) => {
+            Some(error.clone())
+        }
+        UnresolvedRequirement::Modules(error) => (!targets.providers_only).then(|| error.clone()),
     }));
     errors.into_iter().next().map_or(Ok(()), Err)
 }
 
 /// A mirror need not have all modules. But one that it has and cannot read may need anything.
-fn unreadable_modules(wanted: &Wanted<'_>) -> Vec<Diagnostic> {
+fn unreadable_modules(wanted: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
     let mut errors = module_errors(wanted);
     errors.retain(|error| error.exit_code() != ExitCode::NotFound);
     errors
 }
 
 /// Why the packages of modules were not available.
-fn module_errors(wanted: &Wanted<'_>) -> Vec<Diagnostic> {
+fn module_errors(wanted: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
     let named = wanted.modules.outcomes.iter().filter_map(|outcome| outcome.error.clone());
     let called = wanted
         .calls

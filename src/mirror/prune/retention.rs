@@ -30,7 +30,7 @@ pub(super) struct Retention {
 
 /// What happens to an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Step {
+pub(super) enum PruneAction {
     Keep,
     /// It stays only because it is adopted.
     KeepAdopted,
@@ -40,7 +40,7 @@ pub(super) enum Step {
 }
 
 impl Retention {
-    pub(super) fn entries_to(&self, step: Step, catalog: &Catalog) -> Vec<Entry> {
+    pub(super) fn entries_to(&self, step: PruneAction, catalog: &Catalog) -> Vec<Entry> {
         self.steps(catalog)
             .filter(|(_, planned)| *planned == step)
             .map(|(entry, _)| entry.clone())
@@ -50,7 +50,7 @@ impl Retention {
     pub(super) fn steps<'c>(
         &self,
         catalog: &'c Catalog,
-    ) -> impl Iterator<Item = (&'c Entry, Step)> {
+    ) -> impl Iterator<Item = (&'c Entry, PruneAction)> {
         let selected = self.selected_versions(catalog);
         // No upstream is asked for an own name (promise 9), so all its versions may be the only copies.
         let is_origin = catalog.has_own_releases();
@@ -58,7 +58,7 @@ impl Retention {
         catalog.entries().map(move |entry| {
             let key = (catalog.id.clone(), entry.id());
             if self.confirmed.as_ref().is_some_and(|confirmed| !confirmed.contains(&key)) {
-                return (entry, Step::Keep);
+                return (entry, PruneAction::Keep);
             }
 
             let is_required =
@@ -67,20 +67,20 @@ impl Retention {
         })
     }
 
-    fn step(&self, entry: &Entry, is_required: bool) -> Step {
+    fn step(&self, entry: &Entry, is_required: bool) -> PruneAction {
         match entry.status {
             Status::Listed if !is_required && !self.is_recently_requested(entry) => {
                 let is_protected = entry.origin == EntryOrigin::Adopted && !self.includes_adopted;
-                if is_protected { Step::KeepAdopted } else { Step::Hide }
+                if is_protected { PruneAction::KeepAdopted } else { PruneAction::Hide }
             }
             Status::Pruned { at } if !is_required && self.now.duration_since(at) >= self.grace => {
-                Step::Delete
+                PruneAction::Delete
             }
-            Status::HeldBack { .. } if is_old_enough(entry, self.now) => Step::Delete,
+            Status::HeldBack { .. } if is_old_enough(entry, self.now) => PruneAction::Delete,
             Status::Listed
             | Status::Pruned { .. }
             | Status::HeldBack { .. }
-            | Status::Denied { .. } => Step::Keep,
+            | Status::Denied { .. } => PruneAction::Keep,
         }
     }
 
@@ -143,7 +143,7 @@ mod tests {
     use provender_foundation::address::ProviderAddr;
 
     use super::*;
-    use crate::Contents;
+    use crate::EntryContents;
     use crate::catalog::ProviderRelease;
 
     #[test]
@@ -159,18 +159,18 @@ mod tests {
         };
 
         for (status, requested, is_required, expected) in [
-            (Status::Listed, Some(10), false, Step::Keep),
-            (Status::Listed, Some(9), false, Step::Hide),
-            (Status::Listed, None, false, Step::Hide),
-            (Status::Listed, Some(1), true, Step::Keep),
-            (Status::Pruned { at: day(16) }, None, false, Step::Keep),
-            (Status::Pruned { at: day(15) }, None, false, Step::Delete),
-            (Status::Pruned { at: day(1) }, None, true, Step::Keep),
-            (Status::Denied { reason: None }, None, false, Step::Keep),
-            (Status::HeldBack { until: Some(day(21)) }, None, false, Step::Keep),
-            (Status::HeldBack { until: Some(day(19)) }, None, false, Step::Delete),
+            (Status::Listed, Some(10), false, PruneAction::Keep),
+            (Status::Listed, Some(9), false, PruneAction::Hide),
+            (Status::Listed, None, false, PruneAction::Hide),
+            (Status::Listed, Some(1), true, PruneAction::Keep),
+            (Status::Pruned { at: day(16) }, None, false, PruneAction::Keep),
+            (Status::Pruned { at: day(15) }, None, false, PruneAction::Delete),
+            (Status::Pruned { at: day(1) }, None, true, PruneAction::Keep),
+            (Status::Denied { reason: None }, None, false, PruneAction::Keep),
+            (Status::HeldBack { until: Some(day(21)) }, None, false, PruneAction::Keep),
+            (Status::HeldBack { until: Some(day(19)) }, None, false, PruneAction::Delete),
         ] {
-            let contents = Contents::Provider(ProviderRelease::new(Version::new(1, 0, 0)));
+            let contents = EntryContents::Provider(ProviderRelease::new(Version::new(1, 0, 0)));
             let requested = requested.map(|day| jiff::civil::date(2026, 3, day));
             let entry = Entry { status, requested, ..Entry::new(contents) };
 
@@ -182,7 +182,7 @@ mod tests {
     fn entry_added_during_confirmation_is_kept() {
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
         let [shown, later] = [1, 2].map(|major| {
-            Entry::new(Contents::Provider(ProviderRelease::new(Version::new(major, 0, 0))))
+            Entry::new(EntryContents::Provider(ProviderRelease::new(Version::new(major, 0, 0))))
         });
 
         let mut catalog = Catalog::new(CatalogId::Provider(addr));
@@ -197,6 +197,6 @@ mod tests {
             now: Timestamp::UNIX_EPOCH,
             confirmed: Some([(catalog.id.clone(), shown.id())].into()),
         };
-        assert_eq!(retention.entries_to(Step::Hide, &catalog), [shown]);
+        assert_eq!(retention.entries_to(PruneAction::Hide, &catalog), [shown]);
     }
 }

@@ -6,20 +6,20 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
-use provender_foundation::fs::{RootedPath, TempDir, canonicalize};
+use provender_foundation::fs::{ConfinedPath, TempDir, canonicalize};
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
 use crate::MirrorContext;
 use crate::publish::checkout::PublishedRepository;
-use crate::publish::dist::Dist;
+use crate::publish::dist::DistDirectory;
 use crate::publish::id::ADDRESS_HINT;
 use crate::publish::links::check_links;
 use crate::publish::module_files::ModuleSelection;
 use crate::publish::release::LocalFiles;
-use crate::publish::target::Target;
-use crate::publish::{LeftOut, PublishAction, Release, ReleaseId};
+use crate::publish::target::PublishTarget;
+use crate::publish::{ExclusionReason, PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
 
 /// Which files `publish` releases, under which address, and where to.
@@ -47,7 +47,7 @@ pub struct PublishReport {
     /// Relative to the published directory.
     pub files: Vec<String>,
     /// The files that the package lacks. The name of a directory ends with `/`.
-    pub left_out: BTreeMap<String, LeftOut>,
+    pub left_out: BTreeMap<String, ExclusionReason>,
     /// The total size of the archives, in bytes.
     pub size: u64,
 }
@@ -80,7 +80,7 @@ async fn publish_release(
     let release = Release { id: id.clone(), manifest, archives, source, token: None, scratch };
     let release = release.check().await?;
 
-    let target = Target::open(context, location.as_ref(), request.mode).await?;
+    let target = PublishTarget::open(context, location.as_ref(), request.mode).await?;
     let action = target.publish(context, &release, request.new_keys).await?;
 
     let size = release.sizes().iter().sum();
@@ -99,7 +99,7 @@ async fn collect(
     request: &PublishRequest<'_>,
     id: &ReleaseId,
     location: Option<&MirrorLocation>,
-    scratch: RootedPath,
+    scratch: ConfinedPath,
 ) -> Result<LocalFiles, Diagnostic> {
     if let ReleaseId::Provider(addr, version) = id {
         if !request.include.is_empty() {
@@ -108,7 +108,7 @@ async fn collect(
                 .hint(ADDRESS_HINT));
         }
 
-        let dist = Dist {
+        let dist = DistDirectory {
             addr: addr.clone(),
             version: version.clone(),
             dir: context.resolve_path(Path::new(request.dir.unwrap_or("dist"))),

@@ -21,7 +21,7 @@ use crate::list::ListedEntry;
 use crate::policy::apply_rules;
 use crate::publish::id::ADDRESS_HINT;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Confirmation, Contents, Entry, EntryId, EntryOrigin,
+    Catalog, CatalogId, CatalogSnapshot, Confirmation, Entry, EntryContents, EntryId, EntryOrigin,
     Mirror, MirrorContext, existing_mirror,
 };
 
@@ -215,9 +215,11 @@ fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> 
 /// The entry as if it had been denied before it was mirrored. Only versions have such entries.
 fn without_packages(mut entry: Entry) -> Entry {
     match &mut entry.contents {
-        Contents::Provider(release) => *release = ProviderRelease::new(release.version.clone()),
-        Contents::Module(release) => release.package = None,
-        Contents::Repository(_) | Contents::Archive(_) => {}
+        EntryContents::Provider(release) => {
+            *release = ProviderRelease::new(release.version.clone())
+        }
+        EntryContents::Module(release) => release.package = None,
+        EntryContents::Repository(_) | EntryContents::Archive(_) => {}
     }
 
     Entry { origin: EntryOrigin::Added, provenance: None, ..entry }

@@ -18,10 +18,10 @@ use crate::publish::id::ADDRESS_HINT;
 use crate::publish::provider_check::{
     EXPORT_HINT, ProviderManifest, archive_platform, listed_archives,
 };
-use crate::publish::release::{LocalFiles, Manifest};
+use crate::publish::release::{LocalFiles, ReleaseManifest};
 
 /// Where the files of one release are. Other files in the directory are ignored.
-pub(super) struct Dist {
+pub(super) struct DistDirectory {
     pub(super) addr: ProviderAddr,
     pub(super) version: Version,
     pub(super) dir: PathBuf,
@@ -40,7 +40,7 @@ struct RegistryMetadata {
     protocol_versions: Option<Vec<String>>,
 }
 
-impl Dist {
+impl DistDirectory {
     /// Fails if an archive, SHA256SUMS, its signature or the key is missing. Blocks.
     pub(super) fn read(&self) -> Result<LocalFiles, Diagnostic> {
         let present = self.present_archives()?;
@@ -62,7 +62,7 @@ impl Dist {
         let protocols = self.protocols(&shasums)?;
         let manifest =
             ProviderManifest { shasums, signature, key, protocols, absent: BTreeSet::new() };
-        let manifest = Manifest::Provider(manifest);
+        let manifest = ReleaseManifest::Provider(manifest);
         Ok(LocalFiles {
             manifest,
             archives,

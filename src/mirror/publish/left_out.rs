@@ -12,7 +12,7 @@ const MAX_NAMES: usize = 40;
 /// Why a file is not in a package. State and the data of the tools need no reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum LeftOut {
+pub enum ExclusionReason {
     /// Git does not track it.
     Untracked,
     /// The file's name suggests that it holds secrets (promise 5).
@@ -22,8 +22,8 @@ pub enum LeftOut {
 }
 
 /// Names the files before anything is stored. The name of a directory ends with `/`.
-pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String, LeftOut>) {
-    let mut by_reason: BTreeMap<LeftOut, Vec<&str>> = BTreeMap::new();
+pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String, ExclusionReason>) {
+    let mut by_reason: BTreeMap<ExclusionReason, Vec<&str>> = BTreeMap::new();
     for (name, reason) in files {
         by_reason.entry(*reason).or_default().push(name);
     }
@@ -31,11 +31,13 @@ pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String,
     for (reason, names) in by_reason {
         let names = name_list(&names);
         match reason {
-            LeftOut::Untracked => tracing::warn!(
+            ExclusionReason::Untracked => tracing::warn!(
                 "leaving out what git does not track: {names}; to publish one, add `--include PATH`"
             ),
-            LeftOut::MayHaveSecrets => tracing::warn!("leaving out what may have secrets: {names}"),
-            LeftOut::Ignored => {
+            ExclusionReason::MayHaveSecrets => {
+                tracing::warn!("leaving out what may have secrets: {names}")
+            }
+            ExclusionReason::Ignored => {
                 context.note(&format!("leaving out what `.terraformignore` names: {names}"));
             }
         }

@@ -30,10 +30,10 @@ pub mod wire;
 pub use command::{PublishReport, PublishRequest, publish};
 pub use delete::{DeleteReport, DeleteRequest, delete};
 pub use id::ReleaseId;
-pub use left_out::LeftOut;
+pub use left_out::ExclusionReason;
 pub use move_in::{
-    FormerKey, KeyConfirmation, MoveReport, MoveRequest, MovedMatches, MovedPackage, MovedVersion,
-    move_in,
+    KeyConfirmation, MigratedMatches, MigratedPackage, MigratedVersion, MigrationReport,
+    MigrationRequest, SourceRegistryKey, move_in,
 };
 pub use release::{CheckedRelease, Release};
 pub use store::{PublishAction, StoreError};

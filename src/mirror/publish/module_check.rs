@@ -15,14 +15,14 @@ use provender_foundation::archive::{
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{
-    DiskError, RootedPath, TempDir, WalkLimits, file_names, open_file, sha256_file,
+    ConfinedPath, DiskError, TempDir, WalkLimits, file_names, open_file, sha256_file,
     to_slash_string, walk,
 };
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::LFS_POINTER_START;
 
-use crate::Contents;
+use crate::EntryContents;
 use crate::catalog::{ModulePackage, ModuleRelease};
 use crate::publish::error::invalid;
 
@@ -59,8 +59,8 @@ pub(super) fn check_module(
     version: &ModuleVersion,
     manifest: &ModuleManifest,
     archive: &Path,
-    scratch: &RootedPath,
-) -> Result<Contents, Diagnostic> {
+    scratch: &ConfinedPath,
+) -> Result<EntryContents, Diagnostic> {
     let sha256 = sha256_file(archive)?;
     if sha256 != manifest.sha256 {
         return Err(invalid("the archive was damaged on its way").hint("run the command again"));
@@ -82,7 +82,7 @@ pub(super) fn check_module(
         commit: None,
         archive: Some(sha256),
     };
-    Ok(Contents::Module(ModuleRelease {
+    Ok(EntryContents::Module(ModuleRelease {
         version: version.clone(),
         released: None,
         package: Some(package),

@@ -11,7 +11,7 @@ use provender_foundation::address::{PackageDir, normalize_file_name};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
 use provender_foundation::fs::{
-    DiskError, RootedPath, canonicalize, is_temp_name, to_slash_string,
+    ConfinedPath, DiskError, canonicalize, is_temp_name, to_slash_string,
 };
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::context::{RunContext, not_a_directory};
@@ -20,7 +20,7 @@ use crate::catalog::ReleaseSource;
 use crate::publish::checkout::PublishedRepository;
 use crate::publish::error::invalid;
 use crate::publish::ignore_file::IgnoreFile;
-use crate::publish::left_out::{LeftOut, name_list, report_left_out};
+use crate::publish::left_out::{ExclusionReason, name_list, report_left_out};
 use crate::publish::links::check_links;
 use crate::publish::module_check::{
     PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
@@ -47,9 +47,9 @@ pub(super) struct ModuleSelection {
 }
 
 /// What happens to a file or a directory.
-enum Decision {
+enum FileDecision {
     Publish,
-    LeaveOut(LeftOut),
+    LeaveOut(ExclusionReason),
     /// Leave the file out without reporting it, since it never belongs in a package.
     Skip,
 }
@@ -141,7 +141,7 @@ impl ModuleSelection {
     pub(super) async fn pack(
         mut self,
         context: &RunContext<'_>,
-        scratch: RootedPath,
+        scratch: ConfinedPath,
     ) -> Result<LocalFiles, Diagnostic> {
         let source = match PublishedRepository::find(context, &self.root) {
             Some(checkout) => self.read_checkout(&checkout).await?,
@@ -178,12 +178,12 @@ impl ModuleSelection {
     }
 
     /// The files of the package, and those that are left out. Blocks.
-    fn select(&self) -> Result<(PackedFiles, BTreeMap<String, LeftOut>), Diagnostic> {
+    fn select(&self) -> Result<(PackedFiles, BTreeMap<String, ExclusionReason>), Diagnostic> {
         let left_out = RefCell::new(BTreeMap::new());
         let is_published = |path: &Path, is_dir| match self.decide(path, is_dir) {
-            Decision::Publish => true,
-            Decision::Skip => false,
-            Decision::LeaveOut(reason) => {
+            FileDecision::Publish => true,
+            FileDecision::Skip => false,
+            FileDecision::LeaveOut(reason) => {
                 let name = to_name(path) + if is_dir { "/" } else { "" };
                 left_out.borrow_mut().insert(name, reason);
                 false
@@ -247,30 +247,30 @@ impl ModuleSelection {
         Ok(())
     }
 
-    fn decide(&self, path: &Path, is_dir: bool) -> Decision {
+    fn decide(&self, path: &Path, is_dir: bool) -> FileDecision {
         let name = to_name(path);
         let is_mirror = self.mirror.as_ref().is_some_and(|dir| *dir == self.root.join(path));
         if is_mirror || name.split('/').any(|part| is_never_published(part) || is_temp_name(part)) {
-            return Decision::Skip;
+            return FileDecision::Skip;
         }
         if self.is_ignored(&name, is_dir) {
-            return Decision::LeaveOut(LeftOut::Ignored);
+            return FileDecision::LeaveOut(ExclusionReason::Ignored);
         }
 
         let is_tracked = self.tracked.as_ref().is_some_and(|tracked| tracked.contains(&name));
         let mut included = self.included.iter();
         if is_tracked || included.clone().any(|included| Path::new(included).starts_with(&name)) {
-            return Decision::Publish;
+            return FileDecision::Publish;
         }
 
         if name.split('/').any(may_have_secrets) {
-            Decision::LeaveOut(LeftOut::MayHaveSecrets)
+            FileDecision::LeaveOut(ExclusionReason::MayHaveSecrets)
         } else if self.tracked.is_none() || included.any(|dir| Path::new(&name).starts_with(dir)) {
-            Decision::Publish
+            FileDecision::Publish
         } else if self.ignored.contains(&name) {
-            Decision::LeaveOut(LeftOut::Ignored)
+            FileDecision::LeaveOut(ExclusionReason::Ignored)
         } else {
-            Decision::LeaveOut(LeftOut::Untracked)
+            FileDecision::LeaveOut(ExclusionReason::Untracked)
         }
     }
 

@@ -18,7 +18,7 @@ use provender_protocols::signature::{
     Shasums, SignatureError, Signer, SigningKey, Verdict, verify_detached,
 };
 
-use crate::Contents;
+use crate::EntryContents;
 use crate::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease, base64_bytes};
 use crate::publish::error::invalid;
 
@@ -43,7 +43,7 @@ pub struct ProviderManifest {
 }
 
 pub(super) struct CheckedProvider {
-    pub(super) contents: Contents,
+    pub(super) contents: EntryContents,
     pub(super) signer: Signer,
     pub(super) key: PinnedKey,
 }
@@ -126,7 +126,7 @@ pub(super) fn check_provider(
         packages,
         external: BTreeMap::new(),
     };
-    Ok(CheckedProvider { contents: Contents::Provider(release), signer, key })
+    Ok(CheckedProvider { contents: EntryContents::Provider(release), signer, key })
 }
 
 fn check_documents(manifest: &ProviderManifest) -> Result<(), Diagnostic> {

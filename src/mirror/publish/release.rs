@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::address::PackageDir;
 use provender_foundation::archive::PackedFiles;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{RootedPath, TempDir, sha256_file};
+use provender_foundation::fs::{ConfinedPath, TempDir, sha256_file};
 use provender_foundation::task::run_cpu_bound;
 use provender_protocols::signature::Signer;
 
@@ -17,25 +17,25 @@ use crate::Entry;
 use crate::catalog::{PinnedKey, Provenance, ReleaseSource};
 use crate::publish::ReleaseId;
 use crate::publish::error::invalid;
-use crate::publish::left_out::LeftOut;
+use crate::publish::left_out::ExclusionReason;
 use crate::publish::module_check::{ModuleManifest, check_module};
 use crate::publish::provider_check::{ProviderManifest, check_provider};
 
 /// What a publisher says about its archives.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Manifest {
+pub enum ReleaseManifest {
     Module(ModuleManifest),
     Provider(ProviderManifest),
 }
 
 /// The files that were collected from the publisher's directory.
 pub(super) struct LocalFiles {
-    pub(super) manifest: Manifest,
+    pub(super) manifest: ReleaseManifest,
     pub(super) archives: Vec<PathBuf>,
     /// The names of the files that went into the manifest and the archives.
     pub(super) names: Vec<String>,
-    pub(super) left_out: BTreeMap<String, LeftOut>,
+    pub(super) left_out: BTreeMap<String, ExclusionReason>,
     pub(super) source: ReleaseSource,
 }
 
@@ -44,7 +44,7 @@ impl LocalFiles {
     pub(super) fn from_module(
         files: &PackedFiles,
         subdir: &PackageDir,
-        scratch: &RootedPath,
+        scratch: &ConfinedPath,
     ) -> Result<Self, Diagnostic> {
         let archive = scratch.join("module.zip");
         files.write(archive.create_new()?)?;
@@ -53,7 +53,7 @@ impl LocalFiles {
         let manifest =
             ModuleManifest { sha256: sha256_file(&archive)?, subdir: subdir.to_string() };
         Ok(Self {
-            manifest: Manifest::Module(manifest),
+            manifest: ReleaseManifest::Module(manifest),
             archives: vec![archive],
             names: files.names(),
             left_out: BTreeMap::new(),
@@ -65,7 +65,7 @@ impl LocalFiles {
 /// A release that has not been checked yet: untrusted files on this machine's disk.
 pub struct Release {
     pub id: ReleaseId,
-    pub manifest: Manifest,
+    pub manifest: ReleaseManifest,
     /// A module has one archive. A provider's archives are sorted by platform.
     pub archives: Vec<PathBuf>,
     pub source: ReleaseSource,
@@ -95,10 +95,10 @@ impl Release {
 
     fn check_blocking(self) -> Result<CheckedRelease, Diagnostic> {
         let (contents, signer) = match (&self.id, &self.manifest, self.archives.as_slice()) {
-            (ReleaseId::Module(_, version), Manifest::Module(manifest), [archive]) => {
+            (ReleaseId::Module(_, version), ReleaseManifest::Module(manifest), [archive]) => {
                 (check_module(version, manifest, archive, self.scratch.path())?, None)
             }
-            (ReleaseId::Provider(addr, version), Manifest::Provider(manifest), archives) => {
+            (ReleaseId::Provider(addr, version), ReleaseManifest::Provider(manifest), archives) => {
                 let checked = check_provider(addr, version, manifest, archives)?;
                 (checked.contents, Some((checked.signer, checked.key)))
             }

@@ -1,4 +1,4 @@
-//! [`Target`]: where `publish` puts a release.
+//! [`PublishTarget`]: where `publish` puts a release.
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::{MirrorLocation, RunContext};
@@ -9,7 +9,7 @@ use crate::publish::{CheckedRelease, PublishAction, StoreError};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, MirrorContext, open_mirror};
 
-pub(super) enum Target {
+pub(super) enum PublishTarget {
     /// The server at the host of the address.
     Server(Box<UploadClient>),
     Mirror(Mirror, Box<TrustPolicy>),
@@ -17,7 +17,7 @@ pub(super) enum Target {
     Nowhere,
 }
 
-impl Target {
+impl PublishTarget {
     /// `location` is `None` to upload. A dry run opens nothing.
     pub(super) async fn open(
         context: &MirrorContext<'_>,

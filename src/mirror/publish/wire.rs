@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::catalog::ReleaseSource;
 use crate::publish::PublishAction;
-use crate::publish::release::Manifest;
+use crate::publish::release::ReleaseManifest;
 
 /// The last segment of the path.
 pub const UPLOAD_SEGMENT: &str = "upload";
@@ -25,7 +25,7 @@ pub struct UploadLimits {
 /// The first line of an upload's body, as JSON. The archives follow it.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UploadHeader {
-    pub manifest: Manifest,
+    pub manifest: ReleaseManifest,
     #[serde(default)]
     pub source: ReleaseSource,
     /// The sizes of the archives that follow, in bytes.

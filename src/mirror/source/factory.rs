@@ -16,7 +16,7 @@ use provender_packages::provider::{
 
 use crate::layout::CATALOGS_DIR;
 use crate::source::{
-    ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, Uncataloged,
+    ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, UncatalogedLookup,
 };
 use crate::trust::TrustPolicy;
 use crate::{Mirror, OpenMirrors};
@@ -82,7 +82,7 @@ impl SourceBuilder<'_> {
         let locks_archive_hash = !matches!(location, MirrorLocation::Bucket(_));
         let options = SourceOptions { layouts, locks_archive_hash, locks_published_hashes: true };
         Sources {
-            providers: self.mirror_source(&reader, Uncataloged::IfShared(others), options),
+            providers: self.mirror_source(&reader, UncatalogedLookup::IfShared(others), options),
             modules: Some(Arc::new(MirrorModules::new(reader))),
         }
     }
@@ -124,13 +124,13 @@ impl SourceBuilder<'_> {
         options: SourceOptions,
     ) -> Box<dyn PackageSource> {
         let others = FilesystemMirrorSource::new(dir, options.layouts);
-        self.mirror_source(reader, Uncataloged::Always(Box::new(others)), options)
+        self.mirror_source(reader, UncatalogedLookup::Always(Box::new(others)), options)
     }
 
     fn mirror_source(
         &self,
         reader: &Arc<MirrorReader>,
-        uncataloged: Uncataloged,
+        uncataloged: UncatalogedLookup,
         options: SourceOptions,
     ) -> Box<dyn PackageSource> {
         let reader = Arc::clone(reader);

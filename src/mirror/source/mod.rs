@@ -12,4 +12,4 @@ mod uncataloged;
 pub(crate) use modules::MirrorModules;
 pub(crate) use providers::{MirrorSource, SourceOptions};
 pub(crate) use reader::MirrorReader;
-pub(crate) use uncataloged::{ListedArchives, Uncataloged};
+pub(crate) use uncataloged::{ListedArchives, UncatalogedLookup};

@@ -9,18 +9,20 @@ use tokio::sync::OnceCell;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
-use provender_packages::module::{MirroredRelease, ModuleFetchError, ModuleFetcher, ModuleMirror};
+use provender_packages::module::{
+    MirroredRelease, ModuleDownloadError, ModuleDownloader, ModuleMirror,
+};
 use provender_packages::provider::AIR_GAP_HINT;
 use provender_protocols::git::{GitSource, LockedCommit, Refs};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
 
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ModulePackage};
 use crate::layout::PackageFile;
-use crate::modules::{ModuleReader, stored_package, unpack_package};
+use crate::modules::{MirrorModuleReader, stored_package, unpack_package};
 use crate::source::reader::MirrorReader;
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
@@ -28,7 +30,7 @@ use crate::source::reader::MirrorReader;
 pub(crate) struct MirrorModules {
     reader: Arc<MirrorReader>,
     /// Keeps the private copies of repositories until the run ends.
-    sources: OnceCell<ModuleReader>,
+    sources: OnceCell<MirrorModuleReader>,
 }
 
 impl MirrorModules {
@@ -36,9 +38,9 @@ impl MirrorModules {
         Self { reader, sources: OnceCell::new() }
     }
 
-    async fn sources(&self, getter: &ModuleFetcher) -> Result<&ModuleReader, Diagnostic> {
+    async fn sources(&self, getter: &ModuleDownloader) -> Result<&MirrorModuleReader, Diagnostic> {
         let mirror = self.reader.mirror().await?;
-        Ok(self.sources.get_or_init(async || ModuleReader::new(mirror, getter.clone())).await)
+        Ok(self.sources.get_or_init(async || MirrorModuleReader::new(mirror, getter.clone())).await)
     }
 
     /// Fails with exit code 12 if the mirror does not have the module.
@@ -109,7 +111,7 @@ impl ModuleMirror for MirrorModules {
     ) -> BoxFuture<'a, Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic>> {
         Box::pin(async move {
             let version = |entry: &Entry| {
-                let Contents::Module(release) = &entry.contents else { return None };
+                let EntryContents::Module(release) = &entry.contents else { return None };
                 Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
             };
 
@@ -162,7 +164,7 @@ impl ModuleMirror for MirrorModules {
     fn refs<'a>(
         &'a self,
         source: &'a GitSource,
-        getter: &'a ModuleFetcher,
+        getter: &'a ModuleDownloader,
     ) -> BoxFuture<'a, Result<Refs, Diagnostic>> {
         Box::pin(async move { self.sources(getter).await?.refs(source).await })
     }
@@ -171,7 +173,7 @@ impl ModuleMirror for MirrorModules {
         &'a self,
         addr: &'a ModuleAddr,
         version: &'a ModuleVersion,
-    ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleFetchError>> {
+    ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleDownloadError>> {
         Box::pin(async move {
             let (ModulePackage { sha256, subdir, .. }, _) = self.package(addr, version).await?;
             let release = MirroredRelease { addr: addr.clone(), version: version.clone(), sha256 };
@@ -182,9 +184,9 @@ impl ModuleMirror for MirrorModules {
     fn fetch_release<'a>(
         &'a self,
         release: &'a MirroredRelease,
-        getter: &'a ModuleFetcher,
-        dest: &'a RootedPath,
-    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>> {
+        getter: &'a ModuleDownloader,
+        dest: &'a ConfinedPath,
+    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>> {
         Box::pin(async move {
             let (package, file) = self.package(&release.addr, &release.version).await?;
             unpack_package(&self.reader.mirror().await?, &file, dest, getter.limits).await?;
@@ -196,9 +198,9 @@ impl ModuleMirror for MirrorModules {
         &'a self,
         module: &'a SpecifiedModule,
         locked: Option<&'a LockedCommit>,
-        getter: &'a ModuleFetcher,
-        dest: &'a RootedPath,
-    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>> {
+        getter: &'a ModuleDownloader,
+        dest: &'a ConfinedPath,
+    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>> {
         Box::pin(async move {
             Ok(self.sources(getter).await?.fetch_remote(module, locked, dest).await?)
         })

@@ -21,11 +21,11 @@ use provender_protocols::signature::Verdict;
 use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderRelease};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderRelease};
 use crate::layout::PackageFile;
 use crate::policy::check_denied;
 use crate::source::reader::{MirrorReader, MirroredArchive};
-use crate::source::uncataloged::Uncataloged;
+use crate::source::uncataloged::UncatalogedLookup;
 use crate::trust::{TrustError, TrustPolicy, verify_release};
 
 /// Decides which checksums a [`MirrorSource`] reports for its packages.
@@ -45,7 +45,7 @@ pub(crate) struct SourceOptions {
 #[derive(Debug)]
 pub(crate) struct MirrorSource {
     pub(crate) reader: Arc<MirrorReader>,
-    pub(crate) uncataloged: Uncataloged,
+    pub(crate) uncataloged: UncatalogedLookup,
     pub(crate) trust: Arc<TrustPolicy>,
     pub(crate) options: SourceOptions,
 }
@@ -174,7 +174,7 @@ impl MirrorSource {
 }
 
 fn release(entry: &Entry) -> Option<&ProviderRelease> {
-    if let Contents::Provider(release) = &entry.contents { Some(release) } else { None }
+    if let EntryContents::Provider(release) = &entry.contents { Some(release) } else { None }
 }
 
 /// The listed versions of a catalog, and the `others` that it does not hide.

@@ -25,7 +25,7 @@ use crate::store::mirror::Mirror;
 
 /// How to find packages without a catalog.
 #[derive(Debug)]
-pub(crate) enum Uncataloged {
+pub(crate) enum UncatalogedLookup {
     /// Ask this source even for providers that have a catalog, since the tools can add packages to
     /// a directory.
     Always(Box<dyn PackageSource>),
@@ -34,7 +34,7 @@ pub(crate) enum Uncataloged {
     IfShared(Box<dyn PackageSource>),
 }
 
-impl Uncataloged {
+impl UncatalogedLookup {
     /// The source to ask besides `catalog`.
     pub(super) fn source(&self, catalog: &Catalog) -> Option<&dyn PackageSource> {
         match self {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{self, DiskError, RootedPath, TempFile};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, TempFile};
 use provender_foundation::task::run_blocking;
 
 use crate::Mirror;
@@ -30,7 +30,7 @@ impl Mirror {
             return self.backend().allows_concurrent_writers().await.map(drop);
         };
 
-        let root = RootedPath::new(dir).inheriting_access();
+        let root = ConfinedPath::new(dir).inheriting_access();
         match run_blocking(move || write_to_top_dirs(&root)).await {
             Err(error) if error.is_disk_full() => Ok(()),
             result => Ok(result?),
@@ -53,7 +53,7 @@ fn list_top_dirs(root: &Path) -> Result<(), DiskError> {
     Ok(())
 }
 
-fn write_to_top_dirs(root: &RootedPath) -> Result<(), DiskError> {
+fn write_to_top_dirs(root: &ConfinedPath) -> Result<(), DiskError> {
     let catalogs = root.join(CATALOGS_DIR);
     TempFile::create_beside(&catalogs)?;
 

@@ -38,7 +38,7 @@ pub struct Mirror {
 }
 
 /// A catalog that was stored, but is not published yet.
-pub(crate) struct Swapped<T> {
+pub(crate) struct UnindexedCatalog<T> {
     pub(crate) result: T,
     /// The entries whose index files may have changed.
     changed: BTreeSet<EntryId>,
@@ -137,7 +137,7 @@ impl Mirror {
         &self,
         snapshot: &mut CatalogSnapshot,
         change: &mut impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic>,
-    ) -> Result<Swapped<T>, Diagnostic> {
+    ) -> Result<UnindexedCatalog<T>, Diagnostic> {
         for attempt in 0..MAX_ATTEMPTS {
             self.refresh(snapshot).await?;
 
@@ -161,7 +161,7 @@ impl Mirror {
                 *snapshot = CatalogSnapshot { catalog, revision: Some(revision) };
             }
 
-            return Ok(Swapped { result, changed, _lock: lock });
+            return Ok(UnindexedCatalog { result, changed, _lock: lock });
         }
 
         Err(self.contention_error(&snapshot.catalog))

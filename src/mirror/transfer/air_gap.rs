@@ -8,7 +8,7 @@ use futures_util::future::BoxFuture;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, shell_word};
-use provender_foundation::fs::{Durability, RootedPath, TempDir, read_capped, write_atomically};
+use provender_foundation::fs::{ConfinedPath, Durability, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorAccess, RunContext};
@@ -24,8 +24,8 @@ use crate::transfer::import::Importer;
 use crate::transfer::receipt::{Receipt, ReceiptLabel};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{
-    Excuse, MirrorContext, Overwrite, Remainder, UpdateMode, UpdateReport, existing_mirror,
-    open_mirror,
+    MirrorContext, OmissionReason, OmittedPackages, Overwrite, UpdateMode, UpdateReport,
+    existing_mirror, open_mirror,
 };
 
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
@@ -62,7 +62,7 @@ pub async fn receipt(
         return Ok(ReceiptReport { file: None, packages, receipt: Some(receipt) });
     };
 
-    let path = RootedPath::from_file(&context.resolve_path(file));
+    let path = ConfinedPath::from_file(&context.resolve_path(file));
     write_atomically(&path, receipt.render().as_bytes(), Durability::Synced)?;
     Ok(ReceiptReport { file: Some(file.display().to_string()), packages, receipt: None })
 }
@@ -99,7 +99,7 @@ pub async fn export(
     let mirror = existing_mirror(context, &location).await?;
     let mirror = SourceMirror::open(mirror, CopyFilter::default(), context).await?;
 
-    let target = RootedPath::from_file(&context.resolve_path(request.file));
+    let target = ConfinedPath::from_file(&context.resolve_path(request.file));
     let contents = write_export(&mirror, since.as_ref(), target, context.settings.jobs).await?;
 
     Ok(ExportReport { file: request.file.display().to_string(), contents })
@@ -190,8 +190,9 @@ pub async fn import(
 }
 
 /// Not an error, because the mirror may have pruned these packages.
-fn warn_about_lacking(remainder: &Remainder, receipt: &ReceiptLabel, location: &str) {
-    let Some(lacking) = remainder.excused().find(|group| group.excuse == Excuse::NotExported)
+fn warn_about_lacking(remainder: &OmittedPackages, receipt: &ReceiptLabel, location: &str) {
+    let Some(lacking) =
+        remainder.excused().find(|group| group.excuse == OmissionReason::NotExported)
     else {
         return;
     };

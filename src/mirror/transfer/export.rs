@@ -7,14 +7,14 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::task::run_blocking;
 
 use crate::adopt::SourceMirror;
 use crate::transfer::export_file::ExportWriter;
 use crate::transfer::receipt::Receipt;
 use crate::transfer::rules::{outgoing, transferred_files};
-use crate::{Catalog, PackageFile, Remainder};
+use crate::{Catalog, OmittedPackages, PackageFile};
 
 /// The result of an export.
 #[derive(Debug, Serialize)]
@@ -29,8 +29,8 @@ pub struct Export {
     /// The total size of the packages in the file. Identical packages are stored and counted once.
     pub bytes: u64,
     /// The packages of this mirror that cannot be exported, each with its reason.
-    #[serde(skip_serializing_if = "Remainder::is_empty")]
-    pub remainder: Remainder,
+    #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
+    pub remainder: OmittedPackages,
 }
 
 /// Writes all catalogs, and the packages that are not in the receipt `since`, to `target`.
@@ -39,7 +39,7 @@ pub struct Export {
 pub(super) async fn write_export(
     mirror: &SourceMirror,
     since: Option<&Receipt>,
-    target: RootedPath,
+    target: ConfinedPath,
     jobs: usize,
 ) -> Result<Export, Diagnostic> {
     let mut writer = run_blocking(move || ExportWriter::create(target)).await?;

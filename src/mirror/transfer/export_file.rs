@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use sha2::Digest;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use provender_foundation::fs::{DiskError, Durability, RootedPath, TempFile, open_file};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempFile, open_file};
 use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 use provender_foundation::json::JsonError;
 
@@ -29,7 +29,7 @@ const BUFFER_LEN: usize = 128 << 10;
 
 /// The last member of the tar file, so that a truncated export is detected.
 #[derive(Debug, Serialize, Deserialize)]
-struct Manifest {
+struct ExportManifest {
     format: u32,
     since: Option<ReceiptLabel>,
 }
@@ -41,15 +41,15 @@ struct ManifestHeader {
 }
 
 /// Hashes the bytes that are read or written.
-struct Hashing<T> {
+struct HashingStream<T> {
     inner: T,
     hasher: Sha256Hasher,
 }
 
 /// Writes an export beside its target. Blocks.
 pub(super) struct ExportWriter {
-    target: RootedPath,
-    tar: tar::Builder<BufWriter<Hashing<TempFile>>>,
+    target: ConfinedPath,
+    tar: tar::Builder<BufWriter<HashingStream<TempFile>>>,
     catalogs: usize,
 }
 
@@ -58,26 +58,26 @@ pub(super) struct ExportWriter {
 pub(crate) struct ExportFile {
     path: PathBuf,
     digest: Sha256Digest,
-    members: Members,
+    members: ExportMembers,
 }
 
 #[derive(Debug, Default)]
-struct Members {
+struct ExportMembers {
     since: Option<ReceiptLabel>,
-    catalogs: Vec<Member>,
-    packages: BTreeMap<Sha256Digest, Member>,
+    catalogs: Vec<TarMember>,
+    packages: BTreeMap<Sha256Digest, TarMember>,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Member {
+struct TarMember {
     offset: u64,
     size: u64,
     sha256: Sha256Digest,
 }
 
 impl ExportWriter {
-    pub(super) fn create(target: RootedPath) -> Result<Self, DiskError> {
-        let file = Hashing::new(TempFile::create_beside(&target)?);
+    pub(super) fn create(target: ConfinedPath) -> Result<Self, DiskError> {
+        let file = HashingStream::new(TempFile::create_beside(&target)?);
         let tar = tar::Builder::new(BufWriter::with_capacity(BUFFER_LEN, file));
         Ok(Self { target, tar, catalogs: 0 })
     }
@@ -99,7 +99,7 @@ impl ExportWriter {
 
     /// Moves the file into place, and returns its digest.
     pub(super) fn finish(mut self, since: Option<ReceiptLabel>) -> Result<Sha256Digest, DiskError> {
-        let manifest = serde_json::to_vec(&Manifest { format: FORMAT, since });
+        let manifest = serde_json::to_vec(&ExportManifest { format: FORMAT, since });
         let manifest = manifest.expect("texts and numbers make JSON");
         self.add(MANIFEST, manifest.len() as u64, &*manifest)?;
 
@@ -128,8 +128,8 @@ impl ExportFile {
     /// export.
     pub(crate) fn open(path: &Path, expected: Option<Sha256Digest>) -> Result<Self, Diagnostic> {
         let file = open_file(path).map_err(DiskError::wrap("read", path))?;
-        let mut reader = BufReader::with_capacity(BUFFER_LEN, Hashing::new(file));
-        let members = Members::scan(&mut reader);
+        let mut reader = BufReader::with_capacity(BUFFER_LEN, HashingStream::new(file));
+        let members = ExportMembers::scan(&mut reader);
         io::copy(&mut reader, &mut io::sink()).map_err(DiskError::wrap("read", path))?;
 
         let digest = reader.get_ref().digest();
@@ -189,8 +189,8 @@ impl ExportFile {
         self.copy(*member.ok_or_else(|| damaged(&self.path))?, to)
     }
 
-    fn copy(&self, member: Member, to: impl Write) -> Result<(), Diagnostic> {
-        let mut to = Hashing::new(to);
+    fn copy(&self, member: TarMember, to: impl Write) -> Result<(), Diagnostic> {
+        let mut to = HashingStream::new(to);
         let copied = open_file(&self.path).and_then(|file| {
             let mut file = file.into_inner();
             file.seek(SeekFrom::Start(member.offset))?;
@@ -214,7 +214,7 @@ fn newer_format(path: &Path) -> Diagnostic {
         .hint(UPGRADE_HINT)
 }
 
-impl Members {
+impl ExportMembers {
     /// `None` for an export of another format.
     fn scan(reader: impl Read) -> io::Result<Option<Self>> {
         let mut members = Self::default();
@@ -232,14 +232,14 @@ impl Members {
                     return Ok(None);
                 }
 
-                let Manifest { since, .. } = serde_json::from_slice(&bytes)?;
+                let ExportManifest { since, .. } = serde_json::from_slice(&bytes)?;
                 return invalid.map_or(Ok(Some(Self { since, ..members })), Err);
             }
 
-            let mut hashing = Hashing::new(io::sink());
+            let mut hashing = HashingStream::new(io::sink());
             let size = io::copy(&mut entry, &mut hashing)?;
             let member =
-                Member { offset: entry.raw_file_position(), size, sha256: hashing.digest() };
+                TarMember { offset: entry.raw_file_position(), size, sha256: hashing.digest() };
 
             if name == format!("packages/{}", member.sha256) {
                 members.packages.insert(member.sha256, member);
@@ -254,7 +254,7 @@ impl Members {
     }
 }
 
-impl<T> Hashing<T> {
+impl<T> HashingStream<T> {
     fn new(inner: T) -> Self {
         Self { inner, hasher: Sha256Hasher::new() }
     }
@@ -264,7 +264,7 @@ impl<T> Hashing<T> {
     }
 }
 
-impl<R: Read> Read for Hashing<R> {
+impl<R: Read> Read for HashingStream<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let len = self.inner.read(buffer)?;
         self.hasher.update(&buffer[..len]);
@@ -272,7 +272,7 @@ impl<R: Read> Read for Hashing<R> {
     }
 }
 
-impl<W: Write> Write for Hashing<W> {
+impl<W: Write> Write for HashingStream<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let len = self.inner.write(bytes)?;
         self.hasher.update(&bytes[..len]);

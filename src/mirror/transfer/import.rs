@@ -9,7 +9,7 @@ use tokio::sync::Semaphore;
 
 use provender_foundation::archive::hash_zip;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{RootedPath, TempFile, copy_hashed_to};
+use provender_foundation::fs::{ConfinedPath, TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::provider::{PackageError, SignaturePolicy};
@@ -19,20 +19,20 @@ use provender_packages::report::{
 };
 use provender_settings::{ReleaseRules, RuleAction};
 
-use crate::add::update::Update;
+use crate::add::update::MirrorUpdate;
 use crate::adopt::SourceMirror;
-use crate::catalog::{ProviderPackage, ProviderRelease, Reservation, ReservationState};
+use crate::catalog::{ProviderPackage, ProviderRelease, ReservationState, VersionReservation};
 use crate::policy::{apply_rules, find_rule, outcome};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::rules::{add_entry, deletion_advice, outgoing, transferred_files};
 use crate::transfer::stored::StoredPackages;
-use crate::transfer::subtraction::Subtraction;
+use crate::transfer::subtraction::TransferDiff;
 use crate::transfer::unpacked::keep_archives;
 use crate::trust::{NewKeyPolicy, TrustError, TrustPolicy, verify_release};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Contents, Entry, EntryId, Excuse, Mirror, Overwrite,
-    PackageFile, Remainder, Status,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, OmissionReason,
+    OmittedPackages, Overwrite, PackageFile, Status,
 };
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
@@ -57,16 +57,16 @@ pub(crate) struct Importer<'a> {
 
 /// What one pass over the incoming catalogs does.
 #[derive(Clone, Copy)]
-enum Pass<'p> {
+enum ImportPass<'p> {
     /// Verifies an export without writing to the mirror, with temporary files in this directory.
-    Verify(&'p Arc<ExportFile>, &'p RootedPath),
+    Verify(&'p Arc<ExportFile>, &'p ConfinedPath),
     /// Stores an export that was verified.
     Store(&'p Arc<ExportFile>),
     /// Verifies and stores each package of a mirror, so that it is downloaded only once.
     Copy(&'p SourceMirror),
 }
 
-impl Pass<'_> {
+impl ImportPass<'_> {
     /// Whether the source assumes that the mirror has this package.
     fn omits(self, file: &PackageFile) -> bool {
         match self {
@@ -77,7 +77,7 @@ impl Pass<'_> {
 }
 
 /// The change of one catalog.
-struct Addition {
+struct CatalogImport {
     snapshot: CatalogSnapshot,
     /// The entries that have not failed so far.
     incoming: Catalog,
@@ -95,7 +95,11 @@ struct Addition {
 
 impl Importer<'_> {
     /// Adds an export, but only if it passes verification. `temporary` is a private directory.
-    pub(crate) async fn import(&self, export: ExportFile, temporary: &RootedPath) -> Update {
+    pub(crate) async fn import(
+        &self,
+        export: ExportFile,
+        temporary: &ConfinedPath,
+    ) -> MirrorUpdate {
         let export = Arc::new(export);
         let read = |index| {
             let export = Arc::clone(&export);
@@ -103,40 +107,41 @@ impl Importer<'_> {
         };
         let catalogs = || (0..export.count_catalogs()).map(read);
 
-        let verified = self.run(Pass::Verify(&export, temporary), catalogs()).await.summary;
+        let verified = self.run(ImportPass::Verify(&export, temporary), catalogs()).await.summary;
         if verified.exit_code().is_some() {
             let failures = verified.errors().cloned().collect();
-            return Update::from_transfer(
+            return MirrorUpdate::from_transfer(
                 Summary { failures, ..Summary::default() },
-                Remainder::default(),
+                OmittedPackages::default(),
             );
         }
 
         drop(verified);
-        self.run(Pass::Store(&export), catalogs()).await
+        self.run(ImportPass::Store(&export), catalogs()).await
     }
 
     /// Adds the catalogs of `source`. An entry that fails does not stop the others.
-    pub(crate) async fn copy(&self, source: &SourceMirror) -> Update {
+    pub(crate) async fn copy(&self, source: &SourceMirror) -> MirrorUpdate {
         let read =
             |id| async move { source.read_for_transfer(&id).await.map(Arc::unwrap_or_clone) };
 
-        let mut update = self.run(Pass::Copy(source), source.ids().into_iter().map(read)).await;
+        let mut update =
+            self.run(ImportPass::Copy(source), source.ids().into_iter().map(read)).await;
         update.remainder.merge(source.take_remainder());
         update
     }
 
     async fn run(
         &self,
-        pass: Pass<'_>,
+        pass: ImportPass<'_>,
         catalogs: impl Iterator<Item = impl Future<Output = Result<Catalog, Diagnostic>>>,
-    ) -> Update {
+    ) -> MirrorUpdate {
         let permits = &Semaphore::new(self.jobs);
         let add = |catalog| async move { self.add_catalog(pass, catalog.await?, permits).await };
         let mut results = stream::iter(catalogs.map(add)).buffered(self.jobs);
 
         let mut summary = Summary::default();
-        let mut remainder = Remainder::default();
+        let mut remainder = OmittedPackages::default();
         while let Some(result) = results.next().await {
             match result {
                 Ok((Summary { packages, modules, policy, failures, .. }, left_out)) => {
@@ -151,24 +156,24 @@ impl Importer<'_> {
         }
 
         summary.sort();
-        Update::from_transfer(summary, remainder)
+        MirrorUpdate::from_transfer(summary, remainder)
     }
 
     async fn add_catalog(
         &self,
-        pass: Pass<'_>,
+        pass: ImportPass<'_>,
         incoming: Catalog,
         permits: &Semaphore,
-    ) -> Result<(Summary, Remainder), Diagnostic> {
+    ) -> Result<(Summary, OmittedPackages), Diagnostic> {
         if self.filter.excludes_catalog(&incoming.id) && !incoming.id.may_have_own_releases() {
-            return Ok((Summary::default(), Subtraction::filtered(&incoming)));
+            return Ok((Summary::default(), TransferDiff::filtered(&incoming)));
         }
         incoming.check_understood()?;
 
         let mut addition = self.plan(pass, incoming).await?;
 
         self.reject_unsigned(pass, &mut addition);
-        if !matches!(pass, Pass::Store(_)) {
+        if !matches!(pass, ImportPass::Store(_)) {
             self.verify_signatures(&mut addition).await;
         }
         if self.mode == WriteMode::DryRun {
@@ -178,11 +183,11 @@ impl Importer<'_> {
         // Until its catalog has it, a bundle looks like a leftover to `verify --fix`.
         let mut _lock = None;
         let is_repository = matches!(addition.incoming.id, CatalogId::Repository(_));
-        if is_repository && !addition.needed.is_empty() && !matches!(pass, Pass::Verify(..)) {
+        if is_repository && !addition.needed.is_empty() && !matches!(pass, ImportPass::Verify(..)) {
             _lock = self.mirror.backend().lock_for_writing().await?;
         }
         self.add_packages(pass, &mut addition, permits).await;
-        if !matches!(pass, Pass::Verify(..)) {
+        if !matches!(pass, ImportPass::Verify(..)) {
             self.publish(&mut addition).await?;
         }
 
@@ -196,26 +201,31 @@ impl Importer<'_> {
     }
 
     /// Reports what has changed, and what the mirror does not serve although the source does.
-    fn finish(&self, pass: Pass<'_>, addition: Addition, action: Action) -> (Summary, Remainder) {
-        if matches!(pass, Pass::Verify(..)) {
-            return (addition.summary, Remainder::default());
+    fn finish(
+        &self,
+        pass: ImportPass<'_>,
+        addition: CatalogImport,
+        action: Action,
+    ) -> (Summary, OmittedPackages) {
+        if matches!(pass, ImportPass::Verify(..)) {
+            return (addition.summary, OmittedPackages::default());
         }
 
         self.warn_about_new_keys(&addition);
         self.warn_about_allow_blocks(&addition.incoming);
 
-        let Addition { original, merged, inventory, failed, .. } = &addition;
+        let CatalogImport { original, merged, inventory, failed, .. } = &addition;
         let omission = |file: &PackageFile| {
             if inventory.has(file) {
                 return None;
             }
             if self.filter.excludes(file) {
-                return Some(Excuse::Filtered);
+                return Some(OmissionReason::Filtered);
             }
-            pass.omits(file).then_some(Excuse::NotExported)
+            pass.omits(file).then_some(OmissionReason::NotExported)
         };
         let subtraction =
-            Subtraction { source: original, destination: merged, failed, omission: &omission };
+            TransferDiff { source: original, destination: merged, failed, omission: &omission };
 
         let remainder = subtraction.remainder();
         (addition.into_summary(pass, action), remainder)
@@ -223,7 +233,7 @@ impl Importer<'_> {
 
     /// Names the accepted keys of a provider that the mirror knew without them
     /// (promise 7).
-    fn warn_about_new_keys(&self, addition: &Addition) {
+    fn warn_about_new_keys(&self, addition: &CatalogImport) {
         let stored = &addition.snapshot.catalog;
         let CatalogId::Provider(addr) = &stored.id else { return };
 
@@ -251,7 +261,11 @@ impl Importer<'_> {
         }
     }
 
-    async fn plan(&self, pass: Pass<'_>, mut original: Catalog) -> Result<Addition, Diagnostic> {
+    async fn plan(
+        &self,
+        pass: ImportPass<'_>,
+        mut original: Catalog,
+    ) -> Result<CatalogImport, Diagnostic> {
         let mut snapshot = self.mirror.read_for_update(&original.id).await?;
         if self.mode == WriteMode::Write {
             self.mirror.adopt(&mut snapshot).await?;
@@ -261,7 +275,7 @@ impl Importer<'_> {
         // An import reports these while it stores the rest.
         let mut summary = Summary::default();
         let conflicts = keep_archives(&mut original, &snapshot.catalog);
-        if !matches!(pass, Pass::Verify(..)) {
+        if !matches!(pass, ImportPass::Verify(..)) {
             summary.failures = conflicts;
         }
 
@@ -316,14 +330,23 @@ impl Importer<'_> {
             .flat_map(|entry| transferred_files(&incoming.id, entry));
         let needed = files.filter(|file| !inventory.has(file)).collect();
 
-        Ok(Addition { snapshot, incoming, original, merged, needed, inventory, failed, summary })
+        Ok(CatalogImport {
+            snapshot,
+            incoming,
+            original,
+            merged,
+            needed,
+            inventory,
+            failed,
+            summary,
+        })
     }
 
     /// Finds the versions that the source has deleted and this mirror still has, even if only as
     /// files. Their numbers are only reserved, because a deleted version loses its files.
     async fn keep_stored_releases(
         &self,
-        pass: Pass<'_>,
+        pass: ImportPass<'_>,
         stored: &Catalog,
         incoming: &mut Catalog,
     ) -> Result<(), Diagnostic> {
@@ -342,7 +365,7 @@ impl Importer<'_> {
         });
 
         // An import plans twice.
-        if !matches!(pass, Pass::Verify(..)) {
+        if !matches!(pass, ImportPass::Verify(..)) {
             let location = self.mirror.backend().location();
             for id in &kept {
                 tracing::warn!("{}", deletion_advice(stored, id, &location));
@@ -369,8 +392,8 @@ impl Importer<'_> {
 
     /// Leaves out the unsigned versions of a provider whose key the mirror had pinned (promise 3).
     /// An import reports them while it stores the rest.
-    fn reject_unsigned(&self, pass: Pass<'_>, addition: &mut Addition) {
-        let Addition { snapshot, incoming, merged, .. } = &*addition;
+    fn reject_unsigned(&self, pass: ImportPass<'_>, addition: &mut CatalogImport) {
+        let CatalogImport { snapshot, incoming, merged, .. } = &*addition;
         if self.unsigned == NewKeyPolicy::Accept || snapshot.catalog.keys.is_empty() {
             return;
         }
@@ -379,7 +402,7 @@ impl Importer<'_> {
             |entry: &&Entry| is_unsigned(entry) && !is_unchanged(entry, &snapshot.catalog, merged);
         let rejected: Vec<_> = incoming.entries().filter(is_rejected).map(Entry::id).collect();
 
-        if matches!(pass, Pass::Verify(..)) {
+        if matches!(pass, ImportPass::Verify(..)) {
             return rejected.iter().for_each(|id| addition.leave_out(id));
         }
 
@@ -389,7 +412,7 @@ impl Importer<'_> {
     }
 
     /// Verifies the releases that change the mirror, or all if signatures are required (promise 3).
-    async fn verify_signatures(&self, addition: &mut Addition) {
+    async fn verify_signatures(&self, addition: &mut CatalogImport) {
         let stored = Arc::clone(&addition.snapshot.catalog);
         let merged = addition.merged.clone();
         let incoming = addition.incoming.clone();
@@ -398,7 +421,7 @@ impl Importer<'_> {
         let signatures = self.signatures;
 
         let verify = move |entry: &Entry, incoming: &Catalog| {
-            let Contents::Provider(release) = &entry.contents else { return None };
+            let EntryContents::Provider(release) = &entry.contents else { return None };
             if signatures == SignaturePolicy::SourceDefault && is_unchanged(entry, &stored, &merged)
             {
                 return None;
@@ -418,7 +441,12 @@ impl Importer<'_> {
         addition.fail(failures);
     }
 
-    async fn add_packages(&self, pass: Pass<'_>, addition: &mut Addition, permits: &Semaphore) {
+    async fn add_packages(
+        &self,
+        pass: ImportPass<'_>,
+        addition: &mut CatalogImport,
+        permits: &Semaphore,
+    ) {
         let planned = &*addition;
         let add = |file| async move {
             // The semaphore is never closed.
@@ -434,20 +462,20 @@ impl Importer<'_> {
 
     async fn add_package(
         &self,
-        pass: Pass<'_>,
-        addition: &Addition,
+        pass: ImportPass<'_>,
+        addition: &CatalogImport,
         file: &PackageFile,
     ) -> Result<(), Diagnostic> {
         let staging = self.mirror.backend().staging_path(&file.path);
         let claimed = provider_package(&addition.incoming, file);
 
         let content = match pass {
-            Pass::Verify(export, temporary) => {
+            ImportPass::Verify(export, temporary) => {
                 let content = extract(export, file, temporary.join("package")).await?;
                 return verify_h1(content, claimed).await.map(drop);
             }
-            Pass::Store(export) => extract(export, file, staging).await?,
-            Pass::Copy(source) => {
+            ImportPass::Store(export) => extract(export, file, staging).await?,
+            ImportPass::Copy(source) => {
                 let original = addition.original.stored_file(file);
                 verify_h1(download(source, &original, staging).await?, claimed).await?
             }
@@ -467,8 +495,8 @@ impl Importer<'_> {
     }
 
     /// Changes the catalog and the index files, and deletes the packages that were replaced.
-    async fn publish(&self, addition: &mut Addition) -> Result<(), Diagnostic> {
-        let Addition { snapshot, incoming, merged, .. } = addition;
+    async fn publish(&self, addition: &mut CatalogImport) -> Result<(), Diagnostic> {
+        let CatalogImport { snapshot, incoming, merged, .. } = addition;
         let mut current = snapshot.clone();
         let now = Timestamp::now();
 
@@ -502,7 +530,7 @@ impl Importer<'_> {
     }
 }
 
-impl Addition {
+impl CatalogImport {
     /// The denied entries that the project file has allowed. `merged` lacks those without packages.
     fn lifted_denials(&self) -> impl Iterator<Item = &Entry> {
         self.snapshot.catalog.entries().filter(|stored| {
@@ -529,7 +557,7 @@ impl Addition {
 
     /// Reports the new statuses, and the packages that came: with `action` if the mirror lacked them
     /// or had pruned them, and otherwise as kept.
-    fn into_summary(mut self, pass: Pass<'_>, action: Action) -> Summary {
+    fn into_summary(mut self, pass: ImportPass<'_>, action: Action) -> Summary {
         let needed: BTreeSet<_> = self.needed.iter().map(|file| &file.path).collect();
         let action = |file: &PackageFile| {
             let stored = self.snapshot.catalog.get(&file.entry);
@@ -618,7 +646,7 @@ fn is_unchanged(entry: &Entry, stored: &Catalog, merged: &Catalog) -> bool {
         && stored.get(&id).map(|old| &old.contents) == merged.get(&id).map(|new| &new.contents)
 }
 
-fn reservation_outcome(catalog: &Catalog, reservation: &Reservation) -> PolicyOutcome {
+fn reservation_outcome(catalog: &Catalog, reservation: &VersionReservation) -> PolicyOutcome {
     let description = match reservation.state {
         ReservationState::Pending => "reserved",
         ReservationState::Deleted => "reserved, and cannot be published again",
@@ -633,14 +661,14 @@ fn reservation_outcome(catalog: &Catalog, reservation: &Reservation) -> PolicyOu
 }
 
 fn provider_package<'c>(catalog: &'c Catalog, file: &PackageFile) -> Option<&'c ProviderPackage> {
-    let Contents::Provider(release) = &catalog.get(&file.entry)?.contents else { return None };
+    let EntryContents::Provider(release) = &catalog.get(&file.entry)?.contents else { return None };
     release.packages.get(file.platform.as_ref()?)
 }
 
 async fn extract(
     export: &Arc<ExportFile>,
     file: &PackageFile,
-    beside: RootedPath,
+    beside: ConfinedPath,
 ) -> Result<TempFile, Diagnostic> {
     let export = Arc::clone(export);
     let sha256 = file.sha256;
@@ -657,7 +685,7 @@ async fn extract(
 async fn download(
     source: &SourceMirror,
     file: &PackageFile,
-    beside: RootedPath,
+    beside: ConfinedPath,
 ) -> Result<TempFile, Diagnostic> {
     let path = source.backend().display_path(&file.path);
     let error = |problem: &str| {

@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::{Diagnostic, shell_word};
 use crate::catalog::{ModuleRelease, ProviderRelease, Repository};
 use crate::policy::is_old_enough;
 use crate::{
-    Catalog, CatalogId, Contents, Entry, EntryId, EntryOrigin, Overwrite, PackageFile, Status,
+    Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Overwrite, PackageFile, Status,
 };
 
 /// The part of a catalog that is transferred, with the keys that it needs. `select` may change an
@@ -74,21 +74,27 @@ pub(super) fn without_packages(entry: &Entry) -> Entry {
         upstream: _,
     } = entry;
     let contents = match contents {
-        Contents::Provider(release) => {
-            Contents::Provider(ProviderRelease::new(release.version.clone()))
+        EntryContents::Provider(release) => {
+            EntryContents::Provider(ProviderRelease::new(release.version.clone()))
         }
-        Contents::Module(release) => Contents::Module(ModuleRelease::new(release.version.clone())),
-        Contents::Repository(Repository { source, .. }) => {
-            Contents::Repository(Repository { source: source.clone(), ..Repository::default() })
+        EntryContents::Module(release) => {
+            EntryContents::Module(ModuleRelease::new(release.version.clone()))
         }
-        Contents::Archive(_) => contents.clone(),
+        EntryContents::Repository(Repository { source, .. }) => {
+            EntryContents::Repository(Repository {
+                source: source.clone(),
+                ..Repository::default()
+            })
+        }
+        EntryContents::Archive(_) => contents.clone(),
     };
 
     Entry { status: status.clone(), ..Entry::new(contents) }
 }
 
 fn copy_key(from: &Catalog, entry: &Entry, to: &mut Catalog) {
-    if let Contents::Provider(ProviderRelease { checksums: Some(checksums), .. }) = &entry.contents
+    if let EntryContents::Provider(ProviderRelease { checksums: Some(checksums), .. }) =
+        &entry.contents
         && let Some((name, key)) = checksums.key.and_then(|key| from.keys.get_key_value(&key))
     {
         to.keys.insert(*name, key.clone());

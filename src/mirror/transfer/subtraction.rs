@@ -4,34 +4,37 @@ use std::collections::BTreeSet;
 
 use provender_foundation::diagnostic::ExitCode;
 
-use crate::{Catalog, Contents, Entry, EntryId, Excuse, PackageFile, PackageName, Remainder};
+use crate::{
+    Catalog, Entry, EntryContents, EntryId, OmissionReason, OmittedPackages, PackageFile,
+    PackageName,
+};
 
 const DENIED_HINT: &str = "only an `allow` block for this mirror lifts a denial";
 
 /// One catalog on both sides of a transfer.
-pub(super) struct Subtraction<'a> {
+pub(super) struct TransferDiff<'a> {
     pub(super) source: &'a Catalog,
     /// As the transfer leaves it.
     pub(super) destination: &'a Catalog,
     /// The entries whose errors are already reported.
     pub(super) failed: &'a BTreeSet<EntryId>,
     /// Says why a package of the source is neither stored nor transferred.
-    pub(super) omission: &'a dyn Fn(&PackageFile) -> Option<Excuse>,
+    pub(super) omission: &'a dyn Fn(&PackageFile) -> Option<OmissionReason>,
 }
 
-impl Subtraction<'_> {
+impl TransferDiff<'_> {
     /// The remainder of a catalog that the options exclude as a whole.
-    pub(super) fn filtered(source: &Catalog) -> Remainder {
-        let mut remainder = Remainder::default();
+    pub(super) fn filtered(source: &Catalog) -> OmittedPackages {
+        let mut remainder = OmittedPackages::default();
         for entry in source.entries().filter(|entry| entry.status.is_listed()) {
-            remainder.excuse(PackageName::for_entry(source, &entry.id()), Excuse::Filtered);
+            remainder.excuse(PackageName::for_entry(source, &entry.id()), OmissionReason::Filtered);
         }
 
         remainder
     }
 
-    pub(super) fn remainder(&self) -> Remainder {
-        let mut remainder = Remainder::default();
+    pub(super) fn remainder(&self) -> OmittedPackages {
+        let mut remainder = OmittedPackages::default();
         for entry in self.source.entries() {
             if entry.status.is_listed() && !self.failed.contains(&entry.id()) {
                 self.subtract(entry, &mut remainder);
@@ -41,28 +44,28 @@ impl Subtraction<'_> {
         remainder
     }
 
-    fn subtract(&self, entry: &Entry, remainder: &mut Remainder) {
+    fn subtract(&self, entry: &Entry, remainder: &mut OmittedPackages) {
         let id = entry.id();
         let name = PackageName::for_entry(self.source, &id);
         if self.destination.is_deleted(&id) {
-            return remainder.excuse(name, Excuse::Deleted);
+            return remainder.excuse(name, OmissionReason::Deleted);
         }
 
         let stored = self.destination.get(&id);
         if let Some(stored) = stored.filter(|stored| stored.status.is_denied()) {
-            remainder.hint(Excuse::Denied, DENIED_HINT);
+            remainder.hint(OmissionReason::Denied, DENIED_HINT);
             return remainder.excuse_status(name, &stored.status);
         }
 
         for platform in entry.release().into_iter().flat_map(|release| release.external.keys()) {
             let platform = Some(platform.clone());
-            remainder.excuse(PackageName { platform, ..name.clone() }, Excuse::External);
+            remainder.excuse(PackageName { platform, ..name.clone() }, OmissionReason::External);
         }
 
-        let is_repository = matches!(entry.contents, Contents::Repository(_));
+        let is_repository = matches!(entry.contents, EntryContents::Repository(_));
         for file in entry.files(&self.source.id) {
             let omission = (self.omission)(&file);
-            if is_repository && omission == Some(Excuse::NotExported) {
+            if is_repository && omission == Some(OmissionReason::NotExported) {
                 remainder.excuse_commits(name.clone());
             } else if let Some(excuse) = omission {
                 remainder.excuse(self.package_name(&file), excuse);
@@ -73,11 +76,11 @@ impl Subtraction<'_> {
 
         self.fail_unexplained(entry, remainder);
         if stored.is_some_and(|stored| has_other_refs(entry, stored)) {
-            remainder.excuse(name, Excuse::Superseded);
+            remainder.excuse(name, OmissionReason::Superseded);
         }
     }
 
-    fn fail_unexplained(&self, entry: &Entry, remainder: &mut Remainder) {
+    fn fail_unexplained(&self, entry: &Entry, remainder: &mut OmittedPackages) {
         let stored = self.destination.get(&entry.id()).map(|stored| stored.files(&self.source.id));
         let stored: BTreeSet<_> =
             stored.iter().flatten().map(|file| (file.platform.clone(), file.sha256)).collect();
@@ -100,7 +103,7 @@ impl Subtraction<'_> {
 }
 
 fn has_other_refs(entry: &Entry, stored: &Entry) -> bool {
-    let (Contents::Repository(source), Contents::Repository(stored)) =
+    let (EntryContents::Repository(source), EntryContents::Repository(stored)) =
         (&entry.contents, &stored.contents)
     else {
         return false;

@@ -20,7 +20,7 @@ use provender_project::VerifyResults;
 use provender_protocols::signature::{ExpiredKeyPolicy, Signer, Verdict};
 
 use crate::adopt::{archive_path, warn_about_external};
-use crate::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderPackage};
 use crate::index::status_warnings;
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::MirrorPlan;
@@ -293,7 +293,7 @@ impl<'a> CatalogCheck<'a> {
         let name = self.catalog.name();
 
         let is_module = |entry: &&Entry| {
-            !matches!(entry.contents, Contents::Provider(_)) && entry.status.is_listed()
+            !matches!(entry.contents, EntryContents::Provider(_)) && entry.status.is_listed()
         };
         let outcome = |entry: &Entry| {
             let action =
@@ -348,7 +348,7 @@ async fn read_package(
 }
 
 fn provider_package<'c>(catalog: &'c Catalog, file: &PackageFile) -> Option<&'c ProviderPackage> {
-    let Contents::Provider(release) = &catalog.get(&file.entry)?.contents else { return None };
+    let EntryContents::Provider(release) = &catalog.get(&file.entry)?.contents else { return None };
     release.packages.get(file.platform.as_ref()?)
 }
 
@@ -358,7 +358,7 @@ pub(super) fn signers(
     trust: &TrustPolicy,
 ) -> Vec<(EntryId, Result<Option<Signer>, TrustError>)> {
     let verify = |entry: &Entry| {
-        let Contents::Provider(release) = &entry.contents else { return None };
+        let EntryContents::Provider(release) = &entry.contents else { return None };
         let checksums = verify_release(catalog, release, trust);
         let signer = checksums
             .map(|checksums| checksums.and_then(|checksums| checksums.verified.signer().cloned()));

@@ -12,19 +12,19 @@ use provender_packages::provider::{SignaturePolicy, VersionLimit};
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_project::{LockFileSet, hashing_jobs};
 
-use crate::adopt::Survey;
-use crate::providers::{PresentCheck, ProviderMirror, ProviderOptions, mirrored_platforms};
+use crate::adopt::MirrorScan;
+use crate::providers::{ExistingPackageCheck, ProviderMirror, ProviderOptions, mirrored_platforms};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::verify::fix::MirrorRepairer;
 use crate::verify::lock_files::{LockCheck, verify_mirrored};
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
-use crate::verify::roots::{CheckedNeeds, WantedCheck};
+use crate::verify::roots::{CheckedRequirements, RequirementsCheck};
 use crate::verify::run::verify_mirror;
 use crate::verify::unusable::unrunnable_errors;
 use crate::{
-    AddRequest, Destination, LockFileRule, Mirror, MirrorContext, Overwrite, Targets, UpdateMode,
-    UpdateReport, direct_summary, existing_mirror,
+    AddRequest, Destination, LockFileRule, Mirror, MirrorContext, MirrorTargets, Overwrite,
+    UpdateMode, UpdateReport, direct_summary, existing_mirror,
 };
 
 /// Which mirror `mirror verify` checks, against what, and whether it repairs it.
@@ -42,7 +42,7 @@ pub enum VerifyScope<'a> {
     /// All files, against the catalogs and the signatures.
     Everything { signatures: SignaturePolicy, keys_file: Option<&'a Path> },
     /// What `mirror` stores for these targets.
-    Wanted(Targets<'a>),
+    Wanted(MirrorTargets<'a>),
 }
 
 /// Verifies a mirror, and repairs it if the request says so. Problems with packages are in the
@@ -131,7 +131,7 @@ impl<'a> Verifier<'a> {
     async fn verify_wanted(
         &self,
         location: &MirrorLocation,
-        targets: Targets<'_>,
+        targets: MirrorTargets<'_>,
     ) -> Result<VerifyReport, Diagnostic> {
         let all = Box::pin(targets.groups(self.context)).await?;
         let mirror = if location.has_file_access() {
@@ -144,7 +144,7 @@ impl<'a> Verifier<'a> {
             Some(mirror) if targets.uses_mirrored_platforms(&all) => list_platforms(mirror).await,
             Some(_) | None => None,
         };
-        let check = WantedCheck { location, targets, all, mirrored };
+        let check = RequirementsCheck { location, targets, all, mirrored };
 
         let (mut report, direct_count) = self.compare(&check, mirror.as_ref()).await?;
         if direct_count > 0 {
@@ -184,12 +184,12 @@ impl<'a> Verifier<'a> {
     /// how many packages `direct` leaves out.
     async fn compare(
         &self,
-        wanted: &WantedCheck<'_>,
+        wanted: &RequirementsCheck<'_>,
         mirror: Option<&Mirror>,
     ) -> Result<(VerifyReport, usize), Diagnostic> {
         let context = self.context;
         let reporter = context.reporter();
-        let found = Box::pin(CheckedNeeds::find(context, wanted)).await?;
+        let found = Box::pin(CheckedRequirements::find(context, wanted)).await?;
 
         let clients = context.clients(FetchRules::only_from(wanted.location))?;
         let check = LockCheck {
@@ -216,7 +216,7 @@ impl<'a> Verifier<'a> {
     /// Runs `mirror` for the same targets, which also replaces damaged providers.
     async fn add(
         &self,
-        wanted: &WantedCheck<'_>,
+        wanted: &RequirementsCheck<'_>,
         mirror: &Mirror,
     ) -> Result<UpdateReport, Diagnostic> {
         let request = AddRequest {
@@ -226,7 +226,7 @@ impl<'a> Verifier<'a> {
                 new_keys: NewKeyPolicy::Refuse,
                 keys_file: None,
                 overwrite: Overwrite::Refuse,
-                check: PresentCheck::Bytes,
+                check: ExistingPackageCheck::Bytes,
                 mode: UpdateMode::Apply,
             },
             targets: wanted.targets,
@@ -251,7 +251,7 @@ impl<'a> Verifier<'a> {
         let fetcher = &clients.fetcher(reporter, cache.as_ref());
         let trust = &self.trust;
         let options = ProviderOptions {
-            check: PresentCheck::Bytes,
+            check: ExistingPackageCheck::Bytes,
             jobs: self.context.settings.jobs,
             ..ProviderOptions::default()
         };
@@ -281,7 +281,7 @@ async fn list_platforms(mirror: &Mirror) -> Option<BTreeSet<Platform>> {
         listed.inspect_err(|error| tracing::warn!("{}", with_causes(error))).ok()?;
 
     let (surveys, _) = mirror.survey_all().await;
-    platforms.extend(surveys.iter().flat_map(Survey::platforms));
+    platforms.extend(surveys.iter().flat_map(MirrorScan::platforms));
     Some(platforms)
 }
 

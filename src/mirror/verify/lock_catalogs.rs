@@ -10,7 +10,7 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::report::{Finding, FindingKind, FindingSubject};
 use provender_project::{LockFileSet, comparable_hashes};
 
-use crate::catalog::{Catalog, CatalogId, Contents, EntryId};
+use crate::catalog::{Catalog, CatalogId, EntryContents, EntryId};
 use crate::store::mirror::Mirror;
 use crate::trust::{TrustPolicy, verify_release};
 
@@ -48,7 +48,7 @@ fn signed_hashes(
     trust: &TrustPolicy,
 ) -> Option<Vec<PackageHash>> {
     let entry = catalog.get(&EntryId::Provider(lock.version.clone()))?;
-    let Contents::Provider(release) = &entry.contents else { return None };
+    let EntryContents::Provider(release) = &entry.contents else { return None };
 
     // The check of the packages reports an invalid signature.
     let checksums = verify_release(catalog, release, trust).ok()??;

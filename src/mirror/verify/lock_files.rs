@@ -16,13 +16,13 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::archive::{PackageContents, inspect};
 use provender_foundation::diagnostic::{Classify, ExitCode, with_causes};
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_packages::provider::verify::UnpackedPackage;
 use provender_packages::provider::{
-    CachedFetcher, PackageError, PackageLocation, PackageMeta, PackageSource, Prepared,
-    ProviderFetcher, SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
+    CachedProviderFetcher, PackageError, PackageLocation, PackageMeta, PackageSource, PreparedWork,
+    ProviderDownloader, SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
 };
 use provender_packages::report::{
     Action, CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
@@ -42,7 +42,7 @@ use crate::{CatalogSnapshot, Mirror};
 pub(crate) struct LockCheck<'a> {
     /// Reads its packages.
     pub(crate) source: &'a dyn PackageSource,
-    pub(crate) fetcher: &'a ProviderFetcher<'a>,
+    pub(crate) fetcher: &'a ProviderDownloader<'a>,
     /// Reads its catalogs; `None` for a network mirror.
     pub(crate) mirror: Option<&'a Mirror>,
     pub(crate) trust: &'a TrustPolicy,
@@ -64,7 +64,7 @@ pub(crate) async fn verify_mirrored(
         mirror: check.mirror,
         catalogs: SingleFlightCache::default(),
         fetcher: check.fetcher,
-        temp_dir: RootedPath::new(&check.temp_dir),
+        temp_dir: ConfinedPath::new(&check.temp_dir),
         platforms: packages.keys().map(|id| id.platform.clone()).collect(),
         hashes: SingleFlightCache::default(),
         results: Mutex::default(),
@@ -102,8 +102,8 @@ struct LockCheckRun<'a> {
     source: &'a dyn PackageSource,
     mirror: Option<&'a Mirror>,
     catalogs: SingleFlightCache<CatalogId, CatalogSnapshot>,
-    fetcher: &'a ProviderFetcher<'a>,
-    temp_dir: RootedPath,
+    fetcher: &'a ProviderDownloader<'a>,
+    temp_dir: ConfinedPath,
     platforms: BTreeSet<Platform>,
     hashes: SingleFlightCache<PackageId, CheckResult>,
     results: Mutex<VerifyResults>,
@@ -143,7 +143,7 @@ impl LockCheckRun<'_> {
         &self,
         id: PackageId,
         locks: PackageLocks<'l>,
-    ) -> Prepared<PackageCheck<'l>, ()> {
+    ) -> PreparedWork<PackageCheck<'l>, ()> {
         let (kind, reason) = match self.source.package_meta(&id).await {
             Ok(_) if self.is_unlisted(&id).await => {
                 (FindingKind::Missing, "the mirror's index does not list the version".to_owned())
@@ -153,7 +153,10 @@ impl LockCheckRun<'_> {
             }
             Ok(meta) => {
                 let size = self.fetcher.estimated_size(&meta).max(size_on_disk(&meta.location));
-                return Prepared::Work { size, work: PackageCheck { meta: Box::new(meta), locks } };
+                return PreparedWork::Work {
+                    size,
+                    work: PackageCheck { meta: Box::new(meta), locks },
+                };
             }
             Err(error) if is_absent(&error) => (FindingKind::Missing, with_causes(&error)),
             Err(error @ SourceError::Signature(_)) => {
@@ -161,13 +164,13 @@ impl LockCheckRun<'_> {
             }
             Err(error) => {
                 self.fail(&id, PackageError::Source(error));
-                return Prepared::Done(());
+                return PreparedWork::Done(());
             }
         };
 
         let findings = for_each_lock(Finding::new(kind, &id).because(reason), &locks);
         self.record(id, CheckedDetails::default(), findings);
-        Prepared::Done(())
+        PreparedWork::Done(())
     }
 
     /// Whether the list of versions lacks the package, so that the tools do not find it.
@@ -243,7 +246,7 @@ impl LockCheckRun<'_> {
         lock: &ProviderLock,
         slot: &WorkerSlot,
     ) -> Option<BTreeSet<Platform>> {
-        let source = CachedFetcher { source: self.source, fetcher: self.fetcher };
+        let source = CachedProviderFetcher { source: self.source, fetcher: self.fetcher };
         let hash = async |meta: &PackageMeta| match &*self.hashes(meta, slot).await? {
             CheckResult::Hashes(hashes, _) => Ok(hashes.all()),
             CheckResult::Invalid(_, reason) => {

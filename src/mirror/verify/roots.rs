@@ -1,4 +1,4 @@
-//! `mirror verify` with targets: the mirror must have what is [`Wanted`].
+//! `mirror verify` with targets: the mirror must have what is [`MirrorRequirements`].
 //!
 //! Modules are read as `install --mirror` reads them. `selection` finds the packages of providers,
 //! and `lock_files` checks them.
@@ -8,29 +8,30 @@ use std::ops::Range;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageId, PackagePattern, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorScope, ExitCode, with_causes};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Summary,
 };
-use provender_project::{CachedSupplier, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
+use provender_project::{CachedModuleLoader, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
 
 use crate::modules::{MirroredModules, ModuleOptions, ModuleRun};
 use crate::source::MirrorReader;
 use crate::verify::selection::StoredProviders;
-use crate::verify::unusable::{Candidates, exact_version, note_unusable};
+use crate::verify::unusable::{CandidateEntries, exact_version, note_unusable};
 use crate::wanted::{
-    NameSource, NamedPackages, StoredNames, TargetGroup, TargetGroups, Wanted, WantedOptions,
+    MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
+    TargetGroups,
 };
-use crate::{CatalogId, EntryId, MirrorContext, Targets};
+use crate::{CatalogId, EntryId, MirrorContext, MirrorTargets};
 
 const VERB: &str = "verify";
 
 /// A mirror, and the targets that it must serve.
-pub(super) struct WantedCheck<'a> {
+pub(super) struct RequirementsCheck<'a> {
     pub(super) location: &'a MirrorLocation,
-    pub(super) targets: Targets<'a>,
+    pub(super) targets: MirrorTargets<'a>,
     pub(super) all: TargetGroups<'a>,
     /// The platforms that the mirror has; `None` if it cannot be listed.
     pub(super) mirrored: Option<BTreeSet<Platform>>,
@@ -38,7 +39,7 @@ pub(super) struct WantedCheck<'a> {
 
 /// The wanted provider packages, and the results for everything else.
 #[derive(Default)]
-pub(super) struct CheckedNeeds {
+pub(super) struct CheckedRequirements {
     pub(super) locks: Vec<ParsedLockFile>,
     /// Each with the part of `locks` of every group that wants it.
     pub(super) packages: BTreeMap<PackageId, Vec<Range<usize>>>,
@@ -50,11 +51,11 @@ pub(super) struct CheckedNeeds {
     pub(super) summary: Summary,
 }
 
-impl CheckedNeeds {
+impl CheckedRequirements {
     /// Finds what is wanted, and checks the modules among it. Asks no registry.
     pub(super) async fn find(
         context: &MirrorContext<'_>,
-        check: &WantedCheck<'_>,
+        check: &RequirementsCheck<'_>,
     ) -> Result<Self, Diagnostic> {
         let mut found = Self::default();
         found.summary.failures.clone_from(&check.all.gaps);
@@ -69,29 +70,31 @@ impl CheckedNeeds {
     async fn add_group(
         &mut self,
         context: &MirrorContext<'_>,
-        check: &WantedCheck<'_>,
+        check: &RequirementsCheck<'_>,
         group: &TargetGroup<'_>,
     ) -> Result<(), Diagnostic> {
-        let WantedCheck { location, targets, .. } = *check;
+        let RequirementsCheck { location, targets, .. } = *check;
         let fetch_rules = FetchRules::only_from(location);
         let sources = group.context.package_sources(fetch_rules)?;
         let mut clients = group.context.clients(fetch_rules)?;
         clients.modules.mirror.get_or_insert_with(|| context.mirrors().modules(&sources, location));
 
         let jobs = context.settings.jobs;
-        let supplier = CachedSupplier::new(&clients.modules, None, &context.temp_dir(), jobs);
+        let supplier = CachedModuleLoader::new(&clients.modules, None, &context.temp_dir(), jobs);
         let module_options = ModuleOptions::new(group.context.tool, jobs, context.temp_dir());
         let run = ModuleRun::for_client(&supplier, &module_options);
 
-        let options =
-            WantedOptions { providers_only: targets.providers_only, ..WantedOptions::new(VERB) };
+        let options = RequirementOptions {
+            providers_only: targets.providers_only,
+            ..RequirementOptions::new(VERB)
+        };
         let reader = &context.mirrors().reader(&sources, location);
         let own = StoredNames::new(context, location);
         let mut named = NamedPackages::new(group, options, NameSource::OwnMirror(&own)).await?;
         self.findings.extend(named.unmatched.iter().map(unmatched_pattern));
 
         remove_unusable_modules(&mut named, &group.context, reader).await;
-        let wanted = Box::pin(Wanted::find(group, named, options, run)).await;
+        let wanted = Box::pin(MirrorRequirements::find(group, named, options, run)).await;
 
         self.summary.failures.extend(wanted.gap_errors(options));
         if !options.providers_only {
@@ -121,7 +124,7 @@ impl CheckedNeeds {
         for id in selected.packages {
             let catalog = CatalogId::Provider(id.addr.clone());
             let entry = EntryId::Provider(id.version.clone());
-            if Candidates::Exact(catalog, entry).report_denial(&group.context, reader).await {
+            if CandidateEntries::Exact(catalog, entry).report_denial(&group.context, reader).await {
                 self.denied.insert(id.clone());
             }
 
@@ -217,7 +220,7 @@ async fn remove_unusable_modules(
 ) {
     for module in std::mem::take(&mut named.modules) {
         let candidates =
-            Candidates::for_module(&module.request.addr, module.request.constraints.as_ref());
+            CandidateEntries::for_module(&module.request.addr, module.request.constraints.as_ref());
         if candidates.are_unusable(context, reader).await {
             note_unusable(context, &module.request.addr.to_string());
         } else {
@@ -232,7 +235,7 @@ async fn report_denied_call(
     call: &UnresolvedCall,
     version: Option<&ModuleVersion>,
 ) -> bool {
-    let Some(candidates) = Candidates::for_call(call, version) else { return false };
+    let Some(candidates) = CandidateEntries::for_call(call, version) else { return false };
     candidates.report_denial(context, reader).await
 }
 
@@ -250,5 +253,5 @@ fn is_on_local_disk(module: &ResolvedCall) -> bool {
 }
 
 fn is_repeated(error: &Diagnostic) -> bool {
-    error.chain().any(|cause| cause.scope() == Some(&Scope::Package))
+    error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
 }

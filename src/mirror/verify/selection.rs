@@ -12,27 +12,28 @@ use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
-    Necessity, PackageSource, PlatformChoice, ProviderRequirement, VersionCandidates, VersionChoice,
+    PackageSource, PlatformChoice, ProviderRequirement, RequirementKind, VersionCandidates,
+    VersionChoice,
 };
 use provender_packages::report::{Finding, FindingKind, FindingSubject};
 
 use crate::catalog::ProviderRelease;
 use crate::source::MirrorReader;
-use crate::verify::roots::WantedCheck;
-use crate::verify::unusable::{Candidates, note_unusable};
+use crate::verify::roots::RequirementsCheck;
+use crate::verify::unusable::{CandidateEntries, note_unusable};
 use crate::wanted::TargetGroup;
-use crate::{Catalog, CatalogId, Contents};
+use crate::{Catalog, CatalogId, EntryContents};
 
 /// The providers of a mirror, as one group sees them.
 pub(super) struct StoredProviders<'a> {
-    pub(super) check: &'a WantedCheck<'a>,
+    pub(super) check: &'a RequirementsCheck<'a>,
     pub(super) group: &'a TargetGroup<'a>,
     pub(super) source: &'a dyn PackageSource,
     pub(super) reader: &'a MirrorReader,
 }
 
 #[derive(Default)]
-pub(super) struct Selected {
+pub(super) struct SelectedPackages {
     pub(super) packages: BTreeSet<PackageId>,
     /// The open selections without a stored match.
     pub(super) findings: Vec<Finding>,
@@ -40,8 +41,8 @@ pub(super) struct Selected {
 }
 
 impl StoredProviders<'_> {
-    pub(super) async fn select(&self, requirements: &[ProviderRequirement]) -> Selected {
-        let mut selected = Selected::default();
+    pub(super) async fn select(&self, requirements: &[ProviderRequirement]) -> SelectedPackages {
+        let mut selected = SelectedPackages::default();
         let releases = self.select_versions(requirements, &mut selected).await;
         let wanted = self.wanted_platforms(requirements).await;
 
@@ -61,7 +62,7 @@ impl StoredProviders<'_> {
     async fn select_versions<'r>(
         &self,
         requirements: &'r [ProviderRequirement],
-        selected: &mut Selected,
+        selected: &mut SelectedPackages,
     ) -> BTreeMap<(&'r ProviderAddr, Version), bool> {
         let results = stream::iter(requirements).map(|required| self.select_version(required));
         let results: Vec<_> = results.buffered(self.group.context.settings.jobs).collect().await;
@@ -76,7 +77,7 @@ impl StoredProviders<'_> {
                 }
                 Ok(None) => {}
                 Err(error) if error.exit_code() == ExitCode::NotFound => {
-                    let candidates = Candidates::for_provider(addr, constraints);
+                    let candidates = CandidateEntries::for_provider(addr, constraints);
                     let needs_manual_fix =
                         candidates.report_denial(&self.group.context, self.reader).await;
 
@@ -101,7 +102,7 @@ impl StoredProviders<'_> {
         required: &ProviderRequirement,
     ) -> Result<Option<Version>, Diagnostic> {
         let ProviderRequirement { addr, constraints, choice, previous, .. } = required;
-        if required.necessity != Necessity::Required && self.is_unusable(required).await {
+        if required.necessity != RequirementKind::Required && self.is_unusable(required).await {
             let context = &self.group.context;
             note_unusable(context, &addr.to_string());
             return Ok(None);
@@ -122,14 +123,14 @@ impl StoredProviders<'_> {
 
     async fn is_unusable(&self, required: &ProviderRequirement) -> bool {
         let ProviderRequirement { addr, constraints, .. } = required;
-        Candidates::for_provider(addr, constraints)
+        CandidateEntries::for_provider(addr, constraints)
             .are_unusable(&self.group.context, self.reader)
             .await
     }
 
     /// If the mirror cannot be listed, only the wanted providers show which platforms it has.
     async fn wanted_platforms(&self, requirements: &[ProviderRequirement]) -> PlatformChoice {
-        let WantedCheck { targets, all, mirrored, .. } = self.check;
+        let RequirementsCheck { targets, all, mirrored, .. } = self.check;
         let context = &self.group.context;
 
         let mut platforms = mirrored.clone().unwrap_or_default();
@@ -199,7 +200,7 @@ impl StoredProviders<'_> {
 
 fn releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
     catalog.entries().filter_map(|entry| {
-        if let Contents::Provider(release) = &entry.contents { Some(release) } else { None }
+        if let EntryContents::Provider(release) = &entry.contents { Some(release) } else { None }
     })
 }
 

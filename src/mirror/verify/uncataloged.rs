@@ -19,7 +19,7 @@ use provender_packages::report::{CheckedDetails, Finding, FindingKind, FindingSu
 use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
-use crate::adopt::{Inventory, Layout, ReadArchive, Survey, UnindexedPackage};
+use crate::adopt::{Layout, MirrorInventory, MirrorScan, ReadArchive, UnindexedPackage};
 use crate::layout::{CATALOGS_DIR, is_os_metadata};
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
@@ -28,7 +28,7 @@ use crate::{Catalog, CatalogId, MirrorPath};
 /// Adds what the survey finds to the results for the catalogs.
 pub(super) struct UncatalogedCheck<'a> {
     request: &'a VerifyMirrorRequest,
-    inventory: &'a Inventory,
+    inventory: &'a MirrorInventory,
     results: &'a mut VerifyResults,
     repairs: &'a mut Repairs,
     /// The files that the survey has recognized.
@@ -56,7 +56,7 @@ pub(super) fn cataloged_dirs<'i>(
 impl<'a> UncatalogedCheck<'a> {
     pub(super) fn new(
         request: &'a VerifyMirrorRequest,
-        inventory: &'a Inventory,
+        inventory: &'a MirrorInventory,
         results: &'a mut VerifyResults,
         repairs: &'a mut Repairs,
     ) -> Self {
@@ -103,7 +103,7 @@ impl<'a> UncatalogedCheck<'a> {
         Ok(())
     }
 
-    fn check_index(&mut self, survey: &Survey) {
+    fn check_index(&mut self, survey: &MirrorScan) {
         for path in &survey.indexed_files {
             self.explained.insert(self.path(path));
         }
@@ -123,7 +123,7 @@ impl<'a> UncatalogedCheck<'a> {
         }
     }
 
-    async fn check_archives(&mut self, survey: &Survey) {
+    async fn check_archives(&mut self, survey: &MirrorScan) {
         let mirror = &self.request.mirror;
         let reads = survey.archives.iter().map(|listed| async move {
             let result = mirror.inspect_archive(listed.clone()).await;
@@ -180,7 +180,7 @@ impl<'a> UncatalogedCheck<'a> {
         self.record(id, path, package.size, finding);
     }
 
-    fn check_unindexed(&mut self, survey: &Survey, package: &UnindexedPackage) {
+    fn check_unindexed(&mut self, survey: &MirrorScan, package: &UnindexedPackage) {
         let UnindexedPackage { id, layout, path, files, link } = package;
         let is_signed =
             !survey.snapshot.catalog.keys.is_empty() || survey.has_checksums(&id.version);

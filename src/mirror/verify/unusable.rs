@@ -24,16 +24,18 @@ use crate::git::source_id;
 use crate::modules::archive_id;
 use crate::policy::{find_rule, is_old_enough};
 use crate::source::MirrorReader;
-use crate::{Catalog, CatalogId, Entry, EntryId, Excuse, PackageName, Remainder, Status};
+use crate::{
+    Catalog, CatalogId, Entry, EntryId, OmissionReason, OmittedPackages, PackageName, Status,
+};
 
 /// The entries of which a block, a requirement or a call needs one.
-pub(super) enum Candidates<'a> {
+pub(super) enum CandidateEntries<'a> {
     Exact(CatalogId, EntryId),
     Providers(&'a ProviderAddr, &'a VersionConstraints),
     Modules(&'a ModuleAddr, Option<&'a ModuleConstraints>),
 }
 
-impl<'a> Candidates<'a> {
+impl<'a> CandidateEntries<'a> {
     pub(super) fn for_provider(
         addr: &'a ProviderAddr,
         constraints: &'a VersionConstraints,
@@ -196,10 +198,10 @@ pub(super) fn exact_version(constraints: Option<&ModuleConstraints>) -> Option<M
 /// run. The mirror has no record of these, so only the `remainder` of `--fix` shows them.
 pub(super) fn unrunnable_errors(
     report: &VerifyReport,
-    remainder: &Remainder,
+    remainder: &OmittedPackages,
     tool: Tool,
 ) -> Vec<Diagnostic> {
-    let unrunnable = remainder.excused().filter(|group| group.excuse == Excuse::Unrunnable);
+    let unrunnable = remainder.excused().filter(|group| group.excuse == OmissionReason::Unrunnable);
 
     let mut names = BTreeSet::new();
     for (release, _) in unrunnable.flat_map(|group| group.packages) {

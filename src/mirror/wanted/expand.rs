@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 
 use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::task::Waiting;
+use provender_foundation::task::WaitGuard;
 use provender_packages::context::{Clients, RunContext};
 use provender_packages::report::pluralize;
 use provender_protocols::registry::{ListingClient, ListingError, ListingRequest};
@@ -26,7 +26,7 @@ pub(crate) enum NameSource<'a> {
 
 /// The addresses that one pattern matches.
 #[derive(Debug, Default)]
-pub(crate) struct Matches {
+pub(crate) struct PatternMatches {
     pub(crate) providers: BTreeSet<ProviderAddr>,
     pub(crate) modules: BTreeSet<ModuleAddr>,
     /// Further matches, which their registry has blocked.
@@ -42,19 +42,21 @@ impl NameSource<'_> {
         self,
         context: &RunContext<'_>,
         pattern: &PackagePattern,
-    ) -> Matches {
+    ) -> PatternMatches {
         match self {
-            Self::Registries(clients) => Matches::from_registry(context, clients, pattern).await,
+            Self::Registries(clients) => {
+                PatternMatches::from_registry(context, clients, pattern).await
+            }
             Self::SourceMirror(names) => {
-                let matches = Matches::from_mirror(names, pattern).await;
+                let matches = PatternMatches::from_mirror(names, pattern).await;
                 matches.finish(context, pattern, "`provender mirror list` shows what a mirror has")
             }
-            Self::OwnMirror(names) => Matches::from_mirror(names, pattern).await,
+            Self::OwnMirror(names) => PatternMatches::from_mirror(names, pattern).await,
         }
     }
 }
 
-impl Matches {
+impl PatternMatches {
     /// Lists the pattern's registry, and tells the user how much matches. Modules get the spelling
     /// of the pattern, because a mirror serves only the spelling that it stores.
     pub(crate) async fn from_registry(
@@ -153,9 +155,9 @@ impl Matches {
     ) -> Result<(), ListingError> {
         let host = pattern.host();
         let text = format!("listing the {}s of {host}", noun(pattern));
-        let waiting = Mutex::new(Waiting::new(&text));
+        let waiting = Mutex::new(WaitGuard::new(&text));
         let on_progress =
-            &|count: usize| *waiting.lock() = Waiting::new(format!("{text}: {count}"));
+            &|count: usize| *waiting.lock() = WaitGuard::new(format!("{text}: {count}"));
         let request = ListingRequest { host, namespace: pattern.namespace(), on_progress };
 
         if pattern.providers().is_some() {

@@ -18,11 +18,11 @@ mod targets;
 
 pub use direct::direct_summary;
 pub(crate) use direct::suggest_direct;
-pub(crate) use expand::{Matches, NameSource, warn_if_only_providers};
+pub(crate) use expand::{NameSource, PatternMatches, warn_if_only_providers};
 pub(crate) use named::NamedPackages;
 pub use roots::LockFileRule;
 pub(crate) use stored_names::StoredNames;
-pub use targets::Targets;
+pub use targets::MirrorTargets;
 pub(crate) use targets::{TargetGroup, TargetGroups};
 
 use std::collections::BTreeSet;
@@ -39,7 +39,7 @@ use crate::modules::{MirroredModules, ModuleMirrorRequirement, ModuleRun};
 
 /// The packages of one [`TargetGroup`], and why there may be more.
 #[derive(Default)]
-pub(crate) struct Wanted<'g> {
+pub(crate) struct MirrorRequirements<'g> {
     /// From all targets, and from the modules that these lead to.
     pub(crate) providers: Vec<ProviderRequirement>,
     /// The entries of each lock file that have hashes for `providers`.
@@ -52,11 +52,11 @@ pub(crate) struct Wanted<'g> {
     pub(crate) may_call_any_module: Vec<&'g NamedRoot>,
     /// The addresses and sources that are left out because `direct` matches them.
     pub(crate) direct: BTreeSet<String>,
-    pub(crate) gaps: Vec<Gap>,
+    pub(crate) gaps: Vec<UnresolvedRequirement>,
 }
 
 /// Why more may be wanted than is known.
-pub(crate) enum Gap {
+pub(crate) enum UnresolvedRequirement {
     /// Something cannot be read or listed, and no lock file stands in for it.
     Packages(Diagnostic),
     /// A source is unknown and not locked.
@@ -67,7 +67,7 @@ pub(crate) enum Gap {
 
 /// What a command adds to the needs of its targets, and what it leaves out.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct WantedOptions {
+pub(crate) struct RequirementOptions {
     /// The verb in "cannot VERB the root module".
     pub(crate) verb: &'static str,
     pub(crate) limit: VersionLimit,
@@ -77,7 +77,7 @@ pub(crate) struct WantedOptions {
     pub(crate) providers_only: bool,
 }
 
-impl WantedOptions {
+impl RequirementOptions {
     /// Exactly what the targets need.
     pub(crate) fn new(verb: &'static str) -> Self {
         Self {
@@ -90,22 +90,22 @@ impl WantedOptions {
     }
 }
 
-impl<'g> Wanted<'g> {
+impl<'g> MirrorRequirements<'g> {
     /// Combines the `named` packages with the needs of the group. Modules require further packages,
     /// so `run` has to supply them, and may store them as it does.
     pub(crate) async fn find(
         group: &'g TargetGroup<'_>,
         named: NamedPackages,
-        options: WantedOptions,
+        options: RequirementOptions,
         mut run: ModuleRun<'_>,
     ) -> Self {
         let NamedPackages { providers, mut modules, errors, .. } = named;
-        let gaps = errors.into_iter().map(Gap::Packages).collect();
+        let gaps = errors.into_iter().map(UnresolvedRequirement::Packages).collect();
         let mut wanted = Self { providers, gaps, ..Self::default() };
 
         for file in &group.lock_files {
             let added = wanted.add_lock_file(&group.context, file);
-            wanted.gaps.extend(added.err().map(Gap::Packages));
+            wanted.gaps.extend(added.err().map(UnresolvedRequirement::Packages));
         }
 
         trust_named_hosts(run.resolver(), &wanted.providers, &modules);
@@ -135,11 +135,18 @@ impl<'g> Wanted<'g> {
 
     /// The gaps that fail a command which stores or requires the packages. If that includes
     /// modules, it reports a missing one itself.
-    pub(crate) fn gap_errors(&self, options: WantedOptions) -> impl Iterator<Item = Diagnostic> {
+    pub(crate) fn gap_errors(
+        &self,
+        options: RequirementOptions,
+    ) -> impl Iterator<Item = Diagnostic> {
         self.gaps.iter().filter_map(move |gap| match gap {
-            Gap::Packages(error) => Some(error.clone()),
-            Gap::Modules(error) => (!options.providers_only).then(|| error.clone()),
-            Gap::Providers(error) => options.providers_only.then(|| error.clone()),
+            UnresolvedRequirement::Packages(error) => Some(error.clone()),
+            UnresolvedRequirement::Modules(error) => {
+                (!options.providers_only).then(|| error.clone())
+            }
+            UnresolvedRequirement::Providers(error) => {
+                options.providers_only.then(|| error.clone())
+            }
         })
     }
 }

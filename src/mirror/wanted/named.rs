@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::version::{LatestVersions, Prereleases};
 use provender_packages::context::RunContext;
 use provender_packages::module::prerelease_syntax;
-use provender_packages::provider::{Necessity, ProviderRequirement, VersionLimit};
+use provender_packages::provider::{ProviderRequirement, RequirementKind, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
 use provender_settings::{LoadedProjectFile, display_path_in_repository};
 
@@ -20,11 +20,12 @@ use crate::add::command::COPY_HINT;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::modules::ModuleMirrorRequirement;
 use crate::wanted::{
-    Matches, NameSource, StoredNames, TargetGroup, WantedOptions, warn_if_only_providers,
+    NameSource, PatternMatches, RequirementOptions, StoredNames, TargetGroup,
+    warn_if_only_providers,
 };
 use crate::{CatalogId, EntryId};
 
-/// The named packages of one group. No address enters a [`Wanted`](super::Wanted) in another way.
+/// The named packages of one group. No address enters a [`Wanted`](super::MirrorRequirements) in another way.
 #[derive(Default, Clone)]
 pub(crate) struct NamedPackages {
     pub(crate) providers: Vec<ProviderRequirement>,
@@ -33,27 +34,27 @@ pub(crate) struct NamedPackages {
     pub(crate) filtered: Vec<String>,
     /// Each pattern with its matches, also those for which another block decides.
     pub(crate) patterns: Vec<(PackagePattern, Vec<String>)>,
-    /// See [`Matches::blocked`].
+    /// See [`PatternMatches::blocked`].
     pub(crate) blocked: Vec<String>,
-    /// See [`Matches::built_in`].
+    /// See [`PatternMatches::built_in`].
     pub(crate) built_in: Vec<String>,
     /// The patterns of which [`NameSource::OwnMirror`] has nothing.
     pub(crate) unmatched: Vec<PackagePattern>,
-    /// See [`Matches::errors`].
+    /// See [`PatternMatches::errors`].
     pub(crate) errors: Vec<Diagnostic>,
 }
 
 /// Collects the [`NamedPackages`] of one group.
-struct Collector<'a> {
+struct NamedPackageCollector<'a> {
     context: &'a RunContext<'a>,
-    options: WantedOptions,
+    options: RequirementOptions,
     names: NameSource<'a>,
     named: NamedPackages,
 }
 
 /// How many versions an argument or a block selects, and where it is.
 #[derive(Clone, Copy)]
-struct Selection<'a> {
+struct VersionSelector<'a> {
     limit: VersionLimit,
     /// The project file; `None` for an argument.
     file: Option<&'a Path>,
@@ -66,11 +67,12 @@ impl NamedPackages {
     /// get.
     pub(crate) async fn new(
         group: &TargetGroup<'_>,
-        options: WantedOptions,
+        options: RequirementOptions,
         names: NameSource<'_>,
     ) -> Result<Self, Diagnostic> {
         let context = &group.context;
-        let mut collector = Collector { context, options, names, named: Self::default() };
+        let mut collector =
+            NamedPackageCollector { context, options, names, named: Self::default() };
 
         Box::pin(collector.add_arguments(group.addresses)).await?;
         for project in &group.projects {
@@ -81,10 +83,10 @@ impl NamedPackages {
     }
 }
 
-impl Collector<'_> {
+impl NamedPackageCollector<'_> {
     /// Each argument adds its versions. All are parsed before the first listing.
     async fn add_arguments(&mut self, arguments: &[String]) -> Result<(), Diagnostic> {
-        let selection = Selection { limit: self.options.limit, file: None };
+        let selection = VersionSelector { limit: self.options.limit, file: None };
 
         let mut patterns = Vec::new();
         for text in arguments {
@@ -187,24 +189,24 @@ impl Collector<'_> {
         &self,
         project: &'p LoadedProjectFile,
         latest: LatestVersions,
-    ) -> Selection<'p> {
+    ) -> VersionSelector<'p> {
         let limit = match self.options.limit {
             VersionLimit::Default => VersionLimit::Latest(latest),
             VersionLimit::Latest(_) => self.options.limit,
         };
-        Selection { limit, file: Some(&project.path) }
+        VersionSelector { limit, file: Some(&project.path) }
     }
 
     /// Adds the matches whose folded names are not yet in `decided`.
     async fn add_matches(
         &mut self,
         request: &PatternRequest,
-        selection: Selection<'_>,
+        selection: VersionSelector<'_>,
         decided: &mut BTreeSet<String>,
     ) {
         self.context.warn_if_tool_is_assumed(request.pattern.host());
 
-        let Matches { providers, modules, blocked, built_in, errors } =
+        let PatternMatches { providers, modules, blocked, built_in, errors } =
             self.names.expand(self.context, &request.pattern).await;
         self.named.blocked.extend(blocked);
         self.named.built_in.extend(built_in);
@@ -257,12 +259,17 @@ impl Collector<'_> {
         known
     }
 
-    fn add_match(&mut self, id: CatalogId, request: &PatternRequest, selection: Selection<'_>) {
+    fn add_match(
+        &mut self,
+        id: CatalogId,
+        request: &PatternRequest,
+        selection: VersionSelector<'_>,
+    ) {
         match id {
             CatalogId::Provider(addr) => {
                 let constraints = request.provider_constraints.clone();
                 self.named.providers.push(ProviderRequirement {
-                    necessity: Necessity::Matched,
+                    necessity: RequirementKind::Matched,
                     ..selection.provider(ProviderRequest { addr, constraints })
                 });
             }
@@ -286,12 +293,16 @@ impl Collector<'_> {
     }
 }
 
-impl Selection<'_> {
+impl VersionSelector<'_> {
     fn provider(self, request: ProviderRequest) -> ProviderRequirement {
         let is_named_version = self.file.is_none() && request.constraints.exact_version().is_some();
 
         ProviderRequirement {
-            necessity: if is_named_version { Necessity::Required } else { Necessity::IfUsable },
+            necessity: if is_named_version {
+                RequirementKind::Required
+            } else {
+                RequirementKind::IfUsable
+            },
             addr: request.addr,
             constraints: request.constraints,
             choice: self.limit.choice(),

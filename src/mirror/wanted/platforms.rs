@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use provender_foundation::address::Platform;
 use provender_packages::provider::PlatformChoice;
 
-use crate::wanted::{TargetGroup, TargetGroups, Targets};
+use crate::wanted::{MirrorTargets, TargetGroup, TargetGroups};
 
-impl Targets<'_> {
+impl MirrorTargets<'_> {
     /// Whether the platforms of any group depend on those that the mirror has.
     pub(crate) fn uses_mirrored_platforms(&self, all: &TargetGroups<'_>) -> bool {
         !self.all_platforms

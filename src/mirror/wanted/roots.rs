@@ -10,16 +10,18 @@ use provender_foundation::diagnostic::{
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::context::RunContext;
-use provender_packages::provider::{Necessity, ProviderRequirement, VersionChoice, VersionLimit};
+use provender_packages::provider::{
+    ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
+};
 use provender_project::{
-    LockFileLocation, NamedRoot, Needs, ParsedLockFile, ResolvedCall, read_lock_file,
+    LockFileLocation, NamedRoot, ParsedLockFile, RequiredPackages, ResolvedCall, read_lock_file,
 };
 use provender_protocols::http::SpecifiedBy;
 use provender_settings::display_path_in_repository;
 
 use crate::modules::ModuleMirrorRequirement;
 use crate::wanted::direct::is_direct;
-use crate::wanted::{Gap, Wanted, WantedOptions};
+use crate::wanted::{MirrorRequirements, RequirementOptions, UnresolvedRequirement};
 
 /// What the lock files of root modules mean to a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,13 +34,13 @@ pub enum LockFileRule {
     Ignore,
 }
 
-impl<'g> Wanted<'g> {
+impl<'g> MirrorRequirements<'g> {
     pub(super) fn add_root(
         &mut self,
         context: &RunContext<'_>,
         root: &'g NamedRoot,
-        needs: Needs,
-        options: WantedOptions,
+        needs: RequiredPackages,
+        options: RequirementOptions,
     ) {
         if options.providers_only {
             warn_about_unread_modules(root, &needs);
@@ -48,15 +50,17 @@ impl<'g> Wanted<'g> {
         }
 
         if options.lock_files == LockFileRule::Require && !needs.stale_providers.is_empty() {
-            self.gaps.push(Gap::Packages(root.error(options.verb, stale_error(&needs))));
+            self.gaps.push(UnresolvedRequirement::Packages(
+                root.error(options.verb, stale_error(&needs)),
+            ));
         } else {
             self.add_providers(context, root, &needs, options);
         }
 
         let unknown_providers = unknown_provider_errors(root, &needs, options.verb);
-        self.gaps.extend(needs.unknown.into_iter().map(Gap::Packages));
-        self.gaps.extend(needs.unknown_modules.into_iter().map(Gap::Modules));
-        self.gaps.extend(unknown_providers.into_iter().map(Gap::Providers));
+        self.gaps.extend(needs.unknown.into_iter().map(UnresolvedRequirement::Packages));
+        self.gaps.extend(needs.unknown_modules.into_iter().map(UnresolvedRequirement::Modules));
+        self.gaps.extend(unknown_providers.into_iter().map(UnresolvedRequirement::Providers));
 
         self.may_call_any_module.extend(needs.may_call_any_module.then_some(root));
         self.direct.extend(needs.direct_modules);
@@ -67,8 +71,8 @@ impl<'g> Wanted<'g> {
         &mut self,
         context: &RunContext<'_>,
         root: &NamedRoot,
-        needs: &Needs,
-        options: WantedOptions,
+        needs: &RequiredPackages,
+        options: RequirementOptions,
     ) {
         let by = display_path_in_repository(&root.module.dir);
         let policy = context.policy();
@@ -130,7 +134,7 @@ impl<'g> Wanted<'g> {
                 locked: hashes,
                 by: Some(display_path_in_repository(&file.path)),
                 host_by: SpecifiedBy::User,
-                necessity: Necessity::Required,
+                necessity: RequirementKind::Required,
             });
         }
 
@@ -139,12 +143,12 @@ impl<'g> Wanted<'g> {
     }
 }
 
-impl WantedOptions {
+impl RequirementOptions {
     /// The further versions of called modules that the options ask for.
     pub(super) fn newer_modules(
         self,
         root: &NamedRoot,
-        needs: &Needs,
+        needs: &RequiredPackages,
     ) -> Vec<ModuleMirrorRequirement> {
         if self.providers_only || !self.wants_newest() {
             return Vec::new();
@@ -183,7 +187,11 @@ impl WantedOptions {
 }
 
 /// The errors for the modules that were not available, if no lock file lists their providers.
-fn unknown_provider_errors(root: &NamedRoot, needs: &Needs, verb: &'static str) -> Vec<Diagnostic> {
+fn unknown_provider_errors(
+    root: &NamedRoot,
+    needs: &RequiredPackages,
+    verb: &'static str,
+) -> Vec<Diagnostic> {
     let error = |module: &ResolvedCall| {
         let key = &module.call.key;
         let mut error = ExitCode::Local.error(format!(
@@ -200,7 +208,7 @@ fn unknown_provider_errors(root: &NamedRoot, needs: &Needs, verb: &'static str) 
 }
 
 /// Warns about the first module that has failed, if the lock file stands in for it.
-fn warn_about_unread_modules(root: &NamedRoot, needs: &Needs) {
+fn warn_about_unread_modules(root: &NamedRoot, needs: &RequiredPackages) {
     if needs.modules_with_unknown_providers().is_empty()
         && let Some(error) = needs.modules.iter().find_map(|module| module.package.error())
     {
@@ -209,7 +217,7 @@ fn warn_about_unread_modules(root: &NamedRoot, needs: &Needs) {
     }
 }
 
-fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, needs: &Needs) {
+fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, needs: &RequiredPackages) {
     let stale = [&needs.stale_providers[..], &needs.stale_modules].concat();
 
     if !stale.is_empty() {
@@ -227,7 +235,7 @@ fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, needs: &Needs) {
     }
 }
 
-fn stale_error(needs: &Needs) -> Diagnostic {
+fn stale_error(needs: &RequiredPackages) -> Diagnostic {
     let changes = needs.stale_providers.join("; ");
 
     ExitCode::Difference

@@ -5,7 +5,7 @@ use tokio::sync::OnceCell;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::context::MirrorLocation;
 
-use crate::adopt::Inventory;
+use crate::adopt::MirrorInventory;
 use crate::catalog::ReservationState;
 use crate::{CatalogId, Entry, EntryId, Mirror, MirrorContext};
 
@@ -13,7 +13,7 @@ use crate::{CatalogId, Entry, EntryId, Mirror, MirrorContext};
 pub(crate) struct StoredNames<'a> {
     context: &'a MirrorContext<'a>,
     location: &'a MirrorLocation,
-    listed: OnceCell<(Mirror, Inventory)>,
+    listed: OnceCell<(Mirror, MirrorInventory)>,
 }
 
 impl<'a> StoredNames<'a> {
@@ -40,11 +40,11 @@ impl<'a> StoredNames<'a> {
         Ok(catalog.entries().chain(deleted).map(Entry::id).collect())
     }
 
-    async fn listed(&self) -> Result<&(Mirror, Inventory), Diagnostic> {
+    async fn listed(&self) -> Result<&(Mirror, MirrorInventory), Diagnostic> {
         self.listed.get_or_try_init(|| Box::pin(self.list())).await
     }
 
-    async fn list(&self) -> Result<(Mirror, Inventory), Diagnostic> {
+    async fn list(&self) -> Result<(Mirror, MirrorInventory), Diagnostic> {
         let Self { context, location, .. } = *self;
         if !location.has_file_access() {
             return Err(ExitCode::Usage

@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{normalize_path, real_path};
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_project::{
-    FoundRoots, LockFileLocation, NamedRoot, Symlinks, add_root_dirs, find_readable_roots,
+    FoundRoots, LockFileLocation, NamedRoot, SymlinkMode, add_root_dirs, find_readable_roots,
     locate_lock_files, named_lock_files, warn_about_unknown_parts,
 };
 use provender_settings::{LoadedProjectFile, ProjectFiles, home_dir};
@@ -17,7 +17,7 @@ use provender_settings::{LoadedProjectFile, ProjectFiles, home_dir};
 /// The options that say what a mirror should have. Without an address, a root module or a lock
 /// file, the project file and all root modules count. Paths are relative to `--chdir`.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Targets<'a> {
+pub struct MirrorTargets<'a> {
     /// Providers and modules, as `ADDRESS[@CONSTRAINT]` or `PATTERN[@CONSTRAINT]`.
     pub addresses: &'a [String],
     pub roots: &'a [PathBuf],
@@ -48,7 +48,7 @@ pub(crate) struct TargetGroups<'a> {
     pub(crate) gaps: Vec<Diagnostic>,
 }
 
-impl<'a> Targets<'a> {
+impl<'a> MirrorTargets<'a> {
     /// Whether the command names no address, root module or lock file.
     pub fn is_empty(&self) -> bool {
         !self.has_roots() && self.addresses.is_empty() && self.lock_files.is_empty()
@@ -74,7 +74,7 @@ impl<'a> Targets<'a> {
         let is_search = self.is_recursive || self.is_empty();
         let mut found = FoundRoots::default();
         if is_search {
-            found = self.search(context, Symlinks::Skip).await?;
+            found = self.search(context, SymlinkMode::Skip).await?;
             note_nested_packages(context, &found.project_dirs);
 
             let own = context.with_tool(context.settings.tool_for(&context.dir)?);
@@ -109,7 +109,7 @@ impl<'a> Targets<'a> {
             let own_dir = resolve(&context.dir);
             let is_own = |dir: &Path| dir.starts_with(&own_dir);
 
-            let mut found = find_readable_roots(&project, Symlinks::Follow, is_own).await?;
+            let mut found = find_readable_roots(&project, SymlinkMode::Follow, is_own).await?;
             found.roots.retain(|root| !is_own(&root.dir));
             found.project_dirs.retain(|dir| !is_own(dir));
             all.add_projects(&project, project.project.files());
@@ -118,7 +118,7 @@ impl<'a> Targets<'a> {
 
         let mut found = FoundRoots::default();
         if self.is_recursive || context.project.file().is_some() {
-            found = self.search(context, Symlinks::Follow).await?;
+            found = self.search(context, SymlinkMode::Follow).await?;
         }
         found.roots = add_root_dirs(context, found.roots, self.roots)?;
 
@@ -135,7 +135,7 @@ impl<'a> Targets<'a> {
     async fn search(
         self,
         context: &RunContext<'_>,
-        symlinks: Symlinks,
+        symlinks: SymlinkMode,
     ) -> Result<FoundRoots, Diagnostic> {
         let is_named = |dir: &Path| {
             self.roots.iter().any(|root| normalize_path(&context.resolve_path(root)) == dir)

@@ -14,7 +14,7 @@ use crate::report::WriteMode;
 
 /// A form in which an entry holds its provider.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Part {
+enum StorageForm {
     Archive,
     Files,
 }
@@ -37,11 +37,11 @@ impl PackageCache {
         }
 
         match self.redundant_part(digest) {
-            Some(Part::Archive) => {
+            Some(StorageForm::Archive) => {
                 entry.map_or(Ok(()), |entry| entry.remove_archive())?;
                 provider.archive_bytes = 0;
             }
-            Some(Part::Files) => {
+            Some(StorageForm::Files) => {
                 entry.map_or(Ok(()), |entry| entry.remove_files())?;
                 provider.unpacked_bytes = 0;
             }
@@ -51,8 +51,8 @@ impl PackageCache {
         Ok(())
     }
 
-    fn redundant_part(&self, digest: Sha256Digest) -> Option<Part> {
-        let Some(record) = self.trusted_record(digest) else { return Some(Part::Files) };
+    fn redundant_part(&self, digest: Sha256Digest) -> Option<StorageForm> {
+        let Some(record) = self.trusted_record(digest) else { return Some(StorageForm::Files) };
         if !self.has_archive(digest) {
             return None;
         }
@@ -62,6 +62,10 @@ impl PackageCache {
         let needs_files =
             record.was_installed || record.packages().any(|id| id.platform == Platform::current());
 
-        Some(if has_hashes && (has_files || !needs_files) { Part::Archive } else { Part::Files })
+        Some(if has_hashes && (has_files || !needs_files) {
+            StorageForm::Archive
+        } else {
+            StorageForm::Files
+        })
     }
 }

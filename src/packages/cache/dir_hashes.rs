@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::archive::hash_directory;
-use provender_foundation::fs::{DiskError, FileFingerprint, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError, FileFingerprint};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 
 use crate::cache::lifecycle::{read_json, write_json};
@@ -29,7 +29,7 @@ struct DirHashEntry {
 /// The entries on disk, and the hashes that this run has already found. Clones share the latter.
 #[derive(Debug, Clone)]
 pub(crate) struct DirHashCache {
-    dir: RootedPath,
+    dir: ConfinedPath,
     hashes: Arc<Mutex<HashMap<Sha256Digest, HashCell>>>,
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct DirHashCache {
 type HashCell = Arc<OnceLock<Option<PackageHash>>>;
 
 impl DirHashCache {
-    pub(crate) fn new(dir: RootedPath) -> Self {
+    pub(crate) fn new(dir: ConfinedPath) -> Self {
         // Removes what a killed run has left. The directory may be missing or read-only.
         static CLEANUP: Once = Once::new();
         CLEANUP.call_once(|| {
@@ -131,7 +131,7 @@ impl DirHashCache {
             .try_for_each(|name| provender_foundation::fs::remove_dir_all(&self.dir.join(name)))
     }
 
-    fn entry_path(&self, key: Sha256Digest) -> RootedPath {
+    fn entry_path(&self, key: Sha256Digest) -> ConfinedPath {
         self.dir.join(format!("{key}.json"))
     }
 }
@@ -171,7 +171,7 @@ mod tests {
     fn edit_is_detected_although_mtime_was_restored() {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("dir");
-        let cache = || DirHashCache::new(RootedPath::new(root.path()).join("installed"));
+        let cache = || DirHashCache::new(ConfinedPath::new(root.path()).join("installed"));
         let hash_dir = |dir: &Path| cache().hash_dir(dir);
         fs::create_dir(&dir).unwrap();
         fs::write(dir.join("file"), "good").unwrap();
@@ -200,7 +200,7 @@ mod tests {
     #[test]
     fn hard_links_are_read_once() {
         let root = tempfile::tempdir().unwrap();
-        let cache = DirHashCache::new(RootedPath::new(root.path()).join("installed"));
+        let cache = DirHashCache::new(ConfinedPath::new(root.path()).join("installed"));
         let one = root.path().join("one");
         let other = root.path().join("other");
         fs::create_dir(&one).unwrap();

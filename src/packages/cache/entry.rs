@@ -10,7 +10,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::archive::hash_directory;
 use provender_foundation::fs;
 use provender_foundation::fs::{
-    DiskError, Durability, FileFingerprint, FileLock, RootedPath, TempDir, TempFile,
+    ConfinedPath, DiskError, Durability, FileFingerprint, FileLock, TempDir, TempFile,
 };
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
@@ -331,7 +331,7 @@ impl CacheEntry {
 
     fn remove_part(
         &self,
-        path: &RootedPath,
+        path: &ConfinedPath,
         unlist: impl FnOnce(&mut CacheRecord),
     ) -> Result<(), CacheError> {
         if self.is_read_only() {

@@ -12,7 +12,7 @@ use crate::cache::packages::PackageCache;
 
 /// The packages that this run has marked. Thousands of root modules may keep the same ones.
 #[derive(Debug, Default)]
-pub(crate) struct KeptPackages {
+pub(crate) struct MarkedPackages {
     providers: BTreeSet<PackageId>,
     modules: BTreeSet<(ModuleSource, Option<ModuleVersion>, Option<PackageIdentity>)>,
 }

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
 
@@ -30,12 +30,12 @@ const VERSION: &str = "v1";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CacheLayout {
     dir: PathBuf,
-    root: RootedPath,
+    root: ConfinedPath,
 }
 
 impl CacheLayout {
     pub(crate) fn new(dir: PathBuf) -> Self {
-        let root = RootedPath::new(&dir).join(VERSION);
+        let root = ConfinedPath::new(&dir).join(VERSION);
         Self { dir, root }
     }
 
@@ -44,40 +44,40 @@ impl CacheLayout {
         &self.dir
     }
 
-    pub(crate) fn root(&self) -> &RootedPath {
+    pub(crate) fn root(&self) -> &ConfinedPath {
         &self.root
     }
 
-    pub(crate) fn archives(&self) -> RootedPath {
+    pub(crate) fn archives(&self) -> ConfinedPath {
         self.root.join("archives")
     }
 
-    pub(crate) fn unpacked_dirs(&self) -> RootedPath {
+    pub(crate) fn unpacked_dirs(&self) -> ConfinedPath {
         self.root.join("unpacked")
     }
 
-    pub(crate) fn records(&self) -> RootedPath {
+    pub(crate) fn records(&self) -> ConfinedPath {
         self.root.join("records")
     }
 
-    pub(crate) fn locks(&self) -> RootedPath {
+    pub(crate) fn locks(&self) -> ConfinedPath {
         self.root.join("locks")
     }
 
-    pub(crate) fn module_readers_lock(&self) -> RootedPath {
+    pub(crate) fn module_readers_lock(&self) -> ConfinedPath {
         self.locks().join("module-readers.lock")
     }
 
-    pub(crate) fn installed(&self) -> RootedPath {
+    pub(crate) fn installed(&self) -> ConfinedPath {
         self.root.join("installed")
     }
 
-    fn index_root(&self) -> RootedPath {
+    fn index_root(&self) -> ConfinedPath {
         self.root.join("index")
     }
 
     /// The directories whose contents are trusted.
-    pub(crate) fn subdirs(&self) -> [RootedPath; 9] {
+    pub(crate) fn subdirs(&self) -> [ConfinedPath; 9] {
         [
             self.archives(),
             self.unpacked_dirs(),
@@ -91,55 +91,55 @@ impl CacheLayout {
         ]
     }
 
-    pub(crate) fn modules(&self) -> RootedPath {
+    pub(crate) fn modules(&self) -> ConfinedPath {
         self.root.join("modules")
     }
 
-    pub(crate) fn module_sources(&self) -> RootedPath {
+    pub(crate) fn module_sources(&self) -> ConfinedPath {
         self.root.join("module-sources")
     }
 
-    pub(crate) fn module_releases(&self) -> RootedPath {
+    pub(crate) fn module_releases(&self) -> ConfinedPath {
         self.root.join("module-releases")
     }
 
-    pub(crate) fn archive(&self, digest: Sha256Digest) -> RootedPath {
+    pub(crate) fn archive(&self, digest: Sha256Digest) -> ConfinedPath {
         self.archives().join(format!("{digest}.zip"))
     }
 
     /// The partial download of an archive.
-    pub(crate) fn partial(&self, digest: Sha256Digest) -> RootedPath {
+    pub(crate) fn partial(&self, digest: Sha256Digest) -> ConfinedPath {
         self.archives().join(fs::partial_name(digest))
     }
 
-    pub(crate) fn unpacked(&self, digest: Sha256Digest) -> RootedPath {
+    pub(crate) fn unpacked(&self, digest: Sha256Digest) -> ConfinedPath {
         self.unpacked_dirs().join(digest.to_string())
     }
 
-    pub(crate) fn record(&self, digest: Sha256Digest) -> RootedPath {
+    pub(crate) fn record(&self, digest: Sha256Digest) -> ConfinedPath {
         self.records().join(format!("{digest}.json"))
     }
 
-    pub(crate) fn lock(&self, digest: Sha256Digest) -> RootedPath {
+    pub(crate) fn lock(&self, digest: Sha256Digest) -> ConfinedPath {
         self.locks().join(format!("{digest}.lock"))
     }
 
     /// The directory whose file names are the digests of a package's archives. Packages may share
     /// one if the file system treats their names as equal; the records show which verification
     /// belongs to which package.
-    pub(crate) fn index(&self, id: &PackageId) -> RootedPath {
+    pub(crate) fn index(&self, id: &PackageId) -> ConfinedPath {
         self.version_index(&id.addr, &id.version).join(id.platform.to_string())
     }
 
     /// The directory with an [index](Self::index) for each platform.
-    pub(crate) fn version_index(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
+    pub(crate) fn version_index(&self, addr: &ProviderAddr, version: &Version) -> ConfinedPath {
         // Colons have a special meaning in Windows file names.
         let host = addr.hostname().for_comparison().replace(':', "_");
         let provider = self.index_root().join(host);
         provider.join(addr.namespace()).join(addr.ty()).join(version.to_string())
     }
 
-    pub(crate) fn index_entry(&self, id: &PackageId, digest: Sha256Digest) -> RootedPath {
+    pub(crate) fn index_entry(&self, id: &PackageId, digest: Sha256Digest) -> ConfinedPath {
         self.index(id).join(digest.to_string())
     }
 }

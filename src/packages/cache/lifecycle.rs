@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use provender_foundation::fs;
-use provender_foundation::fs::{Durability, RootedPath};
+use provender_foundation::fs::{ConfinedPath, Durability};
 use provender_foundation::hash::Sha256Digest;
 
 use crate::cache::error::CacheError;
@@ -29,7 +29,7 @@ impl PackageCache {
     pub(crate) fn insert_record(
         &self,
         digest: Sha256Digest,
-        path: &RootedPath,
+        path: &ConfinedPath,
         record: &impl Serialize,
     ) -> Result<(), CacheError> {
         self.mark_grown();
@@ -50,13 +50,13 @@ impl PackageCache {
 
 /// Reads a JSON file of the cache. An invalid one counts as absent, since everything in it can be
 /// determined again. Blocks.
-pub(crate) fn read_json<T: DeserializeOwned>(path: &RootedPath) -> Option<T> {
+pub(crate) fn read_json<T: DeserializeOwned>(path: &ConfinedPath) -> Option<T> {
     let bytes = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES).ok()?;
     serde_json::from_slice(&bytes).ok()
 }
 
 /// Writes a JSON file of the cache atomically, unless it already has this content. Blocks.
-pub(crate) fn write_json(path: &RootedPath, value: &impl Serialize) -> Result<(), CacheError> {
+pub(crate) fn write_json(path: &ConfinedPath, value: &impl Serialize) -> Result<(), CacheError> {
     let bytes = serde_json::to_vec_pretty(value).expect("texts and numbers make JSON");
 
     let current = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES);

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 
@@ -107,11 +107,11 @@ impl ModuleReleaseIndex {
         write_json(&self.path(addr, tool, version), &entry)
     }
 
-    fn path(&self, addr: &ModuleAddr, tool: Tool, version: &ModuleVersion) -> RootedPath {
+    fn path(&self, addr: &ModuleAddr, tool: Tool, version: &ModuleVersion) -> ConfinedPath {
         self.dir(addr, tool).join(format!("{version}.json"))
     }
 
-    fn dir(&self, addr: &ModuleAddr, tool: Tool) -> RootedPath {
+    fn dir(&self, addr: &ModuleAddr, tool: Tool) -> ConfinedPath {
         // Colons have a special meaning in Windows file names.
         let host = addr.hostname().for_comparison().replace(':', "_");
         let releases = self.cache.layout().module_releases();
@@ -122,7 +122,7 @@ impl ModuleReleaseIndex {
 
 /// Reads an entry. File systems may treat two module addresses as the same path, so the address in
 /// the entry decides.
-fn read_entry(path: &RootedPath, addr: &ModuleAddr) -> Option<(ModuleVersion, CachedRelease)> {
+fn read_entry(path: &ConfinedPath, addr: &ModuleAddr) -> Option<(ModuleVersion, CachedRelease)> {
     let entry: IndexEntry = read_json(path)?;
     (entry.address == addr.to_string()).then_some((entry.version, entry.release))
 }

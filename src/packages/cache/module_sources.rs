@@ -11,7 +11,7 @@
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::fs;
-use provender_foundation::fs::{FileLock, RootedPath};
+use provender_foundation::fs::{ConfinedPath, FileLock};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
 use crate::cache::error::CacheError;
@@ -93,11 +93,11 @@ impl ModuleCache {
         Ok(())
     }
 
-    fn read_pointer(&self, path: &RootedPath) -> Option<ModulePointer> {
+    fn read_pointer(&self, path: &ConfinedPath) -> Option<ModulePointer> {
         read_json::<ModulePointer>(path).filter(|pointer| self.has_record(pointer.tree))
     }
 
-    fn pointer_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> RootedPath {
+    fn pointer_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> ConfinedPath {
         let name = match identity {
             PackageIdentity::Commit(commit) => format!("commit-{commit}"),
             PackageIdentity::Archive(digest) => format!("sha256-{digest}"),
@@ -106,7 +106,7 @@ impl ModuleCache {
         self.layout().module_sources().join(format!("{}.{name}", key.0))
     }
 
-    fn latest_path(&self, key: ModuleCacheKey) -> RootedPath {
+    fn latest_path(&self, key: ModuleCacheKey) -> ConfinedPath {
         self.layout().module_sources().join(format!("{}.latest", key.0))
     }
 }

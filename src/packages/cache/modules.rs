@@ -22,7 +22,7 @@ use std::time::SystemTime;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::fs;
-use provender_foundation::fs::{Durability, FileLock, RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, Durability, FileLock, TempDir};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
 use crate::cache::entry::CacheCorruption;
@@ -102,7 +102,7 @@ impl ModuleCache {
     pub(crate) fn copy_to(
         &self,
         pointer: &ModulePointer,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
     ) -> Result<bool, CacheError> {
         let digest = pointer.tree;
         let tree = self.tree_path(digest);
@@ -254,11 +254,11 @@ impl ModuleCache {
         self.cache.layout()
     }
 
-    fn tree_path(&self, digest: Sha256Digest) -> RootedPath {
+    fn tree_path(&self, digest: Sha256Digest) -> ConfinedPath {
         self.layout().modules().join(digest.to_string())
     }
 
-    fn record_path(&self, digest: Sha256Digest) -> RootedPath {
+    fn record_path(&self, digest: Sha256Digest) -> ConfinedPath {
         self.layout().modules().join(format!("{digest}{RECORD_SUFFIX}"))
     }
 

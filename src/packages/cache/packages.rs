@@ -28,14 +28,14 @@ use std::time::SystemTime;
 use parking_lot::{Mutex, MutexGuard};
 
 use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
-use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempDir};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
 use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
 
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::CacheError;
-use crate::cache::kept::KeptPackages;
+use crate::cache::kept::MarkedPackages;
 use crate::cache::layout::{CacheLayout, parse_digest};
 use crate::cache::lifecycle::read_json;
 use crate::cache::limitation::CacheLimitation;
@@ -59,7 +59,7 @@ pub struct PackageCache {
     backend_host: Option<Hostname>,
     /// Whether this handle or a clone of it has added anything.
     has_grown: Arc<AtomicBool>,
-    kept: Arc<Mutex<KeptPackages>>,
+    kept: Arc<Mutex<MarkedPackages>>,
     /// The directory of a temporary cache, which is deleted with the last handle.
     temporary: Option<Arc<TempDir>>,
 }
@@ -99,7 +99,7 @@ impl PackageCache {
     pub(crate) fn open(dir: impl Into<PathBuf>) -> Result<Self, CacheError> {
         let layout = CacheLayout::new(dir.into());
         layout.root().check_no_symlink_parents()?;
-        layout.subdirs().iter().try_for_each(RootedPath::check_no_symlinks)?;
+        layout.subdirs().iter().try_for_each(ConfinedPath::check_no_symlinks)?;
 
         match create_layout(&layout) {
             // Restored caches often lack empty directories.
@@ -177,7 +177,7 @@ impl PackageCache {
         &self.revocations
     }
 
-    pub(crate) fn kept(&self) -> MutexGuard<'_, KeptPackages> {
+    pub(crate) fn kept(&self) -> MutexGuard<'_, MarkedPackages> {
         self.kept.lock()
     }
 
@@ -202,7 +202,7 @@ impl PackageCache {
     ///
     /// Fails if the directories cannot be created.
     pub fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
-        let temporary = TempDir::create_private_in(&RootedPath::new(dir))?;
+        let temporary = TempDir::create_private_in(&ConfinedPath::new(dir))?;
         let cache = Self::open(temporary.path().unchecked())?;
         Ok(Self { temporary: Some(Arc::new(temporary)), ..cache })
     }
@@ -235,7 +235,7 @@ impl PackageCache {
     }
 
     /// The path next to which temporary files for new archives are created.
-    pub(crate) fn new_archive_path(&self) -> RootedPath {
+    pub(crate) fn new_archive_path(&self) -> ConfinedPath {
         self.mark_grown();
         match &self.temporary {
             Some(dir) => dir.path().clone(),

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, FileFingerprint, PortableFingerprint, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError, FileFingerprint, PortableFingerprint};
 use provender_foundation::hash::PackageHash;
 
 use crate::cache::dir_hashes::DirHashCache;
@@ -17,7 +17,7 @@ const OWNER_EXECUTABLE: u32 = 0o100;
 
 /// A directory, and what its record says about it. All operations block.
 pub(crate) struct UnpackedFiles<'u> {
-    dir: RootedPath,
+    dir: ConfinedPath,
     recorded: &'u BTreeMap<String, PortableFingerprint>,
     h1: &'u PackageHash,
     dir_hashes: &'u DirHashCache,

@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ResultExt};
-use provender_settings::{Checkout, Environment, default_cache_dir, environment};
+use provender_settings::{Environment, UntrustedDirs, default_cache_dir, environment};
 
 use crate::cache::{CacheLimitation, LinkMode, PackageCache, trim_cache};
 use crate::context::options::RunOptions;
@@ -32,7 +32,7 @@ impl RunCache {
         environment: &Environment,
         dir: &Path,
         working_dir: &Path,
-        checkout: &Checkout,
+        checkout: &UntrustedDirs,
     ) -> Result<Self, Diagnostic> {
         let variable = environment.non_empty(environment::PROVENDER_CACHE_DIR);
         let from_option = options.cache_dir.map(|path| dir.join(path));

@@ -8,7 +8,7 @@ use provender_configuration::plugin_dirs;
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
 use provender_protocols::http::{AccessRules, AllowedHosts, Client, RetryPolicy};
 use provender_protocols::registry::ListingClient;
@@ -22,9 +22,9 @@ use crate::context::options::not_a_directory;
 use crate::context::overrides::{DevOverride, dev_overrides};
 use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::run_context::RunContext;
-use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
+use crate::module::{ModuleDownloader, ModuleMirror, ModuleResolver, ModuleVersionCache};
 use crate::provider::{
-    PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, ReleasePolicy,
+    PackageSizes, PackageSource, PluginCache, PolicySource, ProviderDownloader, ReleasePolicy,
     SignaturePolicy, UnlockedEntryPolicy,
 };
 use crate::report::Reporter;
@@ -51,8 +51,8 @@ impl Clients {
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,
-    ) -> ProviderFetcher<'r> {
-        ProviderFetcher {
+    ) -> ProviderDownloader<'r> {
+        ProviderDownloader {
             http: &self.http,
             retry: self.package_retry,
             signatures: SignaturePolicy::SourceDefault,
@@ -139,7 +139,7 @@ impl RunContext<'_> {
             is_behind_mirror: sources.is_behind_mirror(),
             cache_limitation: sources.cache_limitation,
             registry: sources.module_registry(),
-            getter: ModuleFetcher {
+            getter: ModuleDownloader {
                 http: self.is_online().then(|| sources.http.clone()),
                 oci: self.is_online().then(|| sources.remote.registry(&sources.http)),
                 retry: RetryPolicy::for_packages(&self.settings.retry),
@@ -281,6 +281,6 @@ impl RunContext<'_> {
             .and_then(Path::parent)
             .unwrap_or(&dir);
 
-        Some(PluginCache::new(RootedPath::new(root).join_descendant(&dir), tool, unlocked))
+        Some(PluginCache::new(ConfinedPath::new(root).join_descendant(&dir), tool, unlocked))
     }
 }

@@ -10,7 +10,7 @@ use crate::context::fetch_rules::{FetchRules, IgnoredSettings, SourceKind};
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::package_sources::is_same_dir;
 use crate::context::run_context::RunContext;
-use crate::context::settings::{Origin, Setting};
+use crate::context::settings::{Setting, SettingOrigin};
 
 /// What a command does with a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl RunContext<'_> {
 
         // A file that came with the checkout is untrusted (promise 2).
         if access == MirrorAccess::Write
-            && let Origin::Checkout(file) = &origin
+            && let SettingOrigin::Checkout(file) = &origin
             && !self.is_in_repository(file.parent().unwrap_or(file), &value)
         {
             let name = file.user_display();
@@ -150,7 +150,7 @@ impl RunContext<'_> {
     /// Whether temporary files may lie beside the mirror in `dir`.
     fn may_write_beside(&self, dir: &Path) -> bool {
         // A file that came with the checkout does not choose where to write (promise 2).
-        if let Ok(Some(Setting { value, origin: Origin::Checkout(_) })) =
+        if let Ok(Some(Setting { value, origin: SettingOrigin::Checkout(_) })) =
             self.settings.configured_mirror(&self.project)
             && value == MirrorLocation::Dir(dir.to_owned())
         {

@@ -20,8 +20,8 @@ use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys,
 };
 use provender_settings::{
-    Checkout, CliConfig, DirectSources, Environment, InstallationMethod, InstallationMethodKind,
-    ProviderInstallation, implied_mirror_dirs,
+    CliConfig, DirectSources, Environment, InstallationMethod, InstallationMethodKind,
+    ProviderInstallation, UntrustedDirs, implied_mirror_dirs,
 };
 
 use crate::cache::CacheLimitation;
@@ -89,7 +89,7 @@ pub struct PackageSources {
     pub(crate) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
     pub remote: RemoteAccess,
     pub(super) mirrors: Arc<dyn MirrorSourceFactory>,
-    pub(crate) checkout: Checkout,
+    pub(crate) checkout: UntrustedDirs,
 }
 
 impl PackageSources {

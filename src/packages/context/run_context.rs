@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use provender_configuration::{ChosenBy, DiscoveredRootModule, RootModule, ToolChoice};
+use provender_configuration::{DiscoveredRootModule, RootModule, ToolChoice, ToolChoiceOrigin};
 use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay};
 use provender_foundation::fs::TempDir;
@@ -34,7 +34,7 @@ pub struct RunContext<'e> {
     /// Base of the relative paths in arguments, and the directory of the root module.
     pub dir: PathBuf,
     pub tool: Tool,
-    chosen_by: ChosenBy,
+    chosen_by: ToolChoiceOrigin,
     pub project: ProjectSettings,
     /// The project files whose rules decide the status of versions in a mirror.
     mirror_rule_files: ProjectSettings,

@@ -7,14 +7,14 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use provender_configuration::{ChosenBy, ToolChoice, UnitEnvironment, VariableArg};
+use provender_configuration::{ToolChoice, ToolChoiceOrigin, UnitEnvironment, VariableArg};
 use provender_foundation::address::{DirPattern, Platform, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use provender_protocols::http::{AllowedHosts, ClientIdentity};
 use provender_protocols::signature::{ExpiredKeyPolicy, FilenamePolicy};
 use provender_settings::{
-    Checkout, Environment, ProjectFiles, ProjectSettings, RetrySettings, environment, home_dir,
-    parse_duration,
+    Environment, ProjectFiles, ProjectSettings, RetrySettings, UntrustedDirs, environment,
+    home_dir, parse_duration,
 };
 
 use crate::context::mirror_location::MirrorLocation;
@@ -36,11 +36,11 @@ pub enum NetworkMode {
 #[derive(Debug, Clone)]
 pub(super) struct Setting<T> {
     pub(super) value: T,
-    pub(super) origin: Origin,
+    pub(super) origin: SettingOrigin,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(super) enum SettingOrigin {
     CommandLine,
     Variable,
     /// The project file that `--config` or `PROVENDER_CONFIG` names.
@@ -87,7 +87,7 @@ impl SourceOption {
 #[derive(Clone)]
 pub struct Settings {
     pub working_dir: PathBuf,
-    pub checkout: Checkout,
+    pub checkout: UntrustedDirs,
     pub project_files: ProjectFiles,
     /// The tool for root modules that do not indicate one.
     pub default_tool: ToolChoice,
@@ -154,7 +154,7 @@ impl Settings {
         working_dirs.extend(roots.iter().map(PathBuf::as_path));
 
         Ok(Self {
-            checkout: Checkout::from_working_dirs(&working_dirs, home.as_deref()),
+            checkout: UntrustedDirs::from_working_dirs(&working_dirs, home.as_deref()),
             default_tool: default_tool(options, environment, project)?,
             second_tool: options.tools.get(1).copied(),
             is_recursive: is_recursive(options, project)?,
@@ -201,7 +201,7 @@ impl Settings {
         project: &ProjectSettings,
         environment: &Environment,
     ) -> Self {
-        let is_named = self.default_tool.chosen_by == ChosenBy::User;
+        let is_named = self.default_tool.chosen_by == ToolChoiceOrigin::User;
 
         Self {
             default_tool: if is_named {
@@ -234,7 +234,7 @@ impl Settings {
     ) -> Result<Option<Setting<MirrorLocation>>, Diagnostic> {
         if let Some(variable) = self.mirror_variable.clone().transpose()? {
             let location = variable.mirror().cloned();
-            return Ok(location.map(|value| Setting { value, origin: Origin::Variable }));
+            return Ok(location.map(|value| Setting { value, origin: SettingOrigin::Variable }));
         }
 
         let Some((text, file)) = project.mirror() else {
@@ -242,9 +242,9 @@ impl Settings {
         };
         let value = MirrorLocation::parse(text, file.parent().unwrap_or(file))?;
         let origin = if self.project_files.is_in_checkout() {
-            Origin::Checkout(file.to_owned())
+            SettingOrigin::Checkout(file.to_owned())
         } else {
-            Origin::NamedFile
+            SettingOrigin::NamedFile
         };
 
         Ok(Some(Setting { value, origin }))
@@ -333,7 +333,7 @@ fn min_age(
     environment: &Environment,
 ) -> Result<Option<Setting<Duration>>, Diagnostic> {
     if let Some(value) = options.min_age {
-        return Ok(Some(Setting { value, origin: Origin::CommandLine }));
+        return Ok(Some(Setting { value, origin: SettingOrigin::CommandLine }));
     }
 
     let name = environment::PROVENDER_MIN_AGE;
@@ -341,7 +341,7 @@ fn min_age(
         ExitCode::Usage.error(format!("`{name}` is not valid: {expected}")).hint("set it to `7d`")
     })?;
 
-    Ok(age.map(|value| Setting { value, origin: Origin::Variable }))
+    Ok(age.map(|value| Setting { value, origin: SettingOrigin::Variable }))
 }
 
 fn file_names(options: &RunOptions<'_>, environment: &Environment) -> FilenamePolicy {

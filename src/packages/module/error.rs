@@ -7,14 +7,14 @@ use provender_foundation::fs::DiskError;
 use provender_protocols::git::GitError;
 use provender_settings::BlockedRelease;
 
-use crate::module::getter::ModuleFetchError;
+use crate::module::getter::ModuleDownloadError;
 use crate::module::lock::mismatch::ModuleMismatch;
 
 /// Why a module could not be installed or mirrored.
 #[derive(Debug, thiserror::Error)]
 pub enum ModuleInstallError {
     #[error(transparent)]
-    Fetch(#[from] ModuleFetchError),
+    Fetch(#[from] ModuleDownloadError),
     #[error(transparent)]
     LockMismatch(#[from] Box<ModuleMismatch>),
     /// The rules do not allow the versions that one call accepts.
@@ -31,7 +31,7 @@ pub enum ModuleInstallError {
 impl ModuleInstallError {
     /// Whether the only cause is `--offline`.
     pub fn is_offline(&self) -> bool {
-        matches!(self, Self::Fetch(ModuleFetchError::Offline))
+        matches!(self, Self::Fetch(ModuleDownloadError::Offline))
     }
 
     /// Whether other calls of the same package would fail, too. A package that does not match the

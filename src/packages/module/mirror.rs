@@ -8,13 +8,13 @@ use jiff::Timestamp;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit, Refs};
 use provender_protocols::registry::SpecifiedModule;
 
-use crate::module::getter::{ModuleFetchError, ModuleFetcher};
+use crate::module::getter::{ModuleDownloadError, ModuleDownloader};
 
 /// A version of a registry module in a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
     fn refs<'a>(
         &'a self,
         source: &'a GitSource,
-        getter: &'a ModuleFetcher,
+        getter: &'a ModuleDownloader,
     ) -> BoxFuture<'a, Result<Refs, Diagnostic>>;
 
     /// The package of a version, and the module's directory in it.
@@ -72,7 +72,7 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         &'a self,
         addr: &'a ModuleAddr,
         version: &'a ModuleVersion,
-    ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleFetchError>>;
+    ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleDownloadError>>;
 
     /// Writes the package of a version to the empty directory `dest`.
     ///
@@ -81,9 +81,9 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
     fn fetch_release<'a>(
         &'a self,
         release: &'a MirroredRelease,
-        getter: &'a ModuleFetcher,
-        dest: &'a RootedPath,
-    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>>;
+        getter: &'a ModuleDownloader,
+        dest: &'a ConfinedPath,
+    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>>;
 
     /// Writes the package of any other source to the empty directory `dest`.
     ///
@@ -93,7 +93,7 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         &'a self,
         module: &'a SpecifiedModule,
         locked: Option<&'a LockedCommit>,
-        getter: &'a ModuleFetcher,
-        dest: &'a RootedPath,
-    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>>;
+        getter: &'a ModuleDownloader,
+        dest: &'a ConfinedPath,
+    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>>;
 }

@@ -25,7 +25,7 @@ pub use fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 pub use fetch::package_source::ModulePackageSource;
 pub use fetch::scratch_dir::ScratchDir;
 pub use getter::{
-    FetchedModule, ModuleFetchError, ModuleFetcher, Subdir, find_subdir, is_archive,
+    ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir, find_subdir, is_archive,
     verify_checksum,
 };
 pub use install::by_address::{InstallModuleRequest, copy_module, install_module};
@@ -41,11 +41,11 @@ pub use install::tracked_files::is_tracked_file;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub use lock::current::check_current_package;
 pub use lock::entries::{
-    ModuleLockGap, find_entry_of_source, find_lock_entry, find_lock_gap, locked_versions_note,
+    UnlockedReason, find_entry_of_source, find_lock_entry, find_lock_gap, locked_versions_note,
     pins_package, read_module_lock,
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
-pub use lock::verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};
+pub use lock::verify::{UnverifiedModule, check_directory, check_downloaded, is_locked_package};
 pub use mirror::{MirroredRelease, ModuleMirror};
 pub use resolve::releases::{MirroredVersions, OfflineVersions};
 pub(crate) use resolve::resolver::ModuleVersionCache;

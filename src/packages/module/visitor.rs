@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
-use provender_foundation::diagnostic::{ExitCode, Scope};
+use provender_foundation::diagnostic::{ErrorScope, ExitCode};
 use provender_foundation::hash::PackageIdentity;
 
 use crate::module::error::ModuleInstallError;
@@ -167,7 +167,9 @@ pub async fn fetch_each<T>(
     let others = stream::iter(calls).map(async |resolved| {
         let module = if is_package_error {
             let message = format!("its package could not be installed for module `{key}` either");
-            Err(ModuleInstallError::Call(ExitCode::Local.error(message).with_scope(Scope::Package)))
+            Err(ModuleInstallError::Call(
+                ExitCode::Local.error(message).with_scope(ErrorScope::Package),
+            ))
         } else {
             fetch(&resolved).instrument(module_span(&resolved.job.call)).await
         };

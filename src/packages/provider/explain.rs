@@ -31,7 +31,7 @@ pub struct ExplainRequest {
 
 /// The version and the installation method that an installation would use.
 #[derive(Debug, Serialize)]
-pub struct Explanation {
+pub struct SourceExplanation {
     #[serde(rename = "address")]
     pub addr: ProviderAddr,
     /// The plugin's directory, if `dev_overrides` sets one. Nothing is installed then.
@@ -84,14 +84,14 @@ pub struct ExplainedHost {
 
 /// Queries every method that applies to the provider. Unlike in an installation, a method that
 /// fails is reported, and the rest are still queried.
-pub async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Explanation {
+pub async fn explain(chain: &SourceChain, request: &ExplainRequest) -> SourceExplanation {
     let addr = &request.request.addr;
     let mut methods = Vec::new();
     for chained in chain.sources() {
         methods.push(explain_method(chained, addr).await);
     }
 
-    let mut explanation = Explanation {
+    let mut explanation = SourceExplanation {
         addr: addr.clone(),
         dev_override: request.dev_override.clone(),
         methods,

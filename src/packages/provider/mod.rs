@@ -20,15 +20,15 @@ pub mod verify;
 
 pub use error::PackageError;
 pub use explain::{
-    ExplainRequest, ExplainedHost, ExplainedMethod, Explanation, explain, explain_host,
+    ExplainRequest, ExplainedHost, ExplainedMethod, SourceExplanation, explain, explain_host,
 };
 pub use fetch::cache_access::{tolerate_cache_error, warn_cache_unusable};
-pub use fetch::cached_fetcher::{AcquiredPackage, CachedFetcher, LocatedPackage};
+pub use fetch::cached_fetcher::{CachedProviderFetcher, FetchedProviderPackage, LocatedPackage};
 pub use fetch::fetcher::{
-    PackageSizes, ProviderFetcher, SignaturePolicy, VerifiedDownload, claim_download_file,
+    PackageSizes, ProviderDownloader, SignaturePolicy, VerifiedDownload, claim_download_file,
     open_download_file,
 };
-pub use fetch::scheduler::{Prepared, WorkerSlot, run_largest_first};
+pub use fetch::scheduler::{PreparedWork, WorkerSlot, run_largest_first};
 pub use fetch::signer_files::{add_signers, today};
 pub use fetch::streaming_unpack::UnpackMode;
 pub use install::hardlink_pool::HardlinkPool;
@@ -36,7 +36,7 @@ pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, Unloc
 pub use install::providers_dir::{HardLinks, ProvidersDir, StagedPackage};
 pub use locked_hashes::{LockMode, LockedHashes};
 pub use select::release_policy::ReleasePolicy;
-pub use select::requirement::{Necessity, ProviderRequirement, VersionLimit};
+pub use select::requirement::{ProviderRequirement, RequirementKind, VersionLimit};
 pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve};
 pub use select::version_selection::check_provider_release;
 pub(crate) use select::version_selection::with_min_age_hint;

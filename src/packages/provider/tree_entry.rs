@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::fs::{DiskError, RootedPath, sorted_entries};
+use provender_foundation::fs::{ConfinedPath, DiskError, sorted_entries};
 
 /// An entry of a directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,7 +58,7 @@ impl TreeEntry {
 /// to exist. Blocks.
 ///
 /// Fails if the path has a symlink below its root, or the directory cannot be listed.
-pub(super) fn dir_entries(root: &RootedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
+pub(super) fn dir_entries(root: &ConfinedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
     let dir = root.join(dir);
     if dir != *root && !dir.checked_exists()? {
         return Ok(Vec::new());

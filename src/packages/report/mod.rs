@@ -30,7 +30,7 @@ pub use outcome::{
 pub use policy_outcome::{PolicyDecision, PolicyOutcome};
 pub(crate) use reasons::{attribute_to_host, attribute_to_registry};
 pub use reasons::{module_fact, outdated_lock_error, replacement_fact, update_locks_hint};
-pub use reporter::{Reporter, SilentReporter, Stage, Warnings};
+pub use reporter::{PackageStage, Reporter, SilentReporter, WarningMode};
 pub use revision::{compared_revisions, git_ref, git_revision};
 pub(crate) use spans::module_span;
 pub use spans::{labelled_span, package_span, provider_span, release_span};

@@ -2,7 +2,7 @@
 
 use provender_foundation::address::{ProviderAddr, short_repository, split_subdir};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Fact, Hint, LockSuggestion, ReasonKind, hint,
+    Diagnostic, ExitCode, Hint, LockSuggestion, ReasonDetail, ReasonKind, hint,
 };
 use provender_foundation::version::ModuleVersion;
 
@@ -10,7 +10,7 @@ use crate::report::revision::git_revision;
 
 /// The error for a lock file that `lock` would change. `facts` say what `message` says, without the
 /// names of calls.
-pub fn outdated_lock_error(message: String, facts: Vec<Fact>) -> Diagnostic {
+pub fn outdated_lock_error(message: String, facts: Vec<ReasonDetail>) -> Diagnostic {
     ExitCode::Difference.error(message).with_reason(ReasonKind::OutdatedLocks.with(facts))
 }
 
@@ -20,25 +20,25 @@ pub fn update_locks_hint(lock: LockSuggestion) -> Hint {
 }
 
 /// A fact about the package of a module, with its version or git `ref`. `source` has no secrets.
-pub fn module_fact(source: &str, version: Option<&ModuleVersion>, predicate: &str) -> Fact {
+pub fn module_fact(source: &str, version: Option<&ModuleVersion>, predicate: &str) -> ReasonDetail {
     let (address, version) = if source.starts_with("git::") {
         (short_repository(source), git_revision(source, None))
     } else {
         (split_subdir(source).package, version.map(ToString::to_string))
     };
 
-    Fact { version, ..Fact::new(format!("module `{address}`"), predicate) }
+    ReasonDetail { version, ..ReasonDetail::new(format!("module `{address}`"), predicate) }
 }
 
 /// The fact that the package of `new` replaces that of `old`.
-pub fn replacement_fact(old: Fact, new: Fact) -> Fact {
+pub fn replacement_fact(old: ReasonDetail, new: ReasonDetail) -> ReasonDetail {
     if old.subject == new.subject && old.version == new.version {
-        return Fact { predicate: "differs from its lock entry".to_owned(), ..old };
+        return ReasonDetail { predicate: "differs from its lock entry".to_owned(), ..old };
     }
 
     let subject = (old.subject != new.subject || new.version.is_none()).then_some(new.subject);
     let words: Vec<_> = subject.into_iter().chain(new.version).collect();
-    Fact { predicate: "->".to_owned(), ..old }.object(words.join(" "))
+    ReasonDetail { predicate: "->".to_owned(), ..old }.object(words.join(" "))
 }
 
 /// Gives `error` the reason [`ReasonKind::Host`], if the other packages of `host` may share it.
@@ -52,7 +52,7 @@ pub(crate) fn attribute_to_host(error: Diagnostic, host: String, package: String
     if !is_shared {
         return error;
     }
-    error.with_reason(ReasonKind::Host(host).with([Fact::new(package, "")]))
+    error.with_reason(ReasonKind::Host(host).with([ReasonDetail::new(package, "")]))
 }
 
 /// [`attribute_to_host`] for a provider.

@@ -16,7 +16,7 @@ use crate::report::outcome::PackageOutcome;
 
 /// The work on a package after its download.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Stage {
+pub enum PackageStage {
     /// Hashes of the whole archive are computed.
     Verifying,
     /// Files are written.
@@ -25,13 +25,13 @@ pub enum Stage {
 
 /// Whether code that several commands share logs its warnings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Warnings {
+pub enum WarningMode {
     Show,
     /// For callers that only look something up, where the warnings would be irrelevant.
     Hide,
 }
 
-impl Warnings {
+impl WarningMode {
     /// Logs `text` as a warning, unless warnings are hidden.
     pub fn log(self, text: &str) {
         match self {
@@ -56,7 +56,7 @@ pub trait Reporter: Send + Sync {
     /// The download starts again from the first byte.
     fn on_download_restart(&self, id: &PackageId);
     /// The package enters a stage after its download.
-    fn on_stage(&self, id: &PackageId, stage: Stage);
+    fn on_stage(&self, id: &PackageId, stage: PackageStage);
     /// Replaces `on_finish` for a package that was only inspected, and so has no outcome.
     fn on_download_end(&self, _id: &PackageId) {}
     /// The package is done: installed, kept or failed.
@@ -94,7 +94,7 @@ impl Reporter for SilentReporter {
     fn on_download_progress(&self, _: &PackageId, _: u64) {}
     fn on_download_resume(&self, _: &PackageId, _: u64) {}
     fn on_download_restart(&self, _: &PackageId) {}
-    fn on_stage(&self, _: &PackageId, _: Stage) {}
+    fn on_stage(&self, _: &PackageId, _: PackageStage) {}
     fn on_finish(&self, _: &PackageOutcome) {}
     fn note(&self, _: &str) {}
 }

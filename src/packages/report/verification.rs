@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Fact, Hint, LockSuggestion, Suggestion, hint,
+    Diagnostic, ExitCode, Hint, LockSuggestion, ReasonDetail, Suggestion, hint,
 };
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
@@ -163,7 +163,7 @@ impl VerifyReport {
         let predicate = "differs from the lock file";
         let fact = match finding.subject.module {
             Some(_) => module_fact(&address, None, predicate),
-            None => Fact::new(format!("`{address}`"), predicate),
+            None => ReasonDetail::new(format!("`{address}`"), predicate),
         };
 
         outdated_lock_error(fact.to_string(), vec![fact])

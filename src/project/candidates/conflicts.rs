@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use provender_foundation::address::CallKey;
 use provender_foundation::version::ModuleConstraints;
 
-use crate::candidates::choice::Choice;
-use crate::candidates::dependency::{Constraint, Dependency, Goal, UpgradeRule};
+use crate::candidates::choice::UpgradeChoice;
+use crate::candidates::dependency::{Constraint, Dependency, UpgradeGoal, UpgradeRule};
 
 /// A call whose new version has to be rejected.
 #[derive(Debug, PartialEq, Eq)]
@@ -18,7 +18,7 @@ pub(super) struct Conflict {
 /// Which conflicts to look for. Conflicts caused by a single module come first, because rejecting
 /// that module may also resolve the combined conflicts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Search {
+pub(super) enum ConflictSearch {
     /// A new constraint fails even without the other new ones.
     Single,
     /// A new constraint fails together with other new constraints, or with other root modules.
@@ -26,9 +26,9 @@ pub(super) enum Search {
 }
 
 /// The calls of one root module that have a new version.
-pub(super) struct MovedCalls(pub(super) BTreeSet<CallKey>);
+pub(super) struct UpgradedCalls(pub(super) BTreeSet<CallKey>);
 
-impl MovedCalls {
+impl UpgradedCalls {
     /// The moved call that has brought in the module `key`: itself, or its nearest caller.
     pub(super) fn responsible_for(&self, key: &str) -> Option<&CallKey> {
         let callers = key.rmatch_indices('.').map(|(end, _)| &key[..end]);
@@ -40,13 +40,13 @@ impl MovedCalls {
     /// dependency before the upgrade, if it existed.
     pub(super) fn version_conflicts(
         &self,
-        choice: &Choice,
+        choice: &UpgradeChoice,
         old: Option<&Dependency>,
-        search: Search,
+        search: ConflictSearch,
     ) -> Vec<Conflict> {
         let constraints = match search {
-            Search::Single => &choice.unshared,
-            Search::Combined => &choice.constraints,
+            ConflictSearch::Single => &choice.unshared,
+            ConflictSearch::Combined => &choice.constraints,
         };
         let is_satisfiable = |constraints: &[Constraint]| {
             constraints.is_empty() || choice.select(constraints).is_some()
@@ -66,7 +66,7 @@ impl MovedCalls {
         &self,
         constraints: &[Constraint],
         old: &[Constraint],
-        search: Search,
+        search: ConflictSearch,
     ) -> Vec<Conflict> {
         let is_satisfiable = |constraints: &[Constraint]| {
             let parsed = constraints.iter().filter_map(|constraint| constraint.text.parse().ok());
@@ -89,7 +89,7 @@ impl MovedCalls {
         &self,
         constraints: &'c [Constraint],
         old: &[Constraint],
-        search: Search,
+        search: ConflictSearch,
         is_satisfiable: impl Fn(&[Constraint]) -> bool,
     ) -> Vec<(&CallKey, &'c Constraint)> {
         let old: BTreeSet<_> = old.iter().map(|old| (old.owner(), &old.text)).collect();
@@ -113,7 +113,7 @@ impl MovedCalls {
         new.retain(|(_, constraint)| {
             accepted.push((*constraint).clone());
             let is_cause = !is_satisfiable(&accepted);
-            if is_cause || search == Search::Single {
+            if is_cause || search == ConflictSearch::Single {
                 accepted.pop();
             }
             is_cause
@@ -123,7 +123,7 @@ impl MovedCalls {
     }
 }
 
-fn describe_conflict(choice: &Choice, constraint: &Constraint) -> String {
+fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String {
     let dependency = &choice.dependency;
     let needed = match constraint.text.as_str() {
         "" => format!("it requires `{}`", dependency.package),
@@ -146,7 +146,7 @@ fn describe_conflict(choice: &Choice, constraint: &Constraint) -> String {
         (None, Some(newest)) if Some(newest) < dependency.current.as_ref() => {
             "would be a downgrade"
         }
-        (None, Some(newest)) if !newest.is_denied && dependency.goal == Goal::Compatible => {
+        (None, Some(newest)) if !newest.is_denied && dependency.goal == UpgradeGoal::Compatible => {
             "needs `--major`"
         }
         (None, _) => "is not available",
@@ -159,8 +159,8 @@ mod tests {
     use super::*;
     use crate::candidates::choice::tests::{choose, downloaded, own, provider};
 
-    fn moved() -> MovedCalls {
-        MovedCalls(["a", "b"].map(|key| key.parse::<CallKey>().unwrap()).into())
+    fn moved() -> UpgradedCalls {
+        UpgradedCalls(["a", "b"].map(|key| key.parse::<CallKey>().unwrap()).into())
     }
 
     fn calls(conflicts: &[Conflict]) -> String {
@@ -173,12 +173,12 @@ mod tests {
             |[a, b]: [&str; 2]| vec![own("f", ">= 1.0"), downloaded("a.x", a), downloaded("b", b)];
 
         for (old, new, search, expected) in [
-            (["", ""], [">= 2.0", ">= 1.2"], Search::Single, "a"),
-            (["", ""], [">= 2.0", ">= 2.1"], Search::Single, "ab"),
-            (["", ""], [">= 1.9", "< 1.5"], Search::Single, ""),
-            (["", ""], [">= 1.9", "< 1.5"], Search::Combined, "b"),
-            (["", "< 1.5"], [">= 1.9", "< 1.5"], Search::Single, "a"),
-            (["", ">= 9.0"], [">= 1.9", ">= 9.0"], Search::Combined, ""),
+            (["", ""], [">= 2.0", ">= 1.2"], ConflictSearch::Single, "a"),
+            (["", ""], [">= 2.0", ">= 2.1"], ConflictSearch::Single, "ab"),
+            (["", ""], [">= 1.9", "< 1.5"], ConflictSearch::Single, ""),
+            (["", ""], [">= 1.9", "< 1.5"], ConflictSearch::Combined, "b"),
+            (["", "< 1.5"], [">= 1.9", "< 1.5"], ConflictSearch::Single, "a"),
+            (["", ">= 9.0"], [">= 1.9", ">= 9.0"], ConflictSearch::Combined, ""),
         ] {
             let before = provider("1.0.0", constraints(old));
             let [choice] = choose([provider("1.0.0", constraints(new))]);
@@ -199,7 +199,7 @@ mod tests {
             ("< 2", "< 1.9", ""),
         ] {
             let constraints = [own("f", root), downloaded("a", module)];
-            let conflicts = moved().tool_conflicts(&constraints, &[], Search::Single);
+            let conflicts = moved().tool_conflicts(&constraints, &[], ConflictSearch::Single);
             assert_eq!(calls(&conflicts), expected, "`{root}` and `{module}`");
         }
     }

@@ -10,7 +10,7 @@ use provender_foundation::version::{
 use provender_packages::module::prerelease_syntax;
 
 use crate::candidates::files::VersionSpans;
-use crate::candidates::release::{Package, Release, ReleaseKind};
+use crate::candidates::release::{Release, ReleaseKind, VersionedSource};
 use crate::candidates::rewrite::{UpperBounds, lower_bound, rewrite_constraint};
 
 /// Identifies a dependency within its root module.
@@ -36,7 +36,7 @@ impl DependencyId {
 
 /// How far a dependency may be upgraded.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Goal {
+pub enum UpgradeGoal {
     /// Within its major version, or below 1.0 within its minor version.
     Compatible,
     Newest,
@@ -61,12 +61,12 @@ pub(crate) struct Constraint {
     pub(super) text: String,
     /// Says which module declares the constraint, and where.
     pub(super) explanation: String,
-    pub(super) access: Access,
+    pub(super) access: Editability,
 }
 
 /// Whether a constraint may be edited.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Access {
+pub(super) enum Editability {
     Editable(VersionSpans),
     /// A provider constraint in a module that others call. Callers may rely on every version that
     /// it allows, so it is edited only where it excludes the new release.
@@ -79,7 +79,8 @@ pub(super) enum Access {
 
 impl Constraint {
     pub(super) fn spans(&self) -> Option<&VersionSpans> {
-        let (Access::Editable(spans) | Access::EditableIfNeeded(spans)) = &self.access else {
+        let (Editability::Editable(spans) | Editability::EditableIfNeeded(spans)) = &self.access
+        else {
             return None;
         };
         Some(spans)
@@ -87,7 +88,7 @@ impl Constraint {
 
     /// The downloaded module that declares the constraint; `None` if it is the user's own.
     pub(super) fn owner(&self) -> Option<&CallKey> {
-        let Access::Downloaded(key) = &self.access else { return None };
+        let Editability::Downloaded(key) = &self.access else { return None };
         Some(key)
     }
 }
@@ -95,11 +96,11 @@ impl Constraint {
 #[derive(Debug, Clone)]
 pub(crate) struct Dependency {
     pub(super) id: DependencyId,
-    pub(super) package: Package,
+    pub(super) package: VersionedSource,
     pub(super) tool: Tool,
     /// Whether it is a call in one of the user's files.
     pub(super) is_own: bool,
-    pub(super) goal: Goal,
+    pub(super) goal: UpgradeGoal,
     pub(super) selection: UpgradeRule,
     pub(super) constraints: Vec<Constraint>,
     /// The version in a lock file, even if the constraints no longer allow it.
@@ -158,13 +159,13 @@ impl Requirement {
 
 impl Dependency {
     /// A selected dependency of which nothing is known yet.
-    pub(super) fn new(id: DependencyId, package: Package, tool: Tool) -> Self {
+    pub(super) fn new(id: DependencyId, package: VersionedSource, tool: Tool) -> Self {
         Self {
             id,
             package,
             tool,
             is_own: false,
-            goal: Goal::Compatible,
+            goal: UpgradeGoal::Compatible,
             selection: UpgradeRule::Selected,
             constraints: Vec::new(),
             locked: None,
@@ -187,7 +188,7 @@ impl Dependency {
         let mut texts = texts.into_iter().filter(|text| !text.as_ref().is_empty());
 
         match &self.package {
-            Package::Provider(_) => {
+            VersionedSource::Provider(_) => {
                 let mut all = VersionConstraints::default();
                 for text in texts {
                     let Ok(parsed) = text.as_ref().parse() else { return Requirement::Invalid };
@@ -195,7 +196,7 @@ impl Dependency {
                 }
                 Requirement::Provider(all)
             }
-            Package::Module(_) => {
+            VersionedSource::Module(_) => {
                 match texts.next().map(|text| text.as_ref().parse()).transpose() {
                     Ok(parsed) => Requirement::Module(
                         parsed.unwrap_or_default(),
@@ -204,7 +205,7 @@ impl Dependency {
                     Err(_) => Requirement::Invalid,
                 }
             }
-            Package::Remote(_) => {
+            VersionedSource::Remote(_) => {
                 Requirement::Tag(texts.next().map(|text| text.as_ref().to_owned()))
             }
         }
@@ -261,14 +262,14 @@ impl Dependency {
         let version = &release.version;
 
         match (&self.goal, &self.base) {
-            (Goal::Exactly(named), _) => version.total_cmp(named).is_eq(),
-            (Goal::Compatible | Goal::Newest, None) => {
+            (UpgradeGoal::Exactly(named), _) => version.total_cmp(named).is_eq(),
+            (UpgradeGoal::Compatible | UpgradeGoal::Newest, None) => {
                 !version.is_prerelease() || self.requirement().allows(release)
             }
-            (Goal::Compatible | Goal::Newest, Some(base)) => {
+            (UpgradeGoal::Compatible | UpgradeGoal::Newest, Some(base)) => {
                 // A prerelease is followed by the other prereleases of its version, as in Cargo.
                 let is_successor = base.is_prerelease() && base.numbers() == version.numbers();
-                (self.goal == Goal::Newest || version.is_compatible_with(base))
+                (self.goal == UpgradeGoal::Newest || version.is_compatible_with(base))
                     && (!version.is_prerelease() || is_successor)
                     && version.total_cmp(base).is_ge()
             }
@@ -284,7 +285,7 @@ impl Dependency {
             return tag.version_text().to_owned();
         }
 
-        let keeps_terms = matches!(constraint.access, Access::EditableIfNeeded(_));
+        let keeps_terms = matches!(constraint.access, Editability::EditableIfNeeded(_));
         let terms = constraint.text.split(',').map(|term| {
             if keeps_terms && self.parse([term.trim()]).allows(release) {
                 return term.to_owned();
@@ -307,6 +308,6 @@ impl Dependency {
     }
 
     fn upper_bounds(&self) -> UpperBounds {
-        if self.goal == Goal::Compatible { UpperBounds::Keep } else { UpperBounds::Raise }
+        if self.goal == UpgradeGoal::Compatible { UpperBounds::Keep } else { UpperBounds::Raise }
     }
 }

@@ -3,11 +3,11 @@
 use jiff::Timestamp;
 use serde::{Serialize, Serializer};
 
-use crate::candidates::choice::{HeldBack, Obstacle};
+use crate::candidates::choice::{HeldBackRelease, UpgradeBlocker};
 use crate::candidates::release::Release;
-use crate::candidates::report::Candidates;
+use crate::candidates::report::UpgradeCandidates;
 
-/// [`Candidates`] describes the fields.
+/// [`UpgradeCandidates`] describes the fields.
 #[derive(Serialize)]
 struct CandidatesRow<'c> {
     /// `provider` or `module`.
@@ -27,13 +27,13 @@ struct CandidatesRow<'c> {
     newest: Option<&'c Release>,
     newer_prerelease: Option<&'c Release>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    held_back: Option<&'c HeldBack>,
+    held_back: Option<&'c HeldBackRelease>,
     #[serde(skip_serializing_if = "Option::is_none")]
     unchecked: Option<&'static str>,
     behind: bool,
 }
 
-impl Serialize for Candidates {
+impl Serialize for UpgradeCandidates {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let key = self.id.key().map(ToString::to_string);
 
@@ -65,11 +65,11 @@ struct HeldBackFields<'h> {
     until: Option<Timestamp>,
 }
 
-impl Serialize for HeldBack {
+impl Serialize for HeldBackRelease {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let until = match &self.obstacle {
-            Obstacle::TooNew { until } => *until,
-            Obstacle::Other(_) => None,
+            UpgradeBlocker::TooNew { until } => *until,
+            UpgradeBlocker::Other(_) => None,
         };
 
         let version = self.release.as_ref();

@@ -9,11 +9,12 @@ use std::rc::Rc;
 use serde::de::IgnoredAny;
 
 use provender_configuration::{
-    GENERATED_UNITS_DIR, OriginalFiles, RootKind, RootModule, STACK_MANIFEST_FILE, UnitEnvironment,
+    GENERATED_UNITS_DIR, OriginalFiles, RootModule, RootModuleKind, STACK_MANIFEST_FILE,
+    UnitEnvironment,
 };
 use provender_foundation::diagnostic::Location;
 use provender_foundation::fs;
-use provender_foundation::hcl::{Arguments, MAX_CONFIG_BYTES, leading_comments};
+use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES, leading_comments};
 use provender_foundation::version::VersionTag;
 
 /// Phrases with which generators mark their files, in lower case.
@@ -92,7 +93,7 @@ pub(super) struct ConfigFile {
     path: PathBuf,
     text: String,
     /// `None` for JSON.
-    arguments: Option<Arguments>,
+    arguments: Option<ArgumentSpans>,
     pub(super) is_generated: bool,
 }
 
@@ -119,7 +120,7 @@ impl ConfigFiles {
         let is_generated = has_generated_marker(&text, is_json)
             || path.iter().any(|name| name == GENERATED_UNITS_DIR)
             || path.with_file_name(STACK_MANIFEST_FILE).exists();
-        let arguments = (!is_json).then(|| Arguments::scan(&text));
+        let arguments = (!is_json).then(|| ArgumentSpans::scan(&text));
 
         let file = Rc::new(ConfigFile { path: path.clone(), text, arguments, is_generated });
         self.files.borrow_mut().insert(path, Rc::clone(&file));
@@ -204,7 +205,7 @@ pub(super) fn with_originals(
 ) -> Vec<PathBuf> {
     let default = UnitEnvironment::default();
     let environment =
-        if let RootKind::Unit(environment) = &root.kind { environment } else { &default };
+        if let RootModuleKind::Unit(environment) = &root.kind { environment } else { &default };
     originals.trace(file, &root.repository, environment)
 }
 
@@ -291,7 +292,7 @@ mod tests {
             ("\n  # v1.2.3", None),
         ] {
             let text = format!("\u{feff}module \"a\" {{\n  source = \"x#v9.0\"{comment}\n}}\n");
-            let arguments = Some(Arguments::scan(&text));
+            let arguments = Some(ArgumentSpans::scan(&text));
             let file = ConfigFile { path: PathBuf::new(), text, arguments, is_generated: false };
 
             let tags = file.commented_tags(&Location::new("", 2));

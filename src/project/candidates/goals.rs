@@ -5,8 +5,8 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 
-use crate::candidates::dependency::{Dependency, DependencyId, Goal, UpgradeRule};
-use crate::candidates::release::Package;
+use crate::candidates::dependency::{Dependency, DependencyId, UpgradeGoal, UpgradeRule};
+use crate::candidates::release::VersionedSource;
 use crate::resolve::ModuleSelector;
 
 /// What to upgrade, and how far. An address names a provider, a registry module, a repository or a
@@ -14,9 +14,9 @@ use crate::resolve::ModuleSelector;
 #[derive(Debug)]
 pub struct UpgradeGoals {
     /// Everything is upgraded if this is empty.
-    pub named: Vec<(String, Goal)>,
+    pub named: Vec<(String, UpgradeGoal)>,
     pub excepted: Vec<String>,
-    pub default: Goal,
+    pub default: UpgradeGoal,
 }
 
 impl UpgradeGoals {
@@ -26,7 +26,7 @@ impl UpgradeGoals {
         let is_nested = !dependency.is_own && dependency.id.key().is_some();
         let named = self.named.iter().rfind(|(address, goal)| {
             match (ModuleSelector::parse_call(address), goal) {
-                (Some(ModuleSelector::Call(key)), Goal::Exactly(_)) if is_nested => {
+                (Some(ModuleSelector::Call(key)), UpgradeGoal::Exactly(_)) if is_nested => {
                     dependency.id.is_call(&key)
                 }
                 _ => names(address, dependency),
@@ -74,13 +74,16 @@ fn names(address: &str, dependency: &Dependency) -> bool {
 }
 
 /// A repository matches in any spelling. Without a directory, it matches all of its modules.
-fn names_package(address: &str, package: &Package, tool: Tool) -> bool {
-    let parsed = || ModuleSource::parse(address, tool).map(|source| Package::from_source(&source));
+fn names_package(address: &str, package: &VersionedSource, tool: Tool) -> bool {
+    let parsed =
+        || ModuleSource::parse(address, tool).map(|source| VersionedSource::from_source(&source));
 
     match package {
-        Package::Provider(addr) => ProviderAddr::parse(address, tool).is_ok_and(|own| own == *addr),
-        Package::Module(_) => parsed().is_ok_and(|named| named == *package),
-        Package::Remote(source) => {
+        VersionedSource::Provider(addr) => {
+            ProviderAddr::parse(address, tool).is_ok_and(|own| own == *addr)
+        }
+        VersionedSource::Module(_) => parsed().is_ok_and(|named| named == *package),
+        VersionedSource::Remote(source) => {
             let is_same = |named: &str| {
                 let dir = split_subdir(named).subdir;
                 short_repository(named) == short_repository(source)
@@ -120,7 +123,8 @@ mod tests {
             ("example.com/acme/all//dns", git, false),
             ("example.com/acme/al", git, false),
         ] {
-            let package = Package::from_source(&ModuleSource::parse(source, Tool::Tofu).unwrap());
+            let package =
+                VersionedSource::from_source(&ModuleSource::parse(source, Tool::Tofu).unwrap());
             assert_eq!(names_package(address, &package, Tool::Tofu), expected, "{address}");
         }
     }

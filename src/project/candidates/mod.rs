@@ -3,7 +3,7 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `planner` | [`Planner`]: chooses, resolves with the choices, and rejects what does not work |
+//! | `planner` | [`UpgradePlanner`]: chooses, resolves with the choices, and rejects what does not work |
 //! | `goals` | what the user asks for |
 //! | `dependency`, `release` | a provider or module call with its constraints, and its versions |
 //! | `choice` | the pure choice of versions and edits, also for shared constraints |
@@ -30,13 +30,13 @@ mod resolution;
 mod rewrite;
 mod sources;
 
-pub use choice::{HeldBack, Obstacle};
-pub use dependency::Goal;
+pub use choice::{HeldBackRelease, UpgradeBlocker};
+pub use dependency::UpgradeGoal;
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;
-pub(crate) use other_roots::{OtherRoot, OtherRoots};
-pub(crate) use planner::{Planner, UpgradePlan, UpgradeRequest};
-pub use release::{Package, Release};
-pub use report::Candidates;
+pub(crate) use other_roots::{UnselectedRoot, UnselectedRoots};
+pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
+pub use release::{Release, VersionedSource};
 pub(crate) use report::ResolvedReleases;
+pub use report::UpgradeCandidates;
 pub(crate) use sources::ReleaseLists;

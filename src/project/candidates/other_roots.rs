@@ -14,8 +14,8 @@ use crate::candidates::files::{EditedFile, with_originals};
 
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]
-pub(crate) struct OtherRoots {
-    pub(crate) roots: Vec<OtherRoot>,
+pub(crate) struct UnselectedRoots {
+    pub(crate) roots: Vec<UnselectedRoot>,
     /// The directories that any other directory of the repository calls, without links.
     pub(crate) called_dirs: BTreeSet<PathBuf>,
     /// The templates of the stacks that have lock files but no current units, each with the reason
@@ -25,7 +25,7 @@ pub(crate) struct OtherRoots {
 
 /// A root module that an upgrade does not lock.
 #[derive(Debug)]
-pub(crate) struct OtherRoot {
+pub(crate) struct UnselectedRoot {
     pub(crate) name: String,
     pub(crate) module: RootModule,
     /// Tells the user how to include it in the upgrade. `None` if its files may be edited without it.
@@ -34,9 +34,9 @@ pub(crate) struct OtherRoot {
 
 /// The files that must not be edited, by their paths without links, each with the reason.
 pub(super) struct ProtectedFiles<'r> {
-    find_other_roots: &'r dyn Fn() -> OtherRoots,
+    find_other_roots: &'r dyn Fn() -> UnselectedRoots,
     /// The search reads the whole repository, so it waits until a file would be edited.
-    others: OnceCell<OtherRoots>,
+    others: OnceCell<UnselectedRoots>,
     /// The files with provider constraints in the local modules that the run's root modules call.
     /// Unlike the search, this covers hidden directories and computed sources.
     called_in_run: BTreeSet<PathBuf>,
@@ -46,7 +46,7 @@ pub(super) struct ProtectedFiles<'r> {
 }
 
 impl<'r> ProtectedFiles<'r> {
-    pub(super) fn new(find_other_roots: &'r dyn Fn() -> OtherRoots) -> Self {
+    pub(super) fn new(find_other_roots: &'r dyn Fn() -> UnselectedRoots) -> Self {
         Self {
             find_other_roots,
             others: OnceCell::new(),
@@ -85,7 +85,7 @@ impl<'r> ProtectedFiles<'r> {
             || file.parent().is_some_and(|dir| self.others().called_dirs.contains(dir))
     }
 
-    fn others(&self) -> &OtherRoots {
+    fn others(&self) -> &UnselectedRoots {
         self.others.get_or_init(self.find_other_roots)
     }
 
@@ -95,7 +95,7 @@ impl<'r> ProtectedFiles<'r> {
             return Vec::new();
         }
 
-        let is_affected = |root: &&OtherRoot| {
+        let is_affected = |root: &&UnselectedRoot| {
             let used = used_files(&root.module, &self.originals);
             edited.iter().any(|file| used.contains(&file.path))
         };
@@ -107,7 +107,7 @@ impl<'r> ProtectedFiles<'r> {
     pub(super) fn reason(&self, file: &Path) -> Option<&String> {
         let used_by_others = self.used_by_others.get_or_init(|| {
             let mut files = BTreeMap::new();
-            for OtherRoot { name, module, hint } in &self.others().roots {
+            for UnselectedRoot { name, module, hint } in &self.others().roots {
                 let Some(hint) = hint else { continue };
 
                 for file in used_files(module, &self.originals) {

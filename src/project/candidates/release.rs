@@ -11,14 +11,14 @@ use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionT
 
 /// Something that has versions. `Display` prints its short spelling.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Package {
+pub enum VersionedSource {
     Provider(ProviderAddr),
     Module(ModuleAddr),
     /// The source of any other module, without its query and without secrets.
     Remote(String),
 }
 
-impl Package {
+impl VersionedSource {
     pub(crate) fn from_source(source: &ModuleSource) -> Self {
         match source {
             ModuleSource::Registry(module) => Self::Module(module.addr.clone()),
@@ -37,7 +37,7 @@ impl Package {
     }
 }
 
-impl fmt::Display for Package {
+impl fmt::Display for VersionedSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Provider(addr) => addr.fmt(f),

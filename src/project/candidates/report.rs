@@ -6,17 +6,19 @@ use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
 
-use crate::candidates::choice::{Choice, HeldBack};
-use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Goal, Requirement};
+use crate::candidates::choice::{HeldBackRelease, UpgradeChoice};
+use crate::candidates::dependency::{
+    Constraint, Dependency, DependencyId, Requirement, UpgradeGoal,
+};
 use crate::candidates::planner::UpgradePlan;
-use crate::candidates::release::{Package, Release, ReleaseKind};
+use crate::candidates::release::{Release, ReleaseKind, VersionedSource};
 use crate::candidates::rewrite::lower_bound;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 
 /// The versions of a provider or a module call in one root module.
 #[derive(Debug)]
-pub struct Candidates {
-    pub package: Package,
+pub struct UpgradeCandidates {
+    pub package: VersionedSource,
     pub id: DependencyId,
     /// The name of the root module; `None` if the run has only one.
     pub root: Option<String>,
@@ -35,16 +37,16 @@ pub struct Candidates {
     pub newest: Option<Release>,
     /// The newest prerelease, if it is newer than `newest` and `current`.
     pub newer_prerelease: Option<Release>,
-    pub held_back: Option<HeldBack>,
+    pub held_back: Option<HeldBackRelease>,
     /// Why a module is not compared with anything.
     pub unchecked: Option<&'static str>,
     /// Whether the dependency can move to another version within its constraints.
     pub is_behind: bool,
     /// How far the run may upgrade it.
-    pub goal: Goal,
+    pub goal: UpgradeGoal,
 }
 
-impl Candidates {
+impl UpgradeCandidates {
     /// Whether `upgrade` changes its version.
     pub fn can_upgrade(&self) -> bool {
         self.compatible.is_some() && self.compatible != self.current
@@ -60,11 +62,11 @@ impl Candidates {
 }
 
 /// The release of each dependency in one resolution of a root module; `None` if it has none.
-pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, Package), Option<Release>>;
+pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, VersionedSource), Option<Release>>;
 
 impl UpgradePlan<'_> {
     /// A row for each dependency that is selected, or that has to move with one.
-    pub(crate) fn candidates(&self) -> Vec<Candidates> {
+    pub(crate) fn candidates(&self) -> Vec<UpgradeCandidates> {
         let mut rows = Vec::new();
         for (id, dependency) in &self.before.dependencies {
             let choice = self.choices.get(id);
@@ -83,7 +85,7 @@ impl UpgradePlan<'_> {
         self.before.unknown_sources
     }
 
-    fn row(&self, dependency: &Dependency, choice: Option<&Choice>) -> Candidates {
+    fn row(&self, dependency: &Dependency, choice: Option<&UpgradeChoice>) -> UpgradeCandidates {
         let newest = dependency.newest.clone();
         let is_behind = newest.allowed.as_ref().is_some_and(|allowed| {
             let is_stuck = choice.is_some_and(|choice| {
@@ -101,8 +103,10 @@ impl UpgradePlan<'_> {
 
         // A named version that is not reached is an error.
         let held_back = match dependency.goal {
-            Goal::Compatible | Goal::Newest => choice.and_then(Choice::held_back),
-            Goal::Exactly(_) => None,
+            UpgradeGoal::Compatible | UpgradeGoal::Newest => {
+                choice.and_then(UpgradeChoice::held_back)
+            }
+            UpgradeGoal::Exactly(_) => None,
         };
 
         let listed = dependency
@@ -110,7 +114,7 @@ impl UpgradePlan<'_> {
             .iter()
             .find(|release| Some(*release) == dependency.current.as_ref());
 
-        Candidates {
+        UpgradeCandidates {
             package: dependency.package.clone(),
             id: dependency.id.clone(),
             root: self.root.name.clone(),
@@ -143,14 +147,15 @@ impl UpgradePlan<'_> {
     pub(crate) fn releases_in(&self, resolved: &ResolvedRoot) -> ResolvedReleases {
         let mut releases = ResolvedReleases::new();
         for addr in resolved.required().requirements.keys() {
-            let key = (DependencyId::Provider(addr.clone()), Package::Provider(addr.clone()));
+            let key =
+                (DependencyId::Provider(addr.clone()), VersionedSource::Provider(addr.clone()));
             releases.insert(key, resolved.provider_version(addr).map(Release::from_provider));
         }
 
         for (key, called) in resolved.calls() {
             let id = DependencyId::Call(key.clone());
             let chosen = self.choices.get(&id).and_then(|choice| choice.release.as_ref());
-            let package = Package::from_source(&called.call.source);
+            let package = VersionedSource::from_source(&called.call.source);
             releases.insert((id, package), resolved_release(called, chosen));
         }
 

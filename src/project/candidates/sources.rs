@@ -11,22 +11,22 @@ use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::LatestVersions;
-use provender_packages::module::{ModuleFetchError, OfflineVersions, module_versions_error};
+use provender_packages::module::{ModuleDownloadError, OfflineVersions, module_versions_error};
 use provender_packages::provider::{
     VersionCandidates, VersionSelection, report_registry_warnings, select_latest, versions_error,
 };
-use provender_packages::report::{Warnings, labelled_span};
+use provender_packages::report::{WarningMode, labelled_span};
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::BlockedRelease;
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
-use crate::candidates::release::{Package, Release};
-use crate::roots::{RootContext, SourceId};
+use crate::candidates::release::{Release, VersionedSource};
+use crate::roots::{ConfiguredRoot, SourceId};
 
 /// Releases, newest first.
 type ReleaseList = Result<Rc<[Release]>, Diagnostic>;
 
-type ListKey = (Package, SourceId);
+type ListKey = (VersionedSource, SourceId);
 
 /// The releases of providers and registry modules. Each source is asked once for a package, even
 /// if that fails.
@@ -34,7 +34,11 @@ type ListKey = (Package, SourceId);
 pub(crate) struct ReleaseLists(RefCell<BTreeMap<ListKey, Rc<OnceCell<ReleaseList>>>>);
 
 impl ReleaseLists {
-    pub(super) async fn get(&self, root: &RootContext<'_>, package: &Package) -> ReleaseList {
+    pub(super) async fn get(
+        &self,
+        root: &ConfiguredRoot<'_>,
+        package: &VersionedSource,
+    ) -> ReleaseList {
         let key = (package.clone(), root.source_id);
         let cell = Rc::clone(self.0.borrow_mut().entry(key).or_default());
 
@@ -46,8 +50,8 @@ impl ReleaseLists {
     /// module that is not from a registry.
     pub(crate) async fn newer_release(
         &self,
-        root: &RootContext<'_>,
-        package: &Package,
+        root: &ConfiguredRoot<'_>,
+        package: &VersionedSource,
         current: Option<&Release>,
     ) -> Result<Option<Release>, Diagnostic> {
         let releases = self.get(root, package).await?;
@@ -57,10 +61,10 @@ impl ReleaseLists {
     }
 }
 
-async fn list_releases(root: &RootContext<'_>, package: &Package) -> ReleaseList {
+async fn list_releases(root: &ConfiguredRoot<'_>, package: &VersionedSource) -> ReleaseList {
     let mut releases = Vec::new();
     match package {
-        Package::Provider(addr) => {
+        VersionedSource::Provider(addr) => {
             let listed = root.source.available_versions(addr).await;
             let listed = listed.map_err(|error| versions_error(addr, error))?;
             report_registry_warnings(addr, &listed);
@@ -70,10 +74,10 @@ async fn list_releases(root: &RootContext<'_>, package: &Package) -> ReleaseList
                 releases.push(Release { deprecation: entry.deprecation.clone(), ..release });
             }
         }
-        Package::Module(addr) => {
+        VersionedSource::Module(addr) => {
             let resolver = root.module_resolver;
             if resolver.is_offline_for(addr) {
-                return Err(module_versions_error(addr, ModuleFetchError::Offline.into()));
+                return Err(module_versions_error(addr, ModuleDownloadError::Offline.into()));
             }
 
             let listed = resolver.available_versions(addr, OfflineVersions::Cache(None)).await;
@@ -85,7 +89,7 @@ async fn list_releases(root: &RootContext<'_>, package: &Package) -> ReleaseList
                 releases.push(Release { deprecation, ..Release::from_module(version) });
             }
         }
-        Package::Remote(_) => {}
+        VersionedSource::Remote(_) => {}
     }
 
     for release in &mut releases {
@@ -99,48 +103,48 @@ async fn list_releases(root: &RootContext<'_>, package: &Package) -> ReleaseList
 
 /// The reason of the `deprecate` block that matches `release`, if any.
 fn deprecation<'r>(
-    root: &'r RootContext<'_>,
-    package: &Package,
+    root: &'r ConfiguredRoot<'_>,
+    package: &VersionedSource,
     release: &Release,
 ) -> Option<&'r str> {
     match package {
-        Package::Provider(addr) => {
+        VersionedSource::Provider(addr) => {
             root.source.policy().rules.provider_deprecation(addr, release.provider_version()?)
         }
-        Package::Module(addr) => {
+        VersionedSource::Module(addr) => {
             root.module_resolver.policy.rules.module_deprecation(addr, &release.version)
         }
-        Package::Remote(_) => None,
+        VersionedSource::Remote(_) => None,
     }
 }
 
 /// The `deny` block that matches `release`, if any.
 pub(super) fn denial(
-    root: &RootContext<'_>,
-    package: &Package,
+    root: &ConfiguredRoot<'_>,
+    package: &VersionedSource,
     release: &Release,
 ) -> Option<Box<BlockedRelease>> {
     match package {
-        Package::Provider(addr) => {
+        VersionedSource::Provider(addr) => {
             root.source.policy().rules.check_provider(addr, release.provider_version()?).err()
         }
-        Package::Module(addr) => {
+        VersionedSource::Module(addr) => {
             root.module_resolver.policy.rules.check_module(addr, &release.version).err()
         }
-        Package::Remote(_) => None,
+        VersionedSource::Remote(_) => None,
     }
 }
 
 /// The release policy of a root module for one package. It has no rules for git sources.
 pub(super) struct PackagePolicy<'p> {
-    root: &'p RootContext<'p>,
-    package: &'p Package,
+    root: &'p ConfiguredRoot<'p>,
+    package: &'p VersionedSource,
     /// The current release, which is exempt from the minimum age.
     current: Option<&'p Release>,
 }
 
 impl<'p> PackagePolicy<'p> {
-    pub(super) fn new(root: &'p RootContext<'p>, dependency: &'p Dependency) -> Self {
+    pub(super) fn new(root: &'p ConfiguredRoot<'p>, dependency: &'p Dependency) -> Self {
         Self { root, package: &dependency.package, current: dependency.current.as_ref() }
     }
 
@@ -152,19 +156,19 @@ impl<'p> PackagePolicy<'p> {
         let is_current = self.current == Some(release);
 
         match (self.package, release.provider_version()) {
-            (Package::Provider(addr), Some(version)) => {
+            (VersionedSource::Provider(addr), Some(version)) => {
                 let available = AvailableVersions::default();
                 let exempt = is_current.then_some(version);
                 let candidates = VersionCandidates::new(self.root.source, addr, &available, exempt);
                 candidates.check_release(version).await
             }
-            (Package::Module(addr), _) => {
+            (VersionedSource::Module(addr), _) => {
                 let exempt = is_current.then_some(&release.version);
                 let resolver = self.root.module_resolver;
                 let blocked = resolver.check_release(addr, &release.version, exempt).await;
                 blocked.map_err(|error| module_versions_error(addr, error))
             }
-            (Package::Provider(_) | Package::Remote(_), _) => Ok(None),
+            (VersionedSource::Provider(_) | VersionedSource::Remote(_), _) => Ok(None),
         }
     }
 
@@ -195,7 +199,7 @@ impl<'p> PackagePolicy<'p> {
 
 /// The newest releases of `dependency`. Warns about newer ones that the policy blocks.
 pub(super) async fn newest_releases(
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     dependency: &Dependency,
 ) -> Result<NewestReleases, Diagnostic> {
     let policy = PackagePolicy::new(root, dependency);
@@ -214,7 +218,7 @@ pub(super) async fn newest_releases(
 }
 
 fn selected_release(selection: VersionSelection<Release>) -> Option<Release> {
-    match selection.into_versions(Warnings::Show) {
+    match selection.into_versions(WarningMode::Show) {
         Ok(mut releases) => releases.pop(),
         Err(blocked) => {
             tracing::warn!("{blocked}");
@@ -226,7 +230,7 @@ fn selected_release(selection: VersionSelection<Release>) -> Option<Release> {
 /// The platforms of `root` that a `new` release must have. It may lack those that the `current` one
 /// is not published for either, but not all.
 pub(super) async fn required_platforms(
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     addr: &ProviderAddr,
     current: &Release,
     new: &Release,
@@ -249,7 +253,7 @@ pub(super) async fn required_platforms(
 /// One of `platforms` for which a provider's `release` is not published. The list of versions is
 /// only informative, so the source is asked about each platform that it leaves out.
 pub(super) async fn missing_platform(
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     addr: &ProviderAddr,
     release: &Release,
     platforms: &BTreeSet<Platform>,

@@ -17,7 +17,7 @@ use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, FetchRules, RunContext};
 use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
 use provender_packages::provider::check_provider_release;
-use provender_packages::report::Warnings;
+use provender_packages::report::WarningMode;
 use provender_settings::ReleaseRules;
 
 use crate::exec::denied::{check_module, find_denied};
@@ -25,7 +25,7 @@ use crate::roots::{read_locks_leniently, root_requirements};
 
 /// The locked providers and the downloaded modules of a root module at one moment.
 #[derive(Debug, Default)]
-pub(super) struct Selections {
+pub(super) struct DependencySnapshot {
     pub(super) providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     /// By key, including the records that are not understood.
     pub(super) modules: BTreeMap<String, ModuleRecord>,
@@ -39,15 +39,15 @@ pub(super) enum StateUse {
 }
 
 /// The check of a root module after one call of the tool.
-pub struct Audit<'a> {
+pub struct PostRunAudit<'a> {
     pub(super) root: &'a RootModule,
     pub(super) module_lock: Option<&'a ModuleLock>,
     pub(super) state_use: StateUse,
-    pub(super) before: &'a Selections,
+    pub(super) before: &'a DependencySnapshot,
     /// What the tool has selected by itself.
-    pub(super) added: Selections,
+    pub(super) added: DependencySnapshot,
     /// The other selections, if the `deny` rules have to be applied to them.
-    pub(super) kept: Selections,
+    pub(super) kept: DependencySnapshot,
     /// Why some selections are unknown.
     pub(super) unreadable: Option<Diagnostic>,
 }
@@ -85,7 +85,7 @@ pub(super) fn recorded_source(
     })
 }
 
-impl Selections {
+impl DependencySnapshot {
     /// A file that cannot be read selects nothing, and its error is returned, too. Blocks.
     pub(super) fn read(root: &RootModule) -> (Self, Option<Diagnostic>) {
         let locks = read_locks_leniently(root);
@@ -145,7 +145,7 @@ impl Selections {
     }
 }
 
-impl Audit<'_> {
+impl PostRunAudit<'_> {
     /// The packages that break a rule, or whose age cannot be found out.
     ///
     /// Fails if the settings are invalid, or if there are `deny` rules and a file cannot be read.
@@ -227,7 +227,7 @@ impl Audit<'_> {
             return false;
         }
 
-        root_requirements(self.root, Warnings::Hide).is_ok_and(|required| {
+        root_requirements(self.root, WarningMode::Hide).is_ok_and(|required| {
             required.state_only.contains(addr)
                 || (required.has_unread_state && !required.is_known_to_require(addr))
         })

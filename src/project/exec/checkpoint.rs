@@ -7,47 +7,47 @@
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{self, RootedPath};
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::module::ModulesDir;
 use provender_packages::provider::ProvidersDir;
 
-use crate::exec::audit::{Audit, InstalledPackage, Selections, StateUse, Violation};
+use crate::exec::audit::{DependencySnapshot, InstalledPackage, PostRunAudit, StateUse, Violation};
 use crate::exec::lock_file_state::LockFileState;
 use crate::roots::read_locks;
 
 /// A root module after the shim's installation.
-pub struct Checkpoint {
+pub struct InstallCheckpoint {
     pub(super) root: RootModule,
     /// The lock file before the shim ran; `None` if it cannot be read, and so is not written.
     pub(super) original: Option<LockFileState>,
     /// The lock file after the shim ran, if that has changed it.
     pub(super) written: Option<LockFileState>,
     /// The directories of the providers that the shim has installed.
-    pub(super) installed: Vec<RootedPath>,
+    pub(super) installed: Vec<ConfinedPath>,
     /// `None` if there is neither a release policy nor a module lock.
-    pub(super) selections: Option<Selections>,
+    pub(super) selections: Option<DependencySnapshot>,
     pub(super) module_lock: Option<ModuleLock>,
     pub(super) state_use: StateUse,
     /// Whether the call is an `init` under `deny` rules, which also apply to what it has not added.
     pub(super) checks_kept_packages: bool,
 }
 
-impl Checkpoint {
+impl InstallCheckpoint {
     /// Whether anything has to be done after the tool.
     pub(super) fn is_needed(&self) -> bool {
         self.written.is_some() || self.selections.is_some()
     }
 
     /// What has to be checked after the tool has run, if anything. Blocks.
-    pub fn audit(&self) -> Option<Audit<'_>> {
+    pub fn audit(&self) -> Option<PostRunAudit<'_>> {
         let before = self.selections.as_ref()?;
 
-        let (after, unreadable) = Selections::read(&self.root);
+        let (after, unreadable) = DependencySnapshot::read(&self.root);
         let (added, kept) = after.split_added(before);
-        let kept = if self.checks_kept_packages { kept } else { Selections::default() };
+        let kept = if self.checks_kept_packages { kept } else { DependencySnapshot::default() };
 
         let is_needed = !added.is_empty() || !kept.is_empty() || unreadable.is_some();
-        is_needed.then(|| Audit {
+        is_needed.then(|| PostRunAudit {
             root: &self.root,
             module_lock: self.module_lock.as_ref(),
             state_use: self.state_use,

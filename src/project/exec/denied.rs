@@ -8,12 +8,12 @@ use provender_configuration::{RootModule, UnitSource};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
-use provender_packages::report::Warnings;
-use provender_settings::{ReleaseRules, UncertainSource};
+use provender_packages::report::WarningMode;
+use provender_settings::{PartlyKnownSource, ReleaseRules};
 
-use crate::exec::audit::{InstalledPackage, Selections, Violation, recorded_source};
+use crate::exec::audit::{DependencySnapshot, InstalledPackage, Violation, recorded_source};
 use crate::list::installed_versions;
-use crate::roots::{RootRequirements, installed_requirements, uncomputed_source_hint};
+use crate::roots::{ConfigRequirements, installed_requirements, uncomputed_source_hint};
 
 /// The errors that keep the tool from evaluating the configuration of `root`. Blocks.
 pub(super) fn denial_errors(root: &RootModule, rules: &ReleaseRules) -> Vec<Diagnostic> {
@@ -21,7 +21,7 @@ pub(super) fn denial_errors(root: &RootModule, rules: &ReleaseRules) -> Vec<Diag
         return Vec::new();
     }
 
-    let (selections, unreadable) = Selections::read(root);
+    let (selections, unreadable) = DependencySnapshot::read(root);
     let hint = "if nothing needs it any more, run `init`";
 
     let denied = find_denied(root, rules, &selections).into_iter();
@@ -32,7 +32,7 @@ pub(super) fn denial_errors(root: &RootModule, rules: &ReleaseRules) -> Vec<Diag
 pub(super) fn find_denied(
     root: &RootModule,
     rules: &ReleaseRules,
-    selections: &Selections,
+    selections: &DependencySnapshot,
 ) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (addr, lock) in &selections.providers {
@@ -44,7 +44,7 @@ pub(super) fn find_denied(
         }
     }
 
-    let required = LazyCell::new(|| installed_requirements(root, Warnings::Hide));
+    let required = LazyCell::new(|| installed_requirements(root, WarningMode::Hide));
     for (key, record) in &selections.modules {
         let source = recorded_source(record, root.tool, rules);
 
@@ -60,7 +60,7 @@ pub(super) fn find_denied(
 }
 
 /// Whether nothing uses the record `key`. The tools keep the records of removed calls.
-fn is_left_over(key: &str, required: &RootRequirements) -> bool {
+fn is_left_over(key: &str, required: &ConfigRequirements) -> bool {
     if key.parse::<CallKey>().is_err() {
         return required.unread.is_empty();
     }
@@ -90,7 +90,7 @@ pub(super) fn check_source_rules(
             let constraints: Option<ModuleConstraints> = version.and_then(|text| text.parse().ok());
             check_module(rules, Some(&source), exact.as_ref().or(locked), constraints.as_ref())
         }
-        UnitSource::Unknown => rules.check_uncertain(UncertainSource::Unknown).map_err(|error| {
+        UnitSource::Unknown => rules.check_uncertain(PartlyKnownSource::Unknown).map_err(|error| {
             error.context("cannot compute the unit's source").hint(uncomputed_source_hint(&unknown))
         }),
     }
@@ -104,11 +104,11 @@ pub(super) fn check_module(
     constraints: Option<&ModuleConstraints>,
 ) -> Result<(), Diagnostic> {
     match (source, version) {
-        (None, _) => rules.check_uncertain(UncertainSource::Unknown).map_err(|error| {
+        (None, _) => rules.check_uncertain(PartlyKnownSource::Unknown).map_err(|error| {
             error.context("its source is not understood").hint("write the source as a URL")
         }),
         (Some(ModuleSource::Registry(module)), None) => {
-            let versions = UncertainSource::Versions(&module.addr, constraints);
+            let versions = PartlyKnownSource::Versions(&module.addr, constraints);
             rules.check_uncertain(versions).map_err(|error| {
                 error
                     .context(format!("the version of `{}` is unknown", module.addr))

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
-use provender_foundation::fs::{self, RootedPath};
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_settings::{Environment, environment};
 
 use crate::exec::program::ToolProgram;
@@ -28,7 +28,7 @@ pub(super) fn write_shims(
         return Err(ExitCode::Local.error(message).hint("choose a new directory for the shims"));
     }
 
-    fs::create_dir_all(&RootedPath::new(dir).join(MARKER))?;
+    fs::create_dir_all(&ConfinedPath::new(dir).join(MARKER))?;
 
     let write = |tool: &ToolProgram| {
         let file = dir.join(tool.file_name());

@@ -4,37 +4,39 @@ use std::ffi::OsString;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
 use provender_configuration::{
-    ModuleWalk, PartKind, RootKind, RootModule, data_dir, find_backend_host,
+    ModuleWalk, RootModule, RootModuleKind, UnresolvedPartKind, data_dir, find_backend_host,
 };
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint, with_causes};
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::module::{
     ChangedFiles, ModulesDir, locked_versions_note, read_module_lock,
 };
 use provender_packages::provider::{LockMode, ProvidersDir};
-use provender_packages::report::{Action, Reporter, SilentReporter, Summary, Warnings, WriteMode};
+use provender_packages::report::{
+    Action, Reporter, SilentReporter, Summary, WarningMode, WriteMode,
+};
 use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
-use crate::exec::audit::{Selections, StateUse};
-use crate::exec::checkpoint::Checkpoint;
+use crate::exec::audit::{DependencySnapshot, StateUse};
+use crate::exec::checkpoint::InstallCheckpoint;
 use crate::exec::denied::denial_errors;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
 use crate::exec::gate::{CheckMode, check_modules};
 use crate::exec::implied_mirror::create_implied_mirror;
 use crate::exec::lock_file_state::LockFileState;
-use crate::exec::restrictions::Restriction;
-use crate::exec::source_lock::{SourceLock, accept_source_lock};
+use crate::exec::restrictions::DownloadRestriction;
+use crate::exec::source_lock::{WorkingCopyLockFile, accept_source_lock};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit::{find_unit, prepare_unit};
 use crate::exec::unit_source::UPDATE_HINT;
 use crate::exec::working_dir::WorkingDir;
 use crate::install::unlocked_modules_note;
 use crate::list::installed_versions;
-use crate::roots::{RootRequirements, Unread, read_locks, root_requirements};
+use crate::roots::{ConfigRequirements, UnresolvedConfig, read_locks, root_requirements};
 use crate::{
-    DependencyScope, InstallRequest, LockUpdate, RootContext, UnusedEntries, install_roots,
+    ConfiguredRoot, DependencyScope, InstallRequest, LockUpdate, UnusedEntries, install_roots,
 };
 
 /// What a shim does after the installation.
@@ -46,7 +48,7 @@ pub enum NextStep {
         /// A new value for `XDG_DATA_DIRS`.
         data_dirs: Option<String>,
         /// The state to check or restore after the tool has run.
-        checkpoint: Option<Box<Checkpoint>>,
+        checkpoint: Option<Box<InstallCheckpoint>>,
     },
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
@@ -76,7 +78,7 @@ struct InstallPass<'a> {
 
 /// Whether the tool has to download modules after a failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Modules {
+enum ModuleFallback {
     Done,
     Incomplete,
 }
@@ -105,7 +107,7 @@ pub async fn install_for_call(
 ) -> Result<NextStep, Diagnostic> {
     let unit = find_unit(context, dir).await;
     let source_lock =
-        SourceLock::restore(call, dir, unit.as_ref(), &data_dir(context.environment))?;
+        WorkingCopyLockFile::restore(call, dir, unit.as_ref(), &data_dir(context.environment))?;
 
     let mut step = Box::pin(prepare_call(context, call, dir, unit.as_ref(), progress)).await;
     let Some(source_lock) = source_lock else { return step };
@@ -162,7 +164,7 @@ async fn prepare_call(
     match parse_source(source, &dir.path, context.tool) {
         Ok(source) => copy_into(&installer.context, &source, &dir.path).await?,
         Err(error) => {
-            let step = installer.leave_to_tool(vec![error], Modules::Incomplete);
+            let step = installer.leave_to_tool(vec![error], ModuleFallback::Incomplete);
             return Ok(installer.with_checkpoint(step, installer.read_lock_file(), Vec::new()));
         }
     }
@@ -189,7 +191,7 @@ impl<'a> CallInstaller<'a> {
 
         let mut root = context.root_module(dir.path.clone(), context.tool_choice());
         // Terragrunt has already copied all files here, so its own files do not make this a unit.
-        root.kind = RootKind::Plain;
+        root.kind = RootModuleKind::Plain;
         if let Some(unit) = unit {
             root.lock_files.modules = unit.lock_files.modules.clone();
         }
@@ -210,7 +212,7 @@ impl<'a> CallInstaller<'a> {
         let mut installed = Vec::new();
         let step = match self.call.validate() {
             Ok(()) => self.run_passes(&mut installed).await?,
-            Err(error) => self.leave_to_tool(vec![error], Modules::Incomplete),
+            Err(error) => self.leave_to_tool(vec![error], ModuleFallback::Incomplete),
         };
 
         Ok(self.with_checkpoint(step, original, installed))
@@ -269,7 +271,7 @@ impl<'a> CallInstaller<'a> {
     fn mark_packages_used(&self) {
         let Some(cache) = self.context.existing_cache() else { return };
 
-        let (selections, _) = Selections::read(&self.root);
+        let (selections, _) = DependencySnapshot::read(&self.root);
         selections.mark_used(
             &cache,
             self.root.tool,
@@ -331,7 +333,7 @@ impl<'a> CallInstaller<'a> {
         &self,
         step: NextStep,
         original: Option<LockFileState>,
-        installed: Vec<RootedPath>,
+        installed: Vec<ConfinedPath>,
     ) -> NextStep {
         let NextStep::RunTool { args, data_dirs, .. } = step else { return step };
 
@@ -340,12 +342,12 @@ impl<'a> CallInstaller<'a> {
         let skips_state = !is_init
             || [self.call.switch("backend"), self.call.switch("cloud")].contains(&Some(false));
 
-        let checkpoint = Checkpoint {
+        let checkpoint = InstallCheckpoint {
             root: self.root.clone(),
             written: self.read_lock_file().filter(|now| original.as_ref() != Some(now)),
             original,
             installed,
-            selections: has_rules.then(|| Selections::read(&self.root).0),
+            selections: has_rules.then(|| DependencySnapshot::read(&self.root).0),
             module_lock: self.module_lock.clone(),
             state_use: if skips_state { StateUse::Skipped } else { StateUse::Read },
             checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
@@ -358,7 +360,7 @@ impl<'a> CallInstaller<'a> {
     }
 
     /// Adds the directories of the providers that it installs to `installed`.
-    async fn run_passes(&self, installed: &mut Vec<RootedPath>) -> Result<NextStep, Diagnostic> {
+    async fn run_passes(&self, installed: &mut Vec<ConfinedPath>) -> Result<NextStep, Diagnostic> {
         let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
 
         let mut packages = Vec::new();
@@ -391,23 +393,23 @@ impl<'a> CallInstaller<'a> {
         Ok(step)
     }
 
-    /// Stops if a part that is not understood would make the tool go around a [`Restriction`].
+    /// Stops if a part that is not understood would make the tool go around a [`DownloadRestriction`].
     fn after_success(&self) -> NextStep {
         let tool = self.context.tool;
-        let restriction = Restriction::from_settings(&self.context);
+        let restriction = DownloadRestriction::from_settings(&self.context);
         let mut args = self.tool_args();
         if restriction.is_none() && self.module_lock.is_none() && !self.call.upgrades() {
             return NextStep::run_tool(args);
         }
 
-        let Ok(required) = root_requirements(&self.root, Warnings::Hide) else {
+        let Ok(required) = root_requirements(&self.root, WarningMode::Hide) else {
             return NextStep::run_tool(args);
         };
         let unread = &required.unread;
 
         let mut locked_calls = self.module_lock.iter().flat_map(|lock| lock.calls.keys());
         if self.call.gets_modules() && locked_calls.any(|key| unread.is_in_unread_call(key)) {
-            return NextStep::Stop(vec![Restriction::ModuleLock.error(tool)]);
+            return NextStep::Stop(vec![DownloadRestriction::ModuleLock.error(tool)]);
         }
 
         if let Some(restriction) = restriction {
@@ -433,7 +435,7 @@ impl<'a> CallInstaller<'a> {
     }
 
     /// Whether the tool would select a provider for a part that is not understood.
-    fn leaves_providers(&self, required: &RootRequirements) -> bool {
+    fn leaves_providers(&self, required: &ConfigRequirements) -> bool {
         let unread = &required.unread;
         let locks = read_locks(&self.root).unwrap_or_default();
         let mut unlocked =
@@ -446,12 +448,12 @@ impl<'a> CallInstaller<'a> {
 
     /// Whether an earlier `init` has installed the downloads that are not understood. It has
     /// recorded them like modules, so `-get=false` keeps it from downloading.
-    fn has_tool_downloads(&self, unread: &Unread) -> bool {
+    fn has_tool_downloads(&self, unread: &UnresolvedConfig) -> bool {
         let tool = self.root.tool;
         let manifest = ModulesDir::for_root(&self.root).read_manifest(tool).unwrap_or_default();
         let records = manifest.all_records();
 
-        let blocks = unread.parts.iter().filter(|part| part.kind == PartKind::Download);
+        let blocks = unread.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
         let is_complete = manifest.foreign_keys().count() >= blocks.count()
             && unread.calls.iter().all(|key| records.contains_key(key));
 
@@ -505,7 +507,7 @@ impl<'a> CallInstaller<'a> {
 
     /// Whether a called module has never been installed, so that `init -get=false` fails.
     fn lacks_modules(&self) -> bool {
-        let required = root_requirements(&self.root, Warnings::Hide);
+        let required = root_requirements(&self.root, WarningMode::Hide);
         let manifest = ModulesDir::for_root(&self.root).read_manifest(self.root.tool);
         let (Ok(required), Ok(manifest)) = (required, manifest) else {
             return false;
@@ -528,7 +530,7 @@ impl<'a> CallInstaller<'a> {
         };
 
         let request = InstallRequest {
-            roots: vec![RootContext::new(&clients, self.root.clone())],
+            roots: vec![ConfiguredRoot::new(&clients, self.root.clone())],
             platform: Platform::current(),
             lock_mode: pass.lock_mode,
             lock_update: LockUpdate::LikeInit,
@@ -580,8 +582,8 @@ impl<'a> CallInstaller<'a> {
         }
 
         let modules = match pass.scope {
-            DependencyScope::Providers => Modules::Done,
-            DependencyScope::All | DependencyScope::Modules => Modules::Incomplete,
+            DependencyScope::Providers => ModuleFallback::Done,
+            DependencyScope::All | DependencyScope::Modules => ModuleFallback::Incomplete,
         };
         self.leave_to_tool(vec![error], modules)
     }
@@ -602,7 +604,7 @@ impl<'a> CallInstaller<'a> {
     fn after_failures(&self, summary: &Summary) -> NextStep {
         let mut errors: Vec<Diagnostic> = summary.errors().cloned().collect();
         let unevaluated =
-            root_requirements(&self.root, Warnings::Hide).map(|required| required.failures);
+            root_requirements(&self.root, WarningMode::Hide).map(|required| required.failures);
 
         let tool_may_succeed = |error: &Diagnostic| {
             matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
@@ -612,7 +614,9 @@ impl<'a> CallInstaller<'a> {
         if !errors.iter().all(tool_may_succeed) {
             return NextStep::Stop(errors);
         }
-        if let Some(restriction) = summary.modules.iter().find_map(Restriction::from_outcome) {
+        if let Some(restriction) =
+            summary.modules.iter().find_map(DownloadRestriction::from_outcome)
+        {
             errors.push(restriction.error(self.context.tool));
             return NextStep::Stop(errors);
         }
@@ -621,7 +625,7 @@ impl<'a> CallInstaller<'a> {
             && summary.modules.iter().all(|module| module.error.is_none());
         self.leave_to_tool(
             errors,
-            if has_all_modules { Modules::Done } else { Modules::Incomplete },
+            if has_all_modules { ModuleFallback::Done } else { ModuleFallback::Incomplete },
         )
     }
 
@@ -632,13 +636,13 @@ impl<'a> CallInstaller<'a> {
         })
     }
 
-    /// Lets the tool install the rest, unless that would leave a [`Restriction`] unchecked.
-    fn leave_to_tool(&self, mut errors: Vec<Diagnostic>, modules: Modules) -> NextStep {
+    /// Lets the tool install the rest, unless that would leave a [`DownloadRestriction`] unchecked.
+    fn leave_to_tool(&self, mut errors: Vec<Diagnostic>, modules: ModuleFallback) -> NextStep {
         let tool = self.context.tool;
-        let restriction = if self.module_lock.is_some() && modules == Modules::Incomplete {
-            Some(Restriction::ModuleLock)
+        let restriction = if self.module_lock.is_some() && modules == ModuleFallback::Incomplete {
+            Some(DownloadRestriction::ModuleLock)
         } else {
-            Restriction::from_settings(&self.context)
+            DownloadRestriction::from_settings(&self.context)
         };
         if let Some(restriction) = restriction {
             if errors.is_empty() || !errors.iter().all(Diagnostic::is_outdated_lock) {
@@ -657,7 +661,7 @@ impl<'a> CallInstaller<'a> {
         }
 
         let mut args = Vec::new();
-        if modules == Modules::Done && self.call.upgrades() {
+        if modules == ModuleFallback::Done && self.call.upgrades() {
             args.push(self.call.keep_modules_flag().into());
         }
         NextStep::run_tool(args)
@@ -707,11 +711,11 @@ impl<'a> CallInstaller<'a> {
     /// locked provider.
     fn leaves_upgrade_to_tool(&self) -> bool {
         let has_policy = self.context.policy().rules.can_block();
-        if has_policy || Restriction::from_settings(&self.context).is_some() {
+        if has_policy || DownloadRestriction::from_settings(&self.context).is_some() {
             return false;
         }
 
-        let required = root_requirements(&self.root, Warnings::Hide);
+        let required = root_requirements(&self.root, WarningMode::Hide);
         let (Ok(required), Ok(locks)) = (required, read_locks(&self.root)) else {
             return false;
         };

@@ -8,7 +8,7 @@ use std::os::unix::fs::symlink;
 use std::os::windows::fs::symlink_file as symlink;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::fs::{self, DiskError, Durability, RootedPath};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 
 /// What is at the path of a lock file.
@@ -38,7 +38,7 @@ impl LockFileState {
         let result = match self {
             Self::Missing => std::fs::remove_file(path),
             Self::File(bytes, permissions) => {
-                fs::write_atomically(&RootedPath::from_file(path), bytes, Durability::Synced)?;
+                fs::write_atomically(&ConfinedPath::from_file(path), bytes, Durability::Synced)?;
                 std::fs::set_permissions(path, permissions.clone())
             }
             Self::Symlink(target) => remove_if_exists(path).and_then(|()| symlink(target, path)),

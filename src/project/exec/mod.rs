@@ -36,8 +36,8 @@ mod unit;
 mod unit_source;
 mod working_dir;
 
-pub use audit::{Audit, Violation};
-pub use checkpoint::Checkpoint;
+pub use audit::{PostRunAudit, Violation};
+pub use checkpoint::InstallCheckpoint;
 pub use command::{ExecRequest, ShimFiles, create_shims, exec};
 pub use install::{NextStep, ShimProgress, install_for_call};
 pub use invocation::Invocation;

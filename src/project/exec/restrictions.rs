@@ -9,7 +9,7 @@ use provender_packages::report::ModuleOutcome;
 
 /// A rule that the tool would break by a download itself, so that a later check is too late.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Restriction {
+pub(super) enum DownloadRestriction {
     /// Promise 4.
     ModuleLock,
     /// Promise 4.
@@ -19,7 +19,7 @@ pub(super) enum Restriction {
     DenyRule,
 }
 
-impl Restriction {
+impl DownloadRestriction {
     /// The first restriction in the settings. These apply to modules and providers alike.
     pub(super) fn from_settings(context: &RunContext<'_>) -> Option<Self> {
         if context.installs_from_mirror() {

@@ -16,7 +16,7 @@ use provender_foundation::hash::PackageHash;
 use provender_packages::cache::NeededContent;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::{
-    CachedFetcher, LockedHashes, PackageSource, ProvidersDir, check_provider_release,
+    CachedProviderFetcher, LockedHashes, PackageSource, ProvidersDir, check_provider_release,
 };
 use provender_packages::report::{SilentReporter, WriteMode};
 
@@ -30,13 +30,13 @@ use crate::roots::{has_entry, read_locks_leniently, write_if_changed};
 const HIDDEN_NAME: &str = ".terraform.lock.hcl.unchecked";
 
 /// The lock file in a working copy, which does not come from the unit.
-pub(super) struct SourceLock {
+pub(super) struct WorkingCopyLockFile {
     path: PathBuf,
     /// Whether the working copy had providers before this call. The download may have brought them.
     had_providers: bool,
 }
 
-impl SourceLock {
+impl WorkingCopyLockFile {
     /// Finds the file that Terragrunt would copy into `unit` after `call`, and restores it if it is
     /// hidden. Blocks.
     pub(super) fn restore(
@@ -82,13 +82,15 @@ impl SourceLock {
 pub(super) async fn accept_source_lock(
     context: &RunContext<'_>,
     root: &RootModule,
-    source_lock: &SourceLock,
+    source_lock: &WorkingCopyLockFile,
 ) -> Result<(), Diagnostic> {
     let clients = context.clients(FetchRules::INSTALL)?;
     let source = &*clients.source;
     let cache = context.writable_cache();
-    let fetcher =
-        CachedFetcher { source, fetcher: &clients.fetcher(&SilentReporter, cache.as_ref()) };
+    let fetcher = CachedProviderFetcher {
+        source,
+        fetcher: &clients.fetcher(&SilentReporter, cache.as_ref()),
+    };
     let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
 
     let mut accepted = Locks::default();

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{
-    Flag, ParsedFlags, data_dir, has_unit_file, parse_flags, split_words,
+    InitFlag, ParsedFlags, data_dir, has_unit_file, parse_flags, split_words,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_settings::{Environment, environment};
@@ -113,7 +113,8 @@ impl ToolCall {
 
         let parsed =
             parse_flags(options.iter().filter(|arg| !arg.is_empty()).chain(&words).cloned());
-        let is_help = |flag: &Flag| matches!(flag.name.as_str(), "h" | "help" | "v" | "version");
+        let is_help =
+            |flag: &InitFlag| matches!(flag.name.as_str(), "h" | "help" | "v" | "version");
         if parsed.flags.iter().any(is_help) {
             return None;
         }
@@ -164,7 +165,7 @@ impl ToolCall {
         [flags, added, rest].concat()
     }
 
-    fn flag(&self, name: &str) -> Option<&Flag> {
+    fn flag(&self, name: &str) -> Option<&InitFlag> {
         self.parsed.flags.iter().rfind(|flag| flag.name == name)
     }
 

@@ -4,7 +4,7 @@ use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, has_unit_file};
 use provender_foundation::diagnostic::{Diagnostic, Suggestion, UserDisplay, hint};
 use provender_packages::context::RunContext;
-use provender_packages::report::{Warnings, WriteMode};
+use provender_packages::report::{WarningMode, WriteMode};
 use provender_settings::home_dir;
 
 use crate::exec::gate::CheckMode;
@@ -37,7 +37,8 @@ pub(super) async fn prepare_unit(
     check_generating_stacks(context, std::slice::from_ref(&unit.dir), SearchMode::Lenient)?;
 
     // Terragrunt runs `init` before the other commands, so only `init` suggests locking a source.
-    let warnings = if call.command == ToolCommand::Run { Warnings::Hide } else { Warnings::Show };
+    let warnings =
+        if call.command == ToolCommand::Run { WarningMode::Hide } else { WarningMode::Show };
     if let Some(downloaded) = &dir.downloaded {
         let add_hint = |error: Diagnostic| match call.check_mode {
             CheckMode::SavedPlan => error.hint("then make the plan again"),

@@ -28,7 +28,7 @@ pub struct HashOwners {
     version: Version,
     /// The platforms to search first, in this order.
     likely: Vec<Platform>,
-    packages: BTreeMap<Platform, Candidate>,
+    packages: BTreeMap<Platform, CandidatePackage>,
     /// The hashes that are published for the release as a whole.
     listed: BTreeSet<PackageHash>,
     /// Whether the source's list of platforms was requested.
@@ -40,7 +40,7 @@ pub struct HashOwners {
 
 /// A package that may own locked hashes.
 #[derive(Debug, Default)]
-struct Candidate {
+struct CandidatePackage {
     hashes: BTreeSet<PackageHash>,
     /// Whether `hashes` has the hash of its contents.
     is_hashed: bool,
@@ -171,7 +171,7 @@ impl HashOwners {
     }
 
     pub(crate) fn owner(&self, hash: &PackageHash) -> HashOwner {
-        let is_owner = |package: &Candidate| package.hashes.contains(hash);
+        let is_owner = |package: &CandidatePackage| package.hashes.contains(hash);
         if self.listed.contains(hash) || self.packages.values().any(is_owner) {
             return HashOwner::Release;
         }
@@ -248,7 +248,7 @@ impl HashOwners {
     }
 
     /// The platforms whose packages meet `condition`, the likely ones first.
-    fn select(&self, condition: impl Fn(&Candidate) -> bool) -> Vec<Platform> {
+    fn select(&self, condition: impl Fn(&CandidatePackage) -> bool) -> Vec<Platform> {
         let selected = self.packages.iter().filter(|(_, package)| condition(package));
         let mut platforms: Vec<_> = selected.map(|(platform, _)| platform.clone()).collect();
 
@@ -258,7 +258,7 @@ impl HashOwners {
         platforms
     }
 
-    fn candidate(&mut self, platform: &Platform) -> &mut Candidate {
+    fn candidate(&mut self, platform: &Platform) -> &mut CandidatePackage {
         self.packages.entry(platform.clone()).or_default()
     }
 }

@@ -8,7 +8,9 @@ use provender_foundation::address::{PackageId, Platform, parse_packed_name};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::verify::PackageExpectation;
-use provender_packages::provider::{CachedFetcher, PackageError, PackageMeta, ProviderFetcher};
+use provender_packages::provider::{
+    CachedProviderFetcher, PackageError, PackageMeta, ProviderDownloader,
+};
 use provender_packages::report::package_error;
 use provender_protocols::signature::Shasums;
 
@@ -18,7 +20,7 @@ impl HashOwners {
     /// Like [`Self::compare`], but searches until the result is known or no package is left.
     pub async fn search_and_compare(
         &mut self,
-        source: CachedFetcher<'_>,
+        source: CachedProviderFetcher<'_>,
         platform: &Platform,
         hashes: &[PackageHash],
         locked: &[PackageHash],
@@ -34,7 +36,11 @@ impl HashOwners {
     }
 
     /// Requests metadata until the `locked` hashes of archives are found. Downloads no package.
-    pub async fn read_checksums(&mut self, source: CachedFetcher<'_>, locked: &[PackageHash]) {
+    pub async fn read_checksums(
+        &mut self,
+        source: CachedProviderFetcher<'_>,
+        locked: &[PackageHash],
+    ) {
         while self.unowned(locked).iter().any(|hash| hash.scheme() == HashScheme::Zh) {
             self.list_platforms(source).await;
 
@@ -46,7 +52,7 @@ impl HashOwners {
     /// Hashes packages until `is_done`, or until none is left.
     pub async fn search(
         &mut self,
-        source: CachedFetcher<'_>,
+        source: CachedProviderFetcher<'_>,
         hash: impl AsyncFn(&PackageMeta) -> Result<Vec<PackageHash>, PackageError>,
         is_done: impl Fn(&Self) -> bool,
     ) {
@@ -102,7 +108,7 @@ impl HashOwners {
     }
 
     /// Adds the platforms that the source lists, or the likely ones if it lists none.
-    async fn list_platforms(&mut self, source: CachedFetcher<'_>) {
+    async fn list_platforms(&mut self, source: CachedProviderFetcher<'_>) {
         if std::mem::replace(&mut self.has_platforms, true) {
             return;
         }
@@ -137,7 +143,7 @@ impl HashOwners {
 
     async fn request_metadata(
         &mut self,
-        CachedFetcher { source, fetcher }: CachedFetcher<'_>,
+        CachedProviderFetcher { source, fetcher }: CachedProviderFetcher<'_>,
         platform: &Platform,
     ) -> Option<PackageMeta> {
         let id = self.id(platform);
@@ -175,7 +181,7 @@ impl HashOwners {
 /// enough.
 pub(crate) fn check_metadata(
     meta: &PackageMeta,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
 ) -> Result<(), PackageError> {
     let PackageExpectation::Registry(registry) = meta.expectation() else {
         return Ok(());

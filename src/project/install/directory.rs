@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use provender_foundation::address::{PackageId, Platform, ProviderRequest};
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::cache::NeededContent;
 use provender_packages::provider::{
-    CachedFetcher, LockedHashes, Necessity, PackageError, PackageSource, PlatformChoice, Prepared,
-    ProviderFetcher, ProviderRequirement, ProvidersDir, VersionChoice, WorkerSlot, resolve,
-    run_largest_first,
+    CachedProviderFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, PreparedWork,
+    ProviderDownloader, ProviderRequirement, ProvidersDir, RequirementKind, VersionChoice,
+    WorkerSlot, resolve, run_largest_first,
 };
 use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
 use provender_protocols::http::SpecifiedBy;
@@ -33,7 +33,7 @@ pub(crate) struct InstallDirRequest {
 /// directory is untrusted.
 pub(crate) async fn install_into_directory(
     source: &dyn PackageSource,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     request: &InstallDirRequest,
 ) -> Summary {
     let requirement = |request: &ProviderRequest| ProviderRequirement {
@@ -44,16 +44,16 @@ pub(crate) async fn install_into_directory(
         locked: Vec::new(),
         by: None,
         host_by: SpecifiedBy::User,
-        necessity: Necessity::Required,
+        necessity: RequirementKind::Required,
     };
     let requirements: Vec<ProviderRequirement> = request.requests.iter().map(requirement).collect();
     let platforms = PlatformChoice::Listed(request.platforms.clone());
     let prereleases = Prereleases::ExactOnly;
     let resolution = resolve(source, &requirements, &platforms, prereleases, request.jobs).await;
 
-    let providers_dir = ProvidersDir::for_mirror(RootedPath::new(&request.dir));
+    let providers_dir = ProvidersDir::for_mirror(ConfinedPath::new(&request.dir));
     let installer = ProviderInstaller {
-        cached_fetcher: CachedFetcher { source, fetcher },
+        cached_fetcher: CachedProviderFetcher { source, fetcher },
         providers_dir: &providers_dir,
         // A mirror must not depend on a directory that its user can empty at any time.
         plugin_cache: None,
@@ -69,9 +69,9 @@ pub(crate) async fn install_into_directory(
     let installer = &installer;
     let prepare = |id: PackageId| async move {
         match prepare(installer, &id).await {
-            Ok(Prepared::Done(outcome)) => Prepared::Done(finished(outcome)),
+            Ok(PreparedWork::Done(outcome)) => PreparedWork::Done(finished(outcome)),
             Ok(work) => work,
-            Err(failure) => Prepared::Done(failed(id, failure)),
+            Err(failure) => PreparedWork::Done(failed(id, failure)),
         }
     };
     let work = |job: InstallJob, slot: WorkerSlot| async move {
@@ -94,15 +94,15 @@ pub(crate) async fn install_into_directory(
 async fn prepare(
     installer: &ProviderInstaller<'_>,
     id: &PackageId,
-) -> Result<Prepared<InstallJob, PackageOutcome>, PackageError> {
+) -> Result<PreparedWork<InstallJob, PackageOutcome>, PackageError> {
     if is_verified(installer, id).await? {
         let kept = PackageOutcome::new(id.clone(), Action::Kept, None, None);
-        return Ok(Prepared::Done(kept));
+        return Ok(PreparedWork::Done(kept));
     }
 
     let job = installer.prepare(id.clone(), LockedHashes::Unlocked).await?;
     let meta = job.meta.as_ref();
-    Ok(Prepared::Work {
+    Ok(PreparedWork::Work {
         size: meta.map_or(0, |meta| installer.cached_fetcher.fetcher.estimated_size(meta)),
         work: job,
     })

@@ -10,18 +10,18 @@ use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::{CacheError, NeededContent};
 use provender_packages::provider::verify::{PublishedHashes, UnpackedPackage};
 use provender_packages::provider::{
-    AcquiredPackage, CachedFetcher, LocatedPackage, LockedHashes, PackageError, PackageLocation,
-    PackageMeta, PluginCache, ProvidersDir, SourceTrust, StagedPackage, UnpackMode, WorkerSlot,
-    tolerate_cache_error,
+    CachedProviderFetcher, FetchedProviderPackage, LocatedPackage, LockedHashes, PackageError,
+    PackageLocation, PackageMeta, PluginCache, ProvidersDir, SourceTrust, StagedPackage,
+    UnpackMode, WorkerSlot, tolerate_cache_error,
 };
-use provender_packages::report::Stage;
+use provender_packages::report::PackageStage;
 use provender_protocols::signature::Verdict;
 
 use crate::install::plugin_cache;
 
 /// Installs packages into one directory.
 pub(crate) struct ProviderInstaller<'a> {
-    pub(crate) cached_fetcher: CachedFetcher<'a>,
+    pub(crate) cached_fetcher: CachedProviderFetcher<'a>,
     pub(crate) providers_dir: &'a ProvidersDir,
     /// Where the packages themselves are stored, if the user shares them between root modules.
     pub(crate) plugin_cache: Option<&'a PluginCache>,
@@ -110,13 +110,13 @@ impl ProviderInstaller<'_> {
 
     async fn install_archive(
         &self,
-        acquired: AcquiredPackage,
+        acquired: FetchedProviderPackage,
         locked_hashes: LockedHashes<'_>,
     ) -> Result<InstalledProvider, PackageError> {
         let fetcher = self.cached_fetcher.fetcher;
         let package = Arc::clone(&acquired.package);
         let published = acquired.published.clone();
-        fetcher.reporter.on_stage(package.id(), Stage::Unpacking);
+        fetcher.reporter.on_stage(package.id(), PackageStage::Unpacking);
 
         let check = |h1: &PackageHash| {
             let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default())?;
@@ -191,9 +191,9 @@ impl ProviderInstaller<'_> {
 /// fails, this stages the package from the archive.
 fn stage(
     providers_dir: &ProvidersDir,
-    mut acquired: AcquiredPackage,
+    mut acquired: FetchedProviderPackage,
 ) -> Result<StagedPackage, CacheError> {
-    let AcquiredPackage { package, published, recorded, file, entry, .. } = &mut acquired;
+    let FetchedProviderPackage { package, published, recorded, file, entry, .. } = &mut acquired;
     let Some(entry) = entry else { return providers_dir.stage(package) };
 
     let had_file = file.is_some();

@@ -11,17 +11,17 @@ use provender_foundation::fs;
 use provender_foundation::hash::HashScheme;
 use provender_foundation::version::Prereleases;
 use provender_packages::module::is_tracked_file;
-use provender_packages::provider::{LockMode, ProviderFetcher};
+use provender_packages::provider::{LockMode, ProviderDownloader};
 use provender_packages::report::{Summary, WriteMode};
 
 use crate::install::request::InstallRequest;
-use crate::install::root_install::{RootInstall, difference};
+use crate::install::root_install::{PendingInstall, difference};
 use crate::lock::{
     LockOptions, LockedPlatforms, NeededPackages, apply_module_changes, hash_packages,
     needed_packages,
 };
-use crate::resolve::{LockDiff, Pins, RejectedVersions};
-use crate::roots::{DependencyScope, RootContext, RootState};
+use crate::resolve::{LockDiff, RejectedVersions, VersionOverrides};
+use crate::roots::{ConfiguredRoot, DependencyScope, LockingState};
 
 /// Whose rules an installation follows when it changes lock files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,7 +35,7 @@ pub enum LockUpdate {
 impl LockUpdate {
     /// The rules for one root module of `request`. Terragrunt or HCP Terraform installs a unit or a
     /// stack later, and other checkouts lack an untracked override file.
-    pub(super) async fn for_root(request: &InstallRequest<'_>, root: &RootContext<'_>) -> Self {
+    pub(super) async fn for_root(request: &InstallRequest<'_>, root: &ConfiguredRoot<'_>) -> Self {
         let follows_init = request.lock_update == Self::LikeInit
             || request.lock_mode == LockMode::Locked
             || root.module.is_cache_only()
@@ -45,18 +45,19 @@ impl LockUpdate {
     }
 
     /// The locked versions that a resolution has to keep.
-    pub(super) fn pins(self, lock_mode: LockMode) -> Pins {
+    pub(super) fn pins(self, lock_mode: LockMode) -> VersionOverrides {
         match (lock_mode, self) {
-            (LockMode::Upgrade, _) => Pins::none(),
-            (_, Self::LikeInit) => Pins::default(),
-            (_, Self::LikeLock) => {
-                Pins { rejected_versions: RejectedVersions::Raise, ..Pins::default() }
-            }
+            (LockMode::Upgrade, _) => VersionOverrides::none(),
+            (_, Self::LikeInit) => VersionOverrides::default(),
+            (_, Self::LikeLock) => VersionOverrides {
+                rejected_versions: RejectedVersions::Raise,
+                ..VersionOverrides::default()
+            },
         }
     }
 }
 
-async fn has_untracked_override(root: &RootContext<'_>) -> bool {
+async fn has_untracked_override(root: &ConfiguredRoot<'_>) -> bool {
     let RootModule { dir, repository, .. } = &root.module;
     let git = &root.module_resolver.getter.git;
 
@@ -78,8 +79,8 @@ pub(super) struct OtherPlatforms<'a> {
 
 impl<'a> OtherPlatforms<'a> {
     pub(super) async fn find(
-        installs: &[&'a RootInstall<'a>],
-        fetcher: &ProviderFetcher<'_>,
+        installs: &[&'a PendingInstall<'a>],
+        fetcher: &ProviderDownloader<'_>,
         request: &InstallRequest<'_>,
     ) -> Self {
         let options = LockOptions {
@@ -116,8 +117,8 @@ impl<'a> OtherPlatforms<'a> {
     /// Adds the hashes to the new entries, and writes the lock files that have waited for them.
     pub(super) async fn hash(
         mut self,
-        installs: &[&RootInstall<'_>],
-        fetcher: &ProviderFetcher<'_>,
+        installs: &[&PendingInstall<'_>],
+        fetcher: &ProviderDownloader<'_>,
     ) {
         let mut waiting = installs.to_vec();
         waiting.retain(|install| install.state.has_pending_packages());
@@ -132,7 +133,7 @@ impl<'a> OtherPlatforms<'a> {
 }
 
 /// Writes the changes of `diff` to the module lock, unless anything in the root module has failed.
-pub(super) async fn update_module_lock(state: &RootState<'_>, diff: &LockDiff) {
+pub(super) async fn update_module_lock(state: &LockingState<'_>, diff: &LockDiff) {
     if diff.modules.is_empty() || state.has_errors() {
         return;
     }
@@ -153,7 +154,7 @@ pub(super) async fn update_module_lock(state: &RootState<'_>, diff: &LockDiff) {
 }
 
 /// Whether `lock` would add to `locks`, as far as that is known without a request.
-pub(super) fn is_incomplete(state: &RootState<'_>, locks: &Locks) -> bool {
+pub(super) fn is_incomplete(state: &LockingState<'_>, locks: &Locks) -> bool {
     let required = &state.resolved.required().requirements;
     let are_all_locked = required.iter().all(|(addr, constraints)| {
         let lock = locks.providers.get(addr);

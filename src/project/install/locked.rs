@@ -4,12 +4,12 @@ use provender_foundation::diagnostic::{Diagnostic, Hint};
 use provender_packages::report::{Reporter, Summary, outdated_lock_error, update_locks_hint};
 
 use crate::resolve::{LockDiff, ResolvedRoot, UnusedEntries, contradiction_error, lock_again};
-use crate::roots::RootContext;
+use crate::roots::ConfiguredRoot;
 
 /// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
 /// for its modules, in which the calls that are not locked have failed already.
 pub(super) fn ensure_locks_current(
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     resolved: &ResolvedRoot,
     modules: &Summary,
     unused: UnusedEntries,

@@ -10,21 +10,21 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{
     InstalledModules, ModuleInstaller, ModulesTarget, ScratchDir, find_lock_gap, install_modules,
 };
-use provender_packages::provider::{LockMode, ProviderFetcher};
+use provender_packages::provider::{LockMode, ProviderDownloader};
 use provender_packages::report::SilentReporter;
 
 use crate::install::lock_update::LockUpdate;
 use crate::install::request::InstallRequest;
 use crate::resolve::{
-    Batch, LockDiff, ModuleFiles, ResolveOptions, ResolvedCall, ResolvedRoot, Resolver, RootFiles,
-    RootLocks, UnusedEntries,
+    Batch, LoadedLocks, LockDiff, ModuleFiles, ParsedRoot, ResolveOptions, ResolvedCall,
+    ResolvedRoot, Resolver, UnusedEntries,
 };
-use crate::roots::{DependencyScope, RootContext, SourceId};
+use crate::roots::{ConfiguredRoot, DependencyScope, SourceId};
 
 /// A root module after its modules have been installed.
-pub(super) struct RootModules {
+pub(super) struct RootWithModules {
     /// The lock files as they are on disk.
-    pub(super) locks: RootLocks,
+    pub(super) locks: LoadedLocks,
     pub(super) lock_update: LockUpdate,
     /// The calls that get new entries in the module lock.
     pub(super) relocked: BTreeMap<CallKey, ResolvedCall>,
@@ -44,17 +44,17 @@ pub(super) struct BatchInstaller<'a> {
 }
 
 /// A root module whose modules are installed next.
-struct PendingRoot<'a> {
-    context: &'a RootContext<'a>,
+struct RootAwaitingModules<'a> {
+    context: &'a ConfiguredRoot<'a>,
     /// Its data directory receives the modules.
     module: Cow<'a, RootModule>,
     walk: Option<ModuleWalk>,
     /// The module lock to install, if it replaces the one on disk.
     new_lock: Option<ModuleLock>,
-    result: RootModules,
+    result: RootWithModules,
 }
 
-impl PendingRoot<'_> {
+impl RootAwaitingModules<'_> {
     /// Whether the root module has a module lock in which this run selects packages again.
     fn needs_resolution(&mut self, lock_mode: LockMode) -> bool {
         let (Some(walk), Some(lock)) = (&mut self.walk, &self.result.locks.modules) else {
@@ -83,7 +83,10 @@ impl PendingRoot<'_> {
 }
 
 impl<'a> BatchInstaller<'a> {
-    pub(super) fn new(fetcher: &'a ProviderFetcher<'_>, request: &'a InstallRequest<'_>) -> Self {
+    pub(super) fn new(
+        fetcher: &'a ProviderDownloader<'_>,
+        request: &'a InstallRequest<'_>,
+    ) -> Self {
         let mut installers = BTreeMap::new();
         for root in &request.roots {
             installers.entry(root.source_id).or_insert_with(|| {
@@ -115,8 +118,8 @@ impl<'a> BatchInstaller<'a> {
     /// Returns one result for each root module, in their order.
     pub(super) async fn install(
         &self,
-        batch: Batch<'_, RootContext<'_>>,
-    ) -> Vec<Result<RootModules, Diagnostic>> {
+        batch: Batch<'_, ConfiguredRoot<'_>>,
+    ) -> Vec<Result<RootWithModules, Diagnostic>> {
         let mut roots = Vec::new();
         for (root, files) in batch {
             roots.push(self.prepare(root, files).await);
@@ -150,7 +153,10 @@ impl<'a> BatchInstaller<'a> {
     }
 
     /// Resolves the calls whose lock entries change, as `lock` does. Writes nothing.
-    async fn resolve_changed_calls(&self, roots: &mut [Result<PendingRoot<'_>, Diagnostic>]) {
+    async fn resolve_changed_calls(
+        &self,
+        roots: &mut [Result<RootAwaitingModules<'_>, Diagnostic>],
+    ) {
         let lock_mode = self.request.lock_mode;
         let pins = LockUpdate::LikeLock.pins(lock_mode);
 
@@ -180,10 +186,10 @@ impl<'a> BatchInstaller<'a> {
 
     async fn prepare<'r>(
         &self,
-        root: &'r RootContext<'_>,
-        files: Result<RootFiles, Diagnostic>,
-    ) -> Result<PendingRoot<'r>, Diagnostic> {
-        let RootFiles { walk, locks } = files?;
+        root: &'r ConfiguredRoot<'_>,
+        files: Result<ParsedRoot, Diagnostic>,
+    ) -> Result<RootAwaitingModules<'r>, Diagnostic> {
+        let ParsedRoot { walk, locks } = files?;
 
         // Installing a unit's modules elsewhere checks them, and adds them to the cache.
         let mut module = Cow::Borrowed(&root.module);
@@ -192,7 +198,8 @@ impl<'a> BatchInstaller<'a> {
         }
 
         let lock_update = LockUpdate::for_root(self.request, root).await;
-        let result = RootModules { locks, lock_update, relocked: BTreeMap::new(), installed: None };
-        Ok(PendingRoot { context: root, module, walk, new_lock: None, result })
+        let result =
+            RootWithModules { locks, lock_update, relocked: BTreeMap::new(), installed: None };
+        Ok(RootAwaitingModules { context: root, module, walk, new_lock: None, result })
     }
 }

@@ -17,23 +17,23 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::provider::{
-    PackageError, PackageMeta, Prepared, ProviderFetcher, WorkerSlot, run_largest_first,
+    PackageError, PackageMeta, PreparedWork, ProviderDownloader, WorkerSlot, run_largest_first,
 };
 use provender_packages::report::{WriteMode, package_error, package_span};
 
 use crate::install::plan::ProviderPlan;
 use crate::install::provider::RequiredProvider;
-use crate::install::root_install::RootInstall;
+use crate::install::root_install::PendingInstall;
 use crate::roots::SourceId;
 
 /// The packages, each with the root modules that need it, in their order.
-pub(crate) type InstallResolution<'a> = BTreeMap<PackageId, Vec<&'a RootInstall<'a>>>;
+pub(crate) type InstallResolution<'a> = BTreeMap<PackageId, Vec<&'a PendingInstall<'a>>>;
 
 /// Installs all packages in the root modules `roots`, `jobs` at a time.
 pub(crate) async fn install_packages<'a>(
-    roots: &[&'a RootInstall<'a>],
+    roots: &[&'a PendingInstall<'a>],
     resolution: InstallResolution<'a>,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     jobs: usize,
 ) {
     fetcher.reporter.on_plan(resolution.values().map(Vec::len).sum());
@@ -57,7 +57,7 @@ pub(crate) async fn install_packages<'a>(
 /// A package that is missing in some root modules.
 struct MissingPackage<'a> {
     id: PackageId,
-    missing: Vec<(&'a RootInstall<'a>, ProviderPlan)>,
+    missing: Vec<(&'a PendingInstall<'a>, ProviderPlan)>,
     /// The source's description of the package, if the first root module in `missing` downloads it.
     meta: Option<Result<PackageMeta, PackageError>>,
 }
@@ -70,7 +70,7 @@ impl FailuresBySource {
     /// Returns the error for a failure, and records it if the other root modules would fail, too.
     fn record(
         &mut self,
-        root: &RootInstall<'_>,
+        root: &PendingInstall<'_>,
         id: &PackageId,
         failure: PackageError,
     ) -> Diagnostic {
@@ -85,7 +85,7 @@ impl FailuresBySource {
 
 /// The state that all package tasks share.
 struct InstallRun<'a> {
-    fetcher: &'a ProviderFetcher<'a>,
+    fetcher: &'a ProviderDownloader<'a>,
     /// Limits how many installed packages are checked at once.
     check_permits: Semaphore,
     /// A cache for this run only.
@@ -100,8 +100,8 @@ impl InstallRun<'_> {
     async fn prepare<'s>(
         &self,
         id: PackageId,
-        roots: Vec<&'s RootInstall<'s>>,
-    ) -> Prepared<MissingPackage<'s>, ()> {
+        roots: Vec<&'s PendingInstall<'s>>,
+    ) -> PreparedWork<MissingPackage<'s>, ()> {
         let checks = roots.into_iter().map(async |root| (root, self.plan(root, &id).await));
         let mut missing = Vec::new();
         for (root, plan) in join_all(checks).await {
@@ -116,7 +116,7 @@ impl InstallRun<'_> {
         }
 
         let meta = match missing.first() {
-            None => return Prepared::Done(()),
+            None => return PreparedWork::Done(()),
             Some((root, ProviderPlan::Download)) => {
                 Some(root.state.root.source.package_meta(&id).await.map_err(PackageError::from))
             }
@@ -126,14 +126,14 @@ impl InstallRun<'_> {
             Some(Ok(meta)) => self.fetcher.estimated_size(meta),
             Some(Err(_)) | None => 0,
         };
-        Prepared::Work { size, work: MissingPackage { id, missing, meta } }
+        PreparedWork::Work { size, work: MissingPackage { id, missing, meta } }
     }
 
     /// Makes the plan for a package in `root`. Applies the plan at once if it needs no worker, and
     /// returns it otherwise.
     async fn plan(
         &self,
-        root: &RootInstall<'_>,
+        root: &PendingInstall<'_>,
         id: &PackageId,
     ) -> Result<Option<ProviderPlan>, PackageError> {
         let _permit = self.check_permits.acquire().await;
@@ -151,7 +151,7 @@ impl InstallRun<'_> {
 
     /// Obtains the package and installs it wherever it is missing.
     async fn install(&self, package: MissingPackage<'_>, slot: WorkerSlot) {
-        let fetcher = ProviderFetcher {
+        let fetcher = ProviderDownloader {
             cache: self.cache_for(package.missing.len()).await,
             sizes: self.fetcher.sizes.clone(),
             ..*self.fetcher

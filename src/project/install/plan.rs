@@ -6,7 +6,7 @@ use crate::install::plugin_cache::PluginCacheEntry;
 /// Where a package is on this machine. Each field costs disk reads, so the observation ends with
 /// the first copy that it finds.
 #[derive(Debug, Default)]
-pub(super) struct Observation {
+pub(super) struct LocalAvailability {
     /// Whether the destination has the files that the lock file requires.
     pub(super) is_installed: bool,
     /// The entry in the tools' plugin cache, if the tools would use it.
@@ -28,12 +28,12 @@ pub(super) enum ProviderPlan {
 }
 
 impl ProviderPlan {
-    pub(super) fn new(observation: Observation) -> Self {
+    pub(super) fn new(observation: LocalAvailability) -> Self {
         match observation {
-            Observation { is_installed: true, .. } => Self::Keep,
-            Observation { plugin_cache_entry: Some(entry), .. } => Self::Link(entry),
-            Observation { is_cached: true, .. } => Self::FromCache,
-            Observation { .. } => Self::Download,
+            LocalAvailability { is_installed: true, .. } => Self::Keep,
+            LocalAvailability { plugin_cache_entry: Some(entry), .. } => Self::Link(entry),
+            LocalAvailability { is_cached: true, .. } => Self::FromCache,
+            LocalAvailability { .. } => Self::Download,
         }
     }
 }
@@ -52,7 +52,7 @@ mod tests {
             (false, None, true, ProviderPlan::FromCache),
             (false, None, false, ProviderPlan::Download),
         ] {
-            let observation = Observation { is_installed, plugin_cache_entry, is_cached };
+            let observation = LocalAvailability { is_installed, plugin_cache_entry, is_cached };
             assert_eq!(ProviderPlan::new(observation), expected);
         }
     }

@@ -9,8 +9,8 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{poll_until_ready, run_blocking, run_cpu_bound};
 use provender_packages::cache::{CacheError, PackageCache};
 use provender_packages::provider::{
-    AcquiredPackage, LockedHashes, PackageError, PluginCache, PluginCacheLock, ProviderFetcher,
-    ProvidersDir, UnlockedEntryPolicy, warn_cache_unusable,
+    FetchedProviderPackage, LockedHashes, PackageError, PluginCache, PluginCacheLock,
+    ProviderDownloader, ProvidersDir, UnlockedEntryPolicy, warn_cache_unusable,
 };
 use provender_packages::report::WriteMode;
 use provender_protocols::signature::Verdict;
@@ -33,7 +33,7 @@ pub(super) async fn find_entry(
     cache: Option<&PluginCache>,
     id: &PackageId,
     locked_hashes: LockedHashes<'_>,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     write_mode: WriteMode,
 ) -> Option<PluginCacheEntry> {
     let cache = cache?.clone();
@@ -80,8 +80,8 @@ pub(super) async fn link(
 pub(crate) async fn install(
     cache: &PluginCache,
     providers_dir: &ProvidersDir,
-    acquired: &AcquiredPackage,
-    fetcher: &ProviderFetcher<'_>,
+    acquired: &FetchedProviderPackage,
+    fetcher: &ProviderDownloader<'_>,
     check: impl FnOnce(&PackageHash) -> Result<(), PackageError>,
 ) -> Result<Option<PackageHash>, PackageError> {
     let stage = {

@@ -11,14 +11,15 @@ use provender_foundation::task::run_blocking;
 use provender_packages::cache::{LinkMode, NeededContent};
 use provender_packages::provider::verify::PublishedHashes;
 use provender_packages::provider::{
-    CachedFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderFetcher, WorkerSlot,
+    CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderDownloader,
+    WorkerSlot,
 };
 use provender_packages::report::{Action, PackageOutcome};
 
 use crate::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
-use crate::install::plan::{Observation, ProviderPlan};
+use crate::install::plan::{LocalAvailability, ProviderPlan};
 use crate::install::plugin_cache::{self, PluginCacheEntry};
-use crate::install::root_install::{RootInstall, difference};
+use crate::install::root_install::{PendingInstall, difference};
 use crate::install::units::ProviderCacher;
 use crate::roots::{
     detect_replaced_release, hashes_after_install, hashes_after_link, unattributed_hashes,
@@ -29,27 +30,27 @@ pub(super) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
 
 /// A package that a root module needs. For a unit or a stack, its destination is the package cache.
 pub(super) struct RequiredProvider<'p> {
-    install: &'p RootInstall<'p>,
+    install: &'p PendingInstall<'p>,
     id: &'p PackageId,
-    fetcher: ProviderFetcher<'p>,
+    fetcher: ProviderDownloader<'p>,
 }
 
 impl<'p> RequiredProvider<'p> {
     pub(super) fn new(
-        install: &'p RootInstall<'p>,
+        install: &'p PendingInstall<'p>,
         id: &'p PackageId,
-        fetcher: &ProviderFetcher<'p>,
+        fetcher: &ProviderDownloader<'p>,
     ) -> Self {
         Self { install, id, fetcher: install.state.root.fetcher(fetcher) }
     }
 
     /// Looks for the package on this machine. Changes nothing in the root module.
-    pub(super) async fn observe(&self) -> Result<Observation, PackageError> {
+    pub(super) async fn observe(&self) -> Result<LocalAvailability, PackageError> {
         let Self { install, id, fetcher } = self;
         let root = install.state.root;
         let locked = self.locked_hashes();
 
-        let mut found = Observation::default();
+        let mut found = LocalAvailability::default();
         if root.module.is_cache_only() {
             found.is_installed = self.cacher().lookup(id, locked).await?.is_some();
             return Ok(found);
@@ -120,7 +121,7 @@ impl<'p> RequiredProvider<'p> {
         &self,
         entry: PluginCacheEntry,
     ) -> Result<PackageResult, PackageError> {
-        let RootInstall { state, providers_dir, .. } = self.install;
+        let PendingInstall { state, providers_dir, .. } = self.install;
         let cache = state.root.plugin_cache.expect("the entry is in this cache");
         plugin_cache::link(cache, providers_dir, self.id, &entry).await?;
         self.make_executable().await?;
@@ -142,7 +143,7 @@ impl<'p> RequiredProvider<'p> {
         meta: Option<PackageMeta>,
         slot: &WorkerSlot,
     ) -> Result<PackageResult, PackageError> {
-        let RootInstall { state, providers_dir, .. } = self.install;
+        let PendingInstall { state, providers_dir, .. } = self.install;
         let id = self.id.clone();
 
         if state.root.module.is_cache_only() {
@@ -170,8 +171,8 @@ impl<'p> RequiredProvider<'p> {
         Ok(run_blocking(move || providers_dir.make_executable(&id)).await?)
     }
 
-    fn cached_fetcher(&self) -> CachedFetcher<'_> {
-        CachedFetcher { source: self.install.state.root.source, fetcher: &self.fetcher }
+    fn cached_fetcher(&self) -> CachedProviderFetcher<'_> {
+        CachedProviderFetcher { source: self.install.state.root.source, fetcher: &self.fetcher }
     }
 
     fn cacher(&self) -> ProviderCacher<'_> {

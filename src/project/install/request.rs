@@ -10,13 +10,13 @@ use provender_packages::report::WriteMode;
 
 use crate::install::lock_update::LockUpdate;
 use crate::resolve::UnusedEntries;
-use crate::roots::{DependencyScope, RootContext};
+use crate::roots::{ConfiguredRoot, DependencyScope};
 
 /// The root modules to install, and the options for all of them.
 #[derive(Debug)]
 pub struct InstallRequest<'s> {
     /// The root modules, in the order of reports.
-    pub roots: Vec<RootContext<'s>>,
+    pub roots: Vec<ConfiguredRoot<'s>>,
     /// The system whose provider packages are installed.
     pub platform: Platform,
     /// How strictly each lock file applies.

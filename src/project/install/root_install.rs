@@ -8,33 +8,35 @@ use std::sync::Arc;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, ReasonKind, UserDisplay};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, ReasonDetail, ReasonKind, UserDisplay,
+};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
-use provender_packages::report::{Reporter, Summary, Warnings, WriteMode};
+use provender_packages::report::{Reporter, Summary, WarningMode, WriteMode};
 
 use crate::install::lock_update::{LockUpdate, is_incomplete, update_module_lock};
 use crate::install::locked::ensure_locks_current;
-use crate::install::modules::RootModules;
+use crate::install::modules::RootWithModules;
 use crate::install::provider::PackageResult;
 use crate::install::request::InstallRequest;
 use crate::resolve::{
-    LockDiff, Pins, ProviderConstraints, ResolvedRoot, SelectedProviders, UnusedEntries,
+    LockDiff, ProviderConstraints, ResolvedRoot, SelectedProviders, UnusedEntries, VersionOverrides,
 };
 use crate::roots::{
-    DependencyScope, RootCommand, RootContext, RootOptions, RootRequirements, RootState,
-    root_requirements, write_if_changed,
+    ConfigRequirements, ConfiguredRoot, DependencyScope, LockingCommand, LockingSettings,
+    LockingState, root_requirements, write_if_changed,
 };
 
 /// A root module whose packages are being installed.
-pub(crate) struct RootInstall<'a> {
-    pub(crate) state: RootState<'a>,
+pub(crate) struct PendingInstall<'a> {
+    pub(crate) state: LockingState<'a>,
     /// The providers to install.
     pub(crate) constraints: ProviderConstraints,
-    pub(super) pins: Pins,
+    pub(super) pins: VersionOverrides,
     pub(super) lock_update: LockUpdate,
     pub(super) request: &'a InstallRequest<'a>,
     pub(super) providers_dir: ProvidersDir,
@@ -42,16 +44,16 @@ pub(crate) struct RootInstall<'a> {
     is_complete: Cell<bool>,
 }
 
-impl<'a> RootInstall<'a> {
+impl<'a> PendingInstall<'a> {
     /// Reads the requirements of `root`. `modules` are those that were installed for it.
     pub(super) async fn prepare(
-        root: &'a RootContext<'a>,
+        root: &'a ConfiguredRoot<'a>,
         request: &'a InstallRequest<'_>,
-        modules: RootModules,
+        modules: RootWithModules,
         hardlink_pool: HardlinkPool,
         reporter: &'a dyn Reporter,
     ) -> Result<Self, Diagnostic> {
-        let RootModules { locks, lock_update, relocked, installed } = modules;
+        let RootWithModules { locks, lock_update, relocked, installed } = modules;
         let module = &root.module;
         let mut results = Summary::default();
         let required = match installed {
@@ -62,8 +64,8 @@ impl<'a> RootInstall<'a> {
                     .differences
                     .extend(would_write_manifest.then(|| difference("modules.json")));
 
-                let mut required = RootRequirements::from_walk(walk, module, Warnings::Show)?;
-                required.add_state(module, Warnings::Show)?;
+                let mut required = ConfigRequirements::from_walk(walk, module, WarningMode::Show)?;
+                required.add_state(module, WarningMode::Show)?;
                 required
             }
         };
@@ -99,9 +101,12 @@ impl<'a> RootInstall<'a> {
             results.failures.extend(resolved.unlocked_downloads());
             results.failures.extend(resolved.unlocked_providers());
         }
-        let options =
-            RootOptions { command: RootCommand::Install, write_mode: request.write_mode, reporter };
-        let state = RootState::new(root, options, resolved, results);
+        let options = LockingSettings {
+            command: LockingCommand::Install,
+            write_mode: request.write_mode,
+            reporter,
+        };
+        let state = LockingState::new(root, options, resolved, results);
 
         // This run writes the entries of the providers that it installs anew.
         state.retain_locks(|addr| {
@@ -246,7 +251,7 @@ impl<'a> RootInstall<'a> {
 
 /// What a dry run reports for a file or a directory that `install` would change.
 pub(super) fn difference(path: impl Display) -> Diagnostic {
-    let fact = Fact::new(format!("`{path}`"), "would change");
+    let fact = ReasonDetail::new(format!("`{path}`"), "would change");
     ExitCode::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
 }
 
@@ -305,7 +310,7 @@ fn providers_to_install(
 fn exclude_unused_denied(
     constraints: &mut ProviderConstraints,
     resolved: &ResolvedRoot,
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
 ) {
     let rules = &root.source.policy().rules;
 
@@ -322,7 +327,7 @@ fn exclude_unused_denied(
 /// for each.
 fn exclude_dev_overrides(
     constraints: &mut ProviderConstraints,
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
 ) -> BTreeSet<ProviderAddr> {
     let mut overridden = BTreeSet::new();
     for (addr, reason) in root.dev_overrides {
@@ -336,8 +341,8 @@ fn exclude_dev_overrides(
 }
 
 /// The requirements of `root` and its installed modules, with a warning for each other module.
-fn read_installed_requirements(root: &RootModule) -> Result<RootRequirements, Diagnostic> {
-    let required = root_requirements(root, Warnings::Show)?;
+fn read_installed_requirements(root: &RootModule) -> Result<ConfigRequirements, Diagnostic> {
+    let required = root_requirements(root, WarningMode::Show)?;
     for UnresolvedCall { key, source, location, .. } in &required.not_installed {
         tracing::warn!(
             "module `{key}` from `{}` is not installed, so providers that only it requires are left out ({location})",

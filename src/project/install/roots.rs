@@ -11,24 +11,24 @@ use provender_configuration::RootModule;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{ResolvedPath, RootedPath};
+use provender_foundation::fs::{ConfinedPath, ResolvedPath};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
-use provender_packages::provider::{HardlinkPool, LockMode, ProviderFetcher, ProvidersDir};
+use provender_packages::provider::{HardlinkPool, LockMode, ProviderDownloader, ProvidersDir};
 use provender_packages::report::{Summary, WriteMode};
 
 use crate::install::lock_update::OtherPlatforms;
 use crate::install::modules::BatchInstaller;
 use crate::install::packages::{InstallResolution, install_packages};
 use crate::install::request::InstallRequest;
-use crate::install::root_install::RootInstall;
+use crate::install::root_install::PendingInstall;
 use crate::resolve::{
-    Batch, KeptProviders, LockDiff, ProviderSelection, ReadFor, RootDriver, select_providers,
+    Batch, BatchDriver, KeptProviders, LockDiff, ParsePurpose, ProviderSelection, select_providers,
 };
-use crate::roots::{RootContext, read_locks, warn_about_written_locks};
+use crate::roots::{ConfiguredRoot, read_locks, warn_about_written_locks};
 
 /// Removes the temporary files that killed runs without a cache have left in data directories.
-fn remove_stale_temps(data_dirs: &[RootedPath]) {
+fn remove_stale_temps(data_dirs: &[ConfinedPath]) {
     for dir in data_dirs.iter().filter(|dir| dir.unchecked().is_dir()) {
         if let Err(error) = fs::remove_stale_temps(dir) {
             tracing::info!("{error}: {}", error.source);
@@ -77,7 +77,7 @@ pub(crate) fn ensure_separate_data_dirs<'r>(
 ///
 /// Fails if a root module cannot be read or resolved as a whole, but only in its own result.
 pub async fn install_roots(
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     request: &InstallRequest<'_>,
 ) -> Vec<Result<Summary, Diagnostic>> {
     let writes = request.write_mode == WriteMode::Write;
@@ -89,7 +89,7 @@ pub async fn install_roots(
     let installs = prepare_roots(fetcher, request).await;
     if request.lock_mode == LockMode::Locked {
         let mut kept = KeptProviders::default();
-        for RootInstall { state, .. } in installs.iter().flatten() {
+        for PendingInstall { state, .. } in installs.iter().flatten() {
             kept.add(state.root, &LockDiff::new(&state.resolved, request.unused_entries));
         }
         kept.note(fetcher.reporter);
@@ -117,7 +117,7 @@ pub async fn install_roots(
     for (root, install) in request.roots.iter().zip(&installs) {
         if writes
             && !root.module.is_cache_only()
-            && !install.as_ref().is_ok_and(RootInstall::is_complete)
+            && !install.as_ref().is_ok_and(PendingInstall::is_complete)
         {
             break_unlocked_links(&root.module, fetcher.cache).await;
         }
@@ -147,14 +147,14 @@ async fn break_unlocked_links(root: &RootModule, cache: Option<&PackageCache>) {
 
 /// Reads all root modules, and installs their modules.
 async fn prepare_roots<'a>(
-    fetcher: &'a ProviderFetcher<'_>,
+    fetcher: &'a ProviderDownloader<'_>,
     request: &'a InstallRequest<'_>,
-) -> Vec<Result<RootInstall<'a>, Diagnostic>> {
+) -> Vec<Result<PendingInstall<'a>, Diagnostic>> {
     let reporter = fetcher.reporter;
     let installer = BatchInstaller::new(fetcher, request);
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
 
-    let prepare = async |batch: Batch<'a, RootContext<'a>>| {
+    let prepare = async |batch: Batch<'a, ConfiguredRoot<'a>>| {
         let roots: Vec<_> = batch.iter().map(|(root, _)| *root).collect();
         let results = installer.install(batch).await;
 
@@ -162,21 +162,23 @@ async fn prepare_roots<'a>(
         for (root, result) in roots.into_iter().zip(results) {
             let pool = hardlink_pools.entry(root.module.repository.dir()).or_default().clone();
             installs.push(match result {
-                Ok(modules) => RootInstall::prepare(root, request, modules, pool, reporter).await,
+                Ok(modules) => {
+                    PendingInstall::prepare(root, request, modules, pool, reporter).await
+                }
                 Err(error) => Err(error),
             });
         }
         installs
     };
 
-    let driver = RootDriver { scope: request.scope, purpose: ReadFor::Install, reporter };
+    let driver = BatchDriver { scope: request.scope, purpose: ParsePurpose::Install, reporter };
     driver.run(&request.roots, |root| &root.module, prepare).await
 }
 
 async fn select_versions<'a>(
-    installs: Vec<Result<RootInstall<'a>, Diagnostic>>,
+    installs: Vec<Result<PendingInstall<'a>, Diagnostic>>,
     request: &InstallRequest<'_>,
-) -> Vec<Result<RootInstall<'a>, Diagnostic>> {
+) -> Vec<Result<PendingInstall<'a>, Diagnostic>> {
     let readable = installs.iter().flatten().map(|install| ProviderSelection {
         root: install.state.root,
         pins: &install.pins,
@@ -191,7 +193,7 @@ async fn select_versions<'a>(
 
 /// The selected packages, each with the root modules that need it.
 fn needed_packages<'a>(
-    installs: &[&'a RootInstall<'a>],
+    installs: &[&'a PendingInstall<'a>],
     request: &InstallRequest<'_>,
 ) -> InstallResolution<'a> {
     let mut packages = InstallResolution::new();

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use provender_configuration::RootKind;
+use provender_configuration::RootModuleKind;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
     Diagnostic, ExitCode, Hint, ReasonKind, Suggestion, UserDisplay, hint,
@@ -21,7 +21,7 @@ use crate::install::roots::{ensure_separate_data_dirs, install_roots};
 use crate::lock::LockDifference;
 use crate::resolve::UnusedEntries;
 use crate::roots::{
-    DependencyScope, RootContext, RootsSummary, SearchMode, SelectedRoots, explain_other_tool,
+    ConfiguredRoot, DependencyScope, RunSummary, SearchMode, SelectedRoots, explain_other_tool,
     update_copies,
 };
 
@@ -38,7 +38,7 @@ impl InstallOptions {
     pub(crate) fn request<'s>(
         &self,
         context: &RunContext<'_>,
-        roots: Vec<RootContext<'s>>,
+        roots: Vec<ConfiguredRoot<'s>>,
     ) -> InstallRequest<'s> {
         InstallRequest {
             roots,
@@ -60,7 +60,7 @@ impl InstallOptions {
 #[derive(Debug, Serialize)]
 pub struct InstallReport {
     #[serde(flatten)]
-    pub roots: RootsSummary,
+    pub roots: RunSummary,
     /// What a preview would change in the root modules that need no package.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<LockDifference>,
@@ -191,7 +191,7 @@ async fn run(
             .in_root(write_mode.verb("install"), request.roots[0].name.as_deref()));
     }
 
-    let roots = RootsSummary::new(write_mode.verb("install"), &request.roots, results);
+    let roots = RunSummary::new(write_mode.verb("install"), &request.roots, results);
     if let (Some(markers), None) = (markers, roots.exit_code()) {
         markers.remove();
     }
@@ -219,14 +219,14 @@ pub(crate) fn unlocked_modules_note() -> Hint {
     hint!("note: some modules are not locked; ", Suggestion::lock(), " locks them")
 }
 
-fn note_cache_only_roots(context: &RunContext<'_>, roots: &[RootContext<'_>]) {
+fn note_cache_only_roots(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) {
     if roots.iter().any(|root| root.module.is_unit()) {
         context.note(
             "note: for Terragrunt units this only fills the cache; use `provender exec -- terragrunt ...`",
         );
     }
 
-    if roots.iter().any(|root| root.module.kind == RootKind::Stack) {
+    if roots.iter().any(|root| root.module.kind == RootModuleKind::Stack) {
         context.note("note: for Terraform Stacks this only fills the cache");
     }
 }

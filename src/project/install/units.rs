@@ -9,7 +9,7 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::cache::NeededContent;
 use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
-    CachedFetcher, LockedHashes, PackageError, PackageMeta, WorkerSlot,
+    CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, WorkerSlot,
 };
 
 use crate::lock::{HashedPackage, PackageHasher};
@@ -18,7 +18,7 @@ use crate::lock::{HashedPackage, PackageHasher};
 pub(super) struct ProviderCacher<'c>(PackageHasher<'c>);
 
 impl<'c> ProviderCacher<'c> {
-    pub(super) fn new(cached_fetcher: CachedFetcher<'c>, temp_dir: &'c Path) -> Self {
+    pub(super) fn new(cached_fetcher: CachedProviderFetcher<'c>, temp_dir: &'c Path) -> Self {
         Self(PackageHasher { cached_fetcher, temp_dir, needed: NeededContent::Files })
     }
 

@@ -13,8 +13,8 @@ use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
 use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries};
 use crate::roots::{
-    DependencyScope, RootsSummary, SearchMode, SelectedRoots, explain_other_tool,
-    reject_directories, update_copies,
+    DependencyScope, RunSummary, SearchMode, SelectedRoots, explain_other_tool, reject_directories,
+    update_copies,
 };
 
 /// Which dependencies to lock.
@@ -46,7 +46,7 @@ pub enum LockRules<'a> {
 #[derive(Debug, Serialize)]
 pub struct LockReport {
     #[serde(flatten)]
-    pub roots: RootsSummary,
+    pub roots: RunSummary,
     /// The lock files that would change; empty unless the run is a preview.
     pub differences: Vec<LockDifference>,
     #[serde(skip)]
@@ -69,7 +69,7 @@ pub struct LockDifference {
 }
 
 impl LockReport {
-    fn new(roots: RootsSummary, options: &LockOptions, may_be_stale: bool) -> Self {
+    fn new(roots: RunSummary, options: &LockOptions, may_be_stale: bool) -> Self {
         let mut differences = Vec::new();
         for root in &roots.roots {
             differences.extend(root.summary.differences.iter().map(|difference| LockDifference {
@@ -171,7 +171,7 @@ pub async fn lock(
 }
 
 /// `lock` updates outdated entries itself, so those that remain need a downgrade.
-fn explain_downgrades(roots: &mut RootsSummary) {
+fn explain_downgrades(roots: &mut RunSummary) {
     let errors = roots.roots.iter_mut().flat_map(|root| &mut root.summary.failures);
     for error in errors.filter(|error| error.is_outdated_lock()) {
         let reason = error.reason().map(|reason| ReasonKind::Downgrade.with(reason.facts.clone()));

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::fs::{RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::NeededContent;
@@ -12,16 +12,17 @@ use provender_packages::provider::verify::{
     ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage,
 };
 use provender_packages::provider::{
-    AcquiredPackage, CachedFetcher, LocatedPackage, LockedHashes, PackageError, PackageLocation,
-    PackageMeta, PackageSource, ProviderFetcher, UnpackMode, WorkerSlot, tolerate_cache_error,
+    CachedProviderFetcher, FetchedProviderPackage, LocatedPackage, LockedHashes, PackageError,
+    PackageLocation, PackageMeta, PackageSource, ProviderDownloader, UnpackMode, WorkerSlot,
+    tolerate_cache_error,
 };
-use provender_packages::report::Stage;
+use provender_packages::report::PackageStage;
 use provender_protocols::signature::{GpgEnforcement, Verdict};
 
 /// Gets the hashes of packages from the cache, from registry metadata or by download.
 #[derive(Clone, Copy)]
 pub struct PackageHasher<'a> {
-    pub(crate) cached_fetcher: CachedFetcher<'a>,
+    pub(crate) cached_fetcher: CachedProviderFetcher<'a>,
     /// Directory for packages that no cache stores.
     pub(crate) temp_dir: &'a Path,
     /// What the cache has to hold afterwards.
@@ -60,10 +61,10 @@ impl<'a> PackageHasher<'a> {
     /// Creates a hasher whose downloads go to the cache, or else to `temp_dir`.
     pub fn new(
         source: &'a dyn PackageSource,
-        fetcher: &'a ProviderFetcher<'a>,
+        fetcher: &'a ProviderDownloader<'a>,
         temp_dir: &'a Path,
     ) -> Self {
-        let cached_fetcher = CachedFetcher { source, fetcher };
+        let cached_fetcher = CachedProviderFetcher { source, fetcher };
         Self { cached_fetcher, temp_dir, needed: NeededContent::Hashes }
     }
 
@@ -137,7 +138,7 @@ impl<'a> PackageHasher<'a> {
 
         // Packages that no cache stores are downloaded here. Other users must not read them.
         let scratch_dir = {
-            let temp_dir = RootedPath::new(self.temp_dir);
+            let temp_dir = ConfinedPath::new(self.temp_dir);
             run_blocking(move || TempDir::create_private_in(&temp_dir)).await?
         };
 
@@ -205,10 +206,13 @@ impl<'a> PackageHasher<'a> {
         }))
     }
 
-    async fn hash_archive(&self, acquired: AcquiredPackage) -> Result<HashedPackage, PackageError> {
+    async fn hash_archive(
+        &self,
+        acquired: FetchedProviderPackage,
+    ) -> Result<HashedPackage, PackageError> {
         let fetcher = self.cached_fetcher.fetcher;
         let reporter = fetcher.reporter;
-        reporter.on_stage(acquired.package.id(), Stage::Verifying);
+        reporter.on_stage(acquired.package.id(), PackageStage::Verifying);
 
         let published = acquired.published.clone();
         let package = Arc::clone(&acquired.package);
@@ -227,7 +231,7 @@ impl<'a> PackageHasher<'a> {
 
 /// The hashes of an archive's contents. The cache stores them with the archive, unless its disk fails.
 fn inspect_and_cache(
-    acquired: AcquiredPackage,
+    acquired: FetchedProviderPackage,
     needed: NeededContent,
 ) -> Result<ContentHashes, PackageError> {
     let contents = acquired.package.content_hashes_or_inspect()?;

@@ -6,21 +6,21 @@ use std::path::Path;
 
 use provender_configuration::{STACK_LOCKS_DIR, stack_lock_dir};
 use provender_foundation::diagnostic::UserDisplay;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_packages::report::pluralize;
 use provender_protocols::git::IgnoredFile;
 
 use crate::resolve::ResolvedRoot;
-use crate::roots::{RootContext, find_ignored_files};
+use crate::roots::{ConfiguredRoot, find_ignored_files};
 
 /// The lock files that a root module needs for itself, whether they exist or not.
 pub(super) struct NeededLockFiles<'r> {
-    root: &'r RootContext<'r>,
-    files: Vec<RootedPath>,
+    root: &'r ConfiguredRoot<'r>,
+    files: Vec<ConfinedPath>,
 }
 
 impl<'r> NeededLockFiles<'r> {
-    pub(super) fn new(root: &'r RootContext<'r>, resolved: &ResolvedRoot) -> Self {
+    pub(super) fn new(root: &'r ConfiguredRoot<'r>, resolved: &ResolvedRoot) -> Self {
         let lock_files = &root.module.lock_files;
 
         let mut needed = Vec::new();
@@ -37,7 +37,7 @@ impl<'r> NeededLockFiles<'r> {
             && root.module.is_unit()
             && let Some(dir) = stack_lock_dir(&root.module.dir)
         {
-            files.push(RootedPath::new(dir.root()).join(STACK_LOCKS_DIR));
+            files.push(ConfinedPath::new(dir.root()).join(STACK_LOCKS_DIR));
         }
 
         Self { root, files }

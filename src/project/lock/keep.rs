@@ -9,7 +9,7 @@ use crate::resolve::{ProviderConstraints, ResolvedRoot};
 
 /// The failures that do not keep the rest of a root module from being locked. By default, none.
 #[derive(Debug, Default)]
-pub(crate) struct Keep {
+pub(crate) struct ToleratedFailures {
     /// The keys of the calls that keep their entries if their packages fail.
     pub(crate) calls: BTreeSet<String>,
     /// Whether a source that cannot be computed is no failure.
@@ -18,7 +18,7 @@ pub(crate) struct Keep {
     pub(crate) constraints: ProviderConstraints,
 }
 
-impl Keep {
+impl ToleratedFailures {
     /// The other calls whose packages have failed.
     pub(super) fn failed_calls<'r>(
         &self,

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Diagnostic, Fact};
+use provender_foundation::diagnostic::{Diagnostic, ReasonDetail};
 use provender_packages::module::read_module_lock;
 use provender_packages::report::{
     Action, ModuleOutcome, Reporter, Summary, WriteMode, outdated_lock_error,
@@ -15,12 +15,12 @@ use provender_packages::report::{
 
 use crate::lock::write::write_lock_file;
 use crate::resolve::{LockDiff, ModuleChange, ResolvedRoot};
-use crate::roots::{RootState, WriteOutcome};
+use crate::roots::{LockingState, WriteOutcome};
 
 /// Applies the changes of `diff` to the module lock. Returns the results for the calls that have
 /// not failed.
 pub(crate) async fn apply_module_changes(
-    state: &RootState<'_>,
+    state: &LockingState<'_>,
     diff: &LockDiff,
     failed_calls: &BTreeSet<CallKey>,
     write_mode: WriteMode,
@@ -80,7 +80,7 @@ fn note_unknown_sources(resolved: &ResolvedRoot, lock: &ModuleLock, reporter: &d
 
 /// Writes the module lock. A dry run records how it would change.
 async fn write_module_lock(
-    state: &RootState<'_>,
+    state: &LockingState<'_>,
     diff: &LockDiff,
     new: &ModuleLock,
     write_mode: WriteMode,
@@ -104,7 +104,7 @@ async fn write_module_lock(
         let exists = file.own.unchecked().exists();
         let problem = if exists { "differs in its formatting" } else { "does not exist" };
         changes.push(format!("it {problem}"));
-        facts.push(Fact::new(format!("`{MODULE_LOCK_NAME}`"), problem));
+        facts.push(ReasonDetail::new(format!("`{MODULE_LOCK_NAME}`"), problem));
     }
 
     let message =

@@ -6,7 +6,7 @@ use provender_packages::module::RefsCache;
 use provender_packages::report::pluralize;
 
 use crate::lock::plan::LockPlan;
-use crate::roots::{MovingSource, unit_source};
+use crate::roots::{UnpinnedSource, unit_source};
 
 /// Warns once about the sources that get their first lock entry, and can move.
 pub(super) async fn warn_about_moving_sources(plans: &[&LockPlan<'_>], jobs: usize) {
@@ -18,15 +18,15 @@ pub(super) async fn warn_about_moving_sources(plans: &[&LockPlan<'_>], jobs: usi
 
     let refs = RefsCache::default();
     let finding = stream::iter(new_sources)
-        .map(async |(root, call)| (call, MovingSource::find(root, call, &refs).await));
+        .map(async |(root, call)| (call, UnpinnedSource::find(root, call, &refs).await));
     let found: Vec<_> = finding.buffered(jobs).collect().await;
 
     let mut branches = Vec::new();
     let mut constraints = Vec::new();
     for (call, source) in found {
         match source {
-            Ok(Some(MovingSource::Branch(_))) => branches.push(&call.location),
-            Ok(Some(MovingSource::Constraint(_))) => constraints.push(&call.location),
+            Ok(Some(UnpinnedSource::Branch(_))) => branches.push(&call.location),
+            Ok(Some(UnpinnedSource::Constraint(_))) => constraints.push(&call.location),
             Ok(None) => {}
             Err(error) => tracing::info!("cannot find out whether the source can move: {error}"),
         }

@@ -5,21 +5,22 @@ use std::path::Path;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, Locks};
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, Fact};
+use provender_foundation::diagnostic::{Diagnostic, ReasonDetail};
 use provender_foundation::fs;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
-use crate::lock::keep::Keep;
+use crate::lock::keep::ToleratedFailures;
 use crate::lock::modules::apply_module_changes;
 use crate::lock::write::write_lock_file;
 use crate::resolve::{KeptProviders, LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
 use crate::roots::{
-    DependencyScope, RootContext, RootOptions, RootState, WriteOutcome, read_locks_leniently,
+    ConfiguredRoot, DependencyScope, LockingSettings, LockingState, WriteOutcome,
+    read_locks_leniently,
 };
 
 /// What `lock` does to one root module. Pass it to `hash_providers`, then apply it.
 pub(crate) struct LockPlan<'r> {
-    pub(crate) state: RootState<'r>,
+    pub(crate) state: LockingState<'r>,
     pub(super) diff: LockDiff,
     /// The calls whose packages have failed. Unless this is empty, the module lock does not change.
     failed_calls: BTreeSet<CallKey>,
@@ -31,11 +32,11 @@ pub(crate) struct LockPlan<'r> {
 
 impl<'r> LockPlan<'r> {
     pub(crate) fn new(
-        root: &'r RootContext<'r>,
+        root: &'r ConfiguredRoot<'r>,
         resolved: ResolvedRoot,
         unused: UnusedEntries,
-        keep: &Keep,
-        options: RootOptions<'r>,
+        keep: &ToleratedFailures,
+        options: LockingSettings<'r>,
     ) -> Self {
         let mut diff = LockDiff::new(&resolved, unused);
         if unused != UnusedEntries::Remove {
@@ -61,7 +62,7 @@ impl<'r> LockPlan<'r> {
         }
 
         let constraints = kept_constraints(&resolved, keep);
-        let mut state = RootState::new(root, options, resolved, modules);
+        let mut state = LockingState::new(root, options, resolved, modules);
         state.skipped = skipped;
         state.constraints = constraints;
 
@@ -169,7 +170,7 @@ impl<'r> LockPlan<'r> {
     fn provider_difference(&self) -> Diagnostic {
         let resolved = &self.state.resolved;
         let file = &self.state.root.module.lock_files.providers;
-        let file_fact = |problem| Fact::new(format!("`{LOCK_FILE_NAME}`"), problem);
+        let file_fact = |problem| ReasonDetail::new(format!("`{LOCK_FILE_NAME}`"), problem);
 
         let mut facts = self.diff.provider_facts(resolved);
         if file.source_dir().is_none() {
@@ -238,7 +239,7 @@ fn unlocked_providers(resolved: &ResolvedRoot) -> impl Iterator<Item = &Provider
 }
 
 /// The constraints of new entries that do not come from the configuration alone.
-fn kept_constraints(resolved: &ResolvedRoot, keep: &Keep) -> ProviderConstraints {
+fn kept_constraints(resolved: &ResolvedRoot, keep: &ToleratedFailures) -> ProviderConstraints {
     let required = resolved.required();
 
     let mut kept = ProviderConstraints::new();
@@ -261,7 +262,7 @@ fn kept_constraints(resolved: &ResolvedRoot, keep: &Keep) -> ProviderConstraints
 
 /// The platforms for which the lock file has too few hashes. If a platform is new to the whole root
 /// module, it is named once.
-fn missing_hash_facts(state: &RootState<'_>) -> Vec<Fact> {
+fn missing_hash_facts(state: &LockingState<'_>) -> Vec<ReasonDetail> {
     let mut missing = BTreeMap::<Platform, BTreeSet<ProviderAddr>>::new();
     for id in state.would_lock() {
         if state.existing_lock(&id).is_some() {
@@ -273,9 +274,9 @@ fn missing_hash_facts(state: &RootState<'_>) -> Vec<Fact> {
     for (platform, providers) in missing {
         let platform = format!("`{platform}`");
         if providers.len() == state.providers().count() {
-            changes.push(Fact::new("hashes for", "are missing").version(&platform));
+            changes.push(ReasonDetail::new("hashes for", "are missing").version(&platform));
         } else {
-            let fact = |addr| Fact::new(format!("`{addr}`"), "is missing hashes for");
+            let fact = |addr| ReasonDetail::new(format!("`{addr}`"), "is missing hashes for");
             changes.extend(providers.iter().map(|addr| fact(addr).object(&platform)));
         }
     }

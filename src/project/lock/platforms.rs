@@ -12,25 +12,25 @@ use provender_foundation::diagnostic::with_causes;
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_foundation::version::Version;
-use provender_packages::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
+use provender_packages::provider::{PackageError, PackageMeta, ProviderDownloader, WorkerSlot};
 use provender_packages::report::package_span;
 
 use crate::hash_owners::HashOwners;
 use crate::lock::hasher::PackageHasher;
 use crate::lock::request::LockOptions;
-use crate::roots::{RootContext, SourceId};
+use crate::roots::{ConfiguredRoot, SourceId};
 
 /// Looks up the platforms of lock entries. One instance serves a run, and downloads each package at
 /// most once.
 pub(crate) struct LockedPlatforms<'a> {
-    fetcher: &'a ProviderFetcher<'a>,
+    fetcher: &'a ProviderDownloader<'a>,
     options: &'a LockOptions,
     downloads: Arc<Semaphore>,
     releases: SingleFlightCache<(SourceId, ProviderAddr, Version), Mutex<HashOwners>>,
 }
 
 impl<'a> LockedPlatforms<'a> {
-    pub(crate) fn new(fetcher: &'a ProviderFetcher<'a>, options: &'a LockOptions) -> Self {
+    pub(crate) fn new(fetcher: &'a ProviderDownloader<'a>, options: &'a LockOptions) -> Self {
         Self {
             fetcher,
             options,
@@ -43,7 +43,7 @@ impl<'a> LockedPlatforms<'a> {
     /// left out if its hash is unknown and its package cannot be downloaded.
     pub(crate) async fn find(
         &self,
-        root: &RootContext<'_>,
+        root: &ConfiguredRoot<'_>,
         addr: &ProviderAddr,
         lock: &ProviderLock,
     ) -> BTreeSet<Platform> {

@@ -23,7 +23,8 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::PublishedHashes;
 use provender_packages::provider::{
-    MirrorUse, PackageError, PackageMeta, Prepared, ProviderFetcher, WorkerSlot, run_largest_first,
+    MirrorUse, PackageError, PackageMeta, PreparedWork, ProviderDownloader, WorkerSlot,
+    run_largest_first,
 };
 use provender_packages::report::{
     Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
@@ -36,20 +37,20 @@ use crate::lock::plan::LockPlan;
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::request::LockOptions;
 use crate::roots::{
-    RootCommand, RootState, SourceId, detect_replaced_release, hashes_after_install,
+    LockingCommand, LockingState, SourceId, detect_replaced_release, hashes_after_install,
     replaced_error, unattributed_hashes,
 };
 
 const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
 
 /// The packages from each source, with the root modules that need them.
-pub(crate) type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a RootState<'a>>>;
+pub(crate) type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a LockingState<'a>>>;
 
 /// Records the hashes of all selected providers, or the failures, in `plans`. Writes nothing in the
 /// checkout.
 pub(crate) async fn hash_providers<'a>(
     plans: &[&'a LockPlan<'a>],
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     options: &LockOptions,
     locked_platforms: &LockedPlatforms<'_>,
 ) {
@@ -68,7 +69,7 @@ pub(crate) async fn hash_providers<'a>(
 /// Records the hashes of `packages`, or their failures, in the root modules that need them.
 pub(crate) async fn hash_packages(
     packages: NeededPackages<'_>,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     options: &LockOptions,
 ) {
     let run = LockRun {
@@ -88,7 +89,7 @@ pub(crate) async fn hash_packages(
     let mut releases = run.releases.take();
     releases.retain(|_, release| !release.unmatched.is_empty() || !release.unattributed.is_empty());
 
-    let prepare = async |(_, work)| Prepared::Work { work, size: 0 };
+    let prepare = async |(_, work)| PreparedWork::Work { work, size: 0 };
     let compare = |release, slot| run.compare(release, slot);
     run_largest_first(
         releases,
@@ -103,7 +104,7 @@ pub(crate) async fn hash_packages(
 /// The packages of the `selected` versions for all platforms to lock, except for one that the caller
 /// has `installed`. Registers each package with its root module.
 pub(crate) async fn needed_packages<'a>(
-    selected: Vec<(&'a RootState<'a>, &ProviderAddr, &Version)>,
+    selected: Vec<(&'a LockingState<'a>, &ProviderAddr, &Version)>,
     installed: Option<&Platform>,
     options: &LockOptions,
     locked_platforms: &LockedPlatforms<'_>,
@@ -128,7 +129,7 @@ pub(crate) async fn needed_packages<'a>(
 
 /// The platforms of the entry that `version` replaces, if it replaces one.
 async fn kept_platforms(
-    state: &RootState<'_>,
+    state: &LockingState<'_>,
     addr: &ProviderAddr,
     version: &Version,
     locked_platforms: &LockedPlatforms<'_>,
@@ -141,7 +142,7 @@ async fn kept_platforms(
 
 /// The state that all package tasks share.
 struct LockRun<'a, 'r> {
-    fetcher: &'r ProviderFetcher<'r>,
+    fetcher: &'r ProviderDownloader<'r>,
     temp_dir: &'r Path,
     write_mode: WriteMode,
     is_check: bool,
@@ -154,21 +155,21 @@ struct LockRun<'a, 'r> {
 struct HashedRelease<'a> {
     owners: HashOwners,
     /// The packages that match no hash in the entry of a root module.
-    unmatched: Vec<(&'a RootState<'a>, PackageId, Rc<HashedPackage>)>,
+    unmatched: Vec<(&'a LockingState<'a>, PackageId, Rc<HashedPackage>)>,
     /// The packages that add checksums to an entry, with its hashes that have no known owner yet.
-    unattributed: Vec<(&'a RootState<'a>, PackageId, Vec<PackageHash>)>,
+    unattributed: Vec<(&'a LockingState<'a>, PackageId, Vec<PackageHash>)>,
 }
 
 /// A package whose hashes are needed, and the root modules that need them.
 struct UnhashedPackage<'a> {
     id: PackageId,
-    states: Vec<&'a RootState<'a>>,
+    states: Vec<&'a LockingState<'a>>,
     meta: PackageMeta,
 }
 
 /// A package that its publisher has not built, and the root modules that need it.
 struct UnpublishedPackage<'a> {
-    states: Vec<&'a RootState<'a>>,
+    states: Vec<&'a LockingState<'a>>,
     warning: String,
     /// Replaces the warning in a root module that gets no package of this version.
     error: Diagnostic,
@@ -179,8 +180,8 @@ impl<'a> LockRun<'a, '_> {
     async fn prepare(
         &self,
         id: PackageId,
-        states: Vec<&'a RootState<'a>>,
-    ) -> Prepared<UnhashedPackage<'a>, ()> {
+        states: Vec<&'a LockingState<'a>>,
+    ) -> PreparedWork<UnhashedPackage<'a>, ()> {
         let locked = states.iter().flat_map(|state| state.existing_hashes(&id));
         let locked: Vec<PackageHash> = locked.cloned().collect();
         let first = states[0];
@@ -190,14 +191,14 @@ impl<'a> LockRun<'a, '_> {
         let hashed = match hasher.lookup(first.tool(), &id, &locked).await {
             Ok(HashLookup::Unknown(meta)) => {
                 let size = self.fetcher.estimated_size(&meta);
-                return Prepared::Work { size, work: UnhashedPackage { id, states, meta } };
+                return PreparedWork::Work { size, work: UnhashedPackage { id, states, meta } };
             }
             Ok(HashLookup::Known(hashed)) => Ok(hashed),
             Err(failure) => Err(failure),
         };
 
         self.record(&states, &id, hashed).await;
-        Prepared::Done(())
+        PreparedWork::Done(())
     }
 
     async fn hash(&self, package: UnhashedPackage<'a>, slot: WorkerSlot) {
@@ -215,7 +216,7 @@ impl<'a> LockRun<'a, '_> {
         self.record(&states, &id, hashed).await;
     }
 
-    fn release(&self, state: &RootState<'_>, id: &PackageId) -> RefMut<'_, HashedRelease<'a>> {
+    fn release(&self, state: &LockingState<'_>, id: &PackageId) -> RefMut<'_, HashedRelease<'a>> {
         let key = (state.root.source_id, id.addr.clone(), id.version.clone());
         let new = || HashedRelease {
             owners: HashOwners::new(&id.addr, &id.version, state.root.platforms.iter().cloned()),
@@ -229,7 +230,7 @@ impl<'a> LockRun<'a, '_> {
     /// Records the result in all `states`.
     async fn record(
         &self,
-        states: &[&'a RootState<'a>],
+        states: &[&'a LockingState<'a>],
         id: &PackageId,
         hashed: Result<HashedPackage, PackageError>,
     ) {
@@ -305,7 +306,7 @@ impl<'a> LockRun<'a, '_> {
     /// Prints a note if a new entry lacks the `zh:` hashes of a signed list.
     fn note_unlocked_platforms(
         &self,
-        states: &[&RootState<'_>],
+        states: &[&LockingState<'_>],
         id: &PackageId,
         hashed: &HashedPackage,
     ) {
@@ -322,7 +323,7 @@ impl<'a> LockRun<'a, '_> {
     /// Locks a package that matches its entry, or has none.
     async fn record_matching(
         &self,
-        state: &'a RootState<'a>,
+        state: &'a LockingState<'a>,
         id: &PackageId,
         hashed: &HashedPackage,
     ) {
@@ -345,7 +346,7 @@ impl<'a> LockRun<'a, '_> {
     /// Collects the locked hashes whose packages the checksums of `hashed` may replace.
     async fn collect_unattributed(
         &self,
-        state: &'a RootState<'a>,
+        state: &'a LockingState<'a>,
         id: &PackageId,
         hashed: &HashedPackage,
     ) {
@@ -420,7 +421,7 @@ impl<'a> LockRun<'a, '_> {
     /// Locks the hashes of a package, and the `published` ones. The outcome says whether any is new.
     fn record_hashes(
         &self,
-        state: &RootState<'_>,
+        state: &LockingState<'_>,
         id: &PackageId,
         hashed: &HashedPackage,
         published: &PublishedHashes,
@@ -451,8 +452,9 @@ impl<'a> LockRun<'a, '_> {
 
 /// Records that a package could not be hashed. If it is only missing, the other hashes are still
 /// written.
-fn record_error(state: &RootState<'_>, id: &PackageId, error: &Diagnostic) {
-    if state.options.command == RootCommand::Install && error.exit_code() != ExitCode::Verification
+fn record_error(state: &LockingState<'_>, id: &PackageId, error: &Diagnostic) {
+    if state.options.command == LockingCommand::Install
+        && error.exit_code() != ExitCode::Verification
     {
         // `install` does not need this platform itself.
         tracing::info!("{}", with_causes(error));
@@ -467,7 +469,7 @@ fn record_error(state: &RootState<'_>, id: &PackageId, error: &Diagnostic) {
     }
 }
 
-fn record_skipped(state: &RootState<'_>, id: &PackageId) {
+fn record_skipped(state: &LockingState<'_>, id: &PackageId) {
     state.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
 }
 
@@ -476,7 +478,7 @@ fn record_skipped(state: &RootState<'_>, id: &PackageId) {
 fn check_coverage(
     coverage: LockCoverage,
     owners: &HashOwners,
-    state: &RootState<'_>,
+    state: &LockingState<'_>,
     id: &PackageId,
 ) -> Result<(), Diagnostic> {
     match (coverage, owners.source_failure()) {

@@ -7,14 +7,16 @@ use provender_foundation::address::ProviderAddr;
 use provender_packages::context::RunContext;
 use provender_packages::report::WriteMode;
 
-use crate::resolve::{ModuleSelector, Pins, RejectedVersions, Unpinned, UnusedEntries};
-use crate::roots::{DependencyScope, RootContext};
+use crate::resolve::{
+    ModuleSelector, RejectedVersions, UnlockedDependencies, UnusedEntries, VersionOverrides,
+};
+use crate::roots::{ConfiguredRoot, DependencyScope};
 
 /// The root modules to lock, and which of their dependencies.
 #[derive(Debug)]
 pub(crate) struct LockRequest<'s> {
     /// The root modules, in the order of reports.
-    pub(crate) roots: Vec<RootContext<'s>>,
+    pub(crate) roots: Vec<ConfiguredRoot<'s>>,
     /// The providers that the user names. If nothing is named, everything is locked.
     pub(crate) only_providers: BTreeSet<ProviderAddr>,
     /// The modules that the user names, which needs `--upgrade`.
@@ -60,15 +62,20 @@ impl LockRequest<'_> {
         !self.only_providers.is_empty() || !self.only_modules.is_empty()
     }
 
-    pub(super) fn pins(&self) -> Pins {
-        let kept = Pins { rejected_versions: self.rejected_versions, ..Pins::default() };
+    pub(super) fn pins(&self) -> VersionOverrides {
+        let kept = VersionOverrides {
+            rejected_versions: self.rejected_versions,
+            ..VersionOverrides::default()
+        };
 
         match (self.is_upgrade, self.has_names()) {
             (false, _) => kept,
-            (true, false) => Pins::none(),
-            (true, true) => Pins {
-                unpinned_providers: Unpinned::Only(self.only_providers.iter().cloned().collect()),
-                unpinned_modules: Unpinned::Only(self.only_modules.clone()),
+            (true, false) => VersionOverrides::none(),
+            (true, true) => VersionOverrides {
+                unpinned_providers: UnlockedDependencies::Only(
+                    self.only_providers.iter().cloned().collect(),
+                ),
+                unpinned_modules: UnlockedDependencies::Only(self.only_modules.clone()),
                 ..kept
             },
         }

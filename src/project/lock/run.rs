@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, LockSuggestion, Suggestion, hint};
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
-use provender_packages::provider::ProviderFetcher;
+use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, update_locks_hint};
 
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
-use crate::lock::keep::Keep;
+use crate::lock::keep::ToleratedFailures;
 use crate::lock::moving::warn_about_moving_sources;
 use crate::lock::plan::{LockPlan, apply_plans};
 use crate::lock::platforms::LockedPlatforms;
@@ -22,15 +22,15 @@ use crate::resolve::{
     UnusedEntries,
 };
 use crate::roots::{
-    DependencyScope, RootCommand, RootContext, RootOptions, RootsSummary, unlocked_provider_error,
-    unlocked_unit_error, warn_about_written_locks,
+    ConfiguredRoot, DependencyScope, LockingCommand, LockingSettings, RunSummary,
+    unlocked_provider_error, unlocked_unit_error, warn_about_written_locks,
 };
 
 /// Locks the modules that the root modules call, and the providers that they require.
 pub(super) async fn lock_roots(
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
-) -> RootsSummary {
+) -> RunSummary {
     remove_stale_temps(request.options.temp_dir.clone()).await;
 
     let mut plans = Vec::new();
@@ -53,11 +53,8 @@ pub(super) async fn lock_roots(
     warn_about_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
     let results = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary));
-    let summary = RootsSummary::new(
-        request.options.write_mode.verb("lock"),
-        &request.roots,
-        results.collect(),
-    );
+    let summary =
+        RunSummary::new(request.options.write_mode.verb("lock"), &request.roots, results.collect());
 
     // A check that passes starts no process, and the tools' `providers lock` does not warn.
     let is_passed_check = request.options.is_check && summary.exit_code().is_none();
@@ -87,7 +84,7 @@ fn fail_on_differences(plans: &[&LockPlan<'_>]) {
 
 /// Resolves the root modules, but selects only the providers that `request` locks.
 async fn resolve(
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let options = ResolveOptions {
@@ -142,15 +139,15 @@ fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> Prov
 }
 
 fn plan<'r>(
-    root: &'r RootContext<'r>,
+    root: &'r ConfiguredRoot<'r>,
     resolved: ResolvedRoot,
     request: &LockRequest<'_>,
     reporter: &'r dyn Reporter,
 ) -> LockPlan<'r> {
     let write_mode = request.options.write_mode;
-    let options = RootOptions { command: RootCommand::Lock, write_mode, reporter };
+    let options = LockingSettings { command: LockingCommand::Lock, write_mode, reporter };
 
-    let keep = Keep::default();
+    let keep = ToleratedFailures::default();
     if !locks_everything(&resolved, request) {
         let plan = LockPlan::new(root, resolved, UnusedEntries::Ignore, &keep, options);
         return plan.only_selected_providers();
@@ -170,7 +167,7 @@ fn plan<'r>(
 
 /// The errors for the providers that only the tool can lock.
 pub(crate) fn unlocked_provider_errors(
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     resolved: &ResolvedRoot,
 ) -> Vec<Diagnostic> {
     if let Some(error) = check_unit_is_locked(root, resolved) {
@@ -198,7 +195,7 @@ pub(crate) fn unlocked_provider_errors(
 
 /// The error for a unit with unread parts whose providers are not all locked. Such a part may
 /// reject the version that would be selected, and `init` would then fail.
-fn check_unit_is_locked(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Option<Diagnostic> {
+fn check_unit_is_locked(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> Option<Diagnostic> {
     let required = resolved.required();
     let is_partly_read = required.unread.has_modules() || !required.unread.unit_parts.is_empty();
     if !root.module.is_unit()
@@ -253,7 +250,8 @@ fn reject_unknown_names(
 
 /// Removes leftovers of killed runs.
 async fn remove_stale_temps(dir: PathBuf) {
-    if let Err(error) = run_blocking(move || fs::remove_stale_temps(&RootedPath::new(dir))).await {
+    if let Err(error) = run_blocking(move || fs::remove_stale_temps(&ConfinedPath::new(dir))).await
+    {
         tracing::info!("{error}: {}", error.source);
     }
 }

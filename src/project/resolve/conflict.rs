@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Fact, Location, Problems, ReasonKind, Suggestion, hint,
+    Diagnostic, ExitCode, Location, Problems, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::version::VersionConstraints;
 
@@ -28,7 +28,7 @@ pub(crate) fn contradiction_error(
         } else {
             Location::new(&location.file, location.line).to_string()
         };
-        Fact::new(format!("`{}`", provider.constraints), "is required in").object(place)
+        ReasonDetail::new(format!("`{}`", provider.constraints), "is required in").object(place)
     });
 
     let error = ExitCode::NotFound

@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::{read_ahead, share_large_stack};
 use provender_packages::report::Reporter;
 
-use crate::resolve::root_files::{ReadFor, RootFiles};
+use crate::resolve::root_files::{ParsePurpose, ParsedRoot};
 use crate::roots::DependencyScope;
 
 /// The parsed files of a batch are in memory at once, and `install` holds a file lock for each of its
@@ -20,16 +20,16 @@ use crate::roots::DependencyScope;
 const BATCH_LEN: usize = 64;
 
 /// Root modules that advance together, each with its files or the reason why they are unusable.
-pub(crate) type Batch<'r, R> = Vec<(&'r R, Result<RootFiles, Diagnostic>)>;
+pub(crate) type Batch<'r, R> = Vec<(&'r R, Result<ParsedRoot, Diagnostic>)>;
 
 /// Reads root modules on all cores, and passes them to a command in batches.
-pub(crate) struct RootDriver<'d> {
+pub(crate) struct BatchDriver<'d> {
     pub(crate) scope: DependencyScope,
-    pub(crate) purpose: ReadFor,
+    pub(crate) purpose: ParsePurpose,
     pub(crate) reporter: &'d dyn Reporter,
 }
 
-impl RootDriver<'_> {
+impl BatchDriver<'_> {
     /// Returns the results of `follow_calls` for all batches, in the order of `roots`.
     pub(crate) async fn run<'r, R, T>(
         &self,
@@ -59,9 +59,9 @@ impl RootDriver<'_> {
 
     fn batch_len(&self) -> usize {
         match self.purpose {
-            ReadFor::Install | ReadFor::Resolve => BATCH_LEN,
+            ParsePurpose::Install | ParsePurpose::Resolve => BATCH_LEN,
             // A mirror compares a package with the locks of all root modules before it stores it.
-            ReadFor::Needs => usize::MAX,
+            ParsePurpose::Needs => usize::MAX,
         }
     }
 
@@ -69,10 +69,10 @@ impl RootDriver<'_> {
     fn start_reading(
         &self,
         roots: Vec<RootModule>,
-    ) -> mpsc::Receiver<Result<RootFiles, Diagnostic>> {
+    ) -> mpsc::Receiver<Result<ParsedRoot, Diagnostic>> {
         let Self { scope, purpose, .. } = *self;
         let read =
-            move |root: RootModule| share_large_stack(|| RootFiles::read(&root, scope, purpose));
+            move |root: RootModule| share_large_stack(|| ParsedRoot::read(&root, scope, purpose));
         let mut all = read_ahead(roots, read).boxed();
 
         let (sender, receiver) = mpsc::channel(BATCH_LEN);

@@ -2,13 +2,13 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `resolver` | [`Resolver`]: from a root module and its [`Pins`] to a [`ResolvedRoot`] |
+//! | `resolver` | [`Resolver`]: from a root module and its [`VersionOverrides`] to a [`ResolvedRoot`] |
 //! | `options` | [`ResolveOptions`]: what differs between commands |
-//! | `driver` | [`RootDriver`]: reads the `root_files` ahead, and forms the batches that advance together |
+//! | `driver` | [`BatchDriver`]: reads the `root_files` ahead, and forms the batches that advance together |
 //! | `modules` | the first step: follows the module calls; `supplier` has their packages |
 //! | `providers` | the second step: selects a version of each provider; `conflict` explains failures |
 //! | `diff` | the pure comparison of a [`ResolvedRoot`] with its lock files |
-//! | `needs` | [`Needs`]: the packages of a root module, for a mirror |
+//! | `needs` | [`RequiredPackages`]: the packages of a root module, for a mirror |
 //! | `unused` | what may still need a provider that the configuration no longer requires |
 //!
 //! Nothing here writes to the checkout.
@@ -31,18 +31,18 @@ mod unused;
 pub(crate) use conflict::contradiction_error;
 pub use diff::UnusedEntries;
 pub(crate) use diff::{KeptProviders, LockDiff, ModuleChange, ProviderChange};
-pub(crate) use driver::{Batch, RootDriver};
+pub(crate) use driver::{Batch, BatchDriver};
 pub(crate) use module_selector::ModuleSelector;
-pub use modules::ModuleReading;
-pub use needs::{NamedRoot, Needs, ProviderNeed, find_needs};
+pub use modules::ModuleReadOptions;
+pub use needs::{NamedRoot, RequiredPackages, RequiredProviderVersions, find_needs};
 pub use options::ModuleFiles;
 pub(crate) use options::ResolveOptions;
-pub(crate) use pins::{Pins, RejectedVersions, Unpinned};
+pub(crate) use pins::{RejectedVersions, UnlockedDependencies, VersionOverrides};
 pub(crate) use providers::{
     ProviderSelection, downgrade_error, lock_again, select_providers, source_version_error,
 };
 pub use resolved::{CallPackage, ResolvedCall};
-pub(crate) use resolved::{ProviderConstraints, ResolvedRoot, RootLocks, SelectedProviders};
+pub(crate) use resolved::{LoadedLocks, ProviderConstraints, ResolvedRoot, SelectedProviders};
 pub(crate) use resolver::{Resolver, resolve_for_display};
-pub(crate) use root_files::{ReadFor, RootFiles};
-pub use supplier::{CachedSupplier, ModuleSupplier, SuppliedPackage};
+pub(crate) use root_files::{ParsePurpose, ParsedRoot};
+pub use supplier::{CachedModuleLoader, LoadedPackage, ModuleLoader};

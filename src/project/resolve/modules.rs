@@ -17,24 +17,24 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
-    ModuleVisit, ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, check_directory,
+    FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleVisit, ModuleVisitor,
+    ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, check_directory,
     check_downloaded, find_entry_of_source, find_lock_entry, pins_package, visit_modules,
 };
-use provender_packages::report::Warnings;
+use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
 
 use crate::resolve::options::ModuleFiles;
-use crate::resolve::pins::Pins;
-use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
-use crate::resolve::root_files::RootFiles;
-use crate::resolve::supplier::ModuleSupplier;
-use crate::roots::{DependencyScope, RootRequirements};
+use crate::resolve::pins::VersionOverrides;
+use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
+use crate::resolve::root_files::ParsedRoot;
+use crate::resolve::supplier::ModuleLoader;
+use crate::roots::{ConfigRequirements, DependencyScope};
 
 /// How module calls are followed.
 #[derive(Clone, Copy)]
-pub struct ModuleReading<'r> {
-    pub supplier: &'r dyn ModuleSupplier,
+pub struct ModuleReadOptions<'r> {
+    pub supplier: &'r dyn ModuleLoader,
     pub files: ModuleFiles,
     /// The verb in "cannot VERB module `KEY`".
     pub verb: &'static str,
@@ -45,9 +45,9 @@ pub struct ModuleReading<'r> {
 /// The module tree of one root module while it is being read.
 pub(super) struct ModuleTree<'t> {
     root: &'t RootModule,
-    pins: &'t Pins,
-    locks: RootLocks,
-    reading: ModuleReading<'t>,
+    pins: &'t VersionOverrides,
+    locks: LoadedLocks,
+    reading: ModuleReadOptions<'t>,
     modules_dir: ModulesDir,
     manifest: ModulesManifest,
     walk: ModuleWalk,
@@ -97,7 +97,7 @@ fn group_trees<'v, 't>(
     groups.collect()
 }
 
-impl<'r> ModuleReading<'r> {
+impl<'r> ModuleReadOptions<'r> {
     pub(super) fn visit<V>(self, visitor: &'r mut V) -> ModuleVisit<'r, V> {
         let supplier = self.supplier;
         ModuleVisit { visitor, resolver: supplier.resolver(), offline: supplier.offline_versions() }
@@ -133,10 +133,10 @@ impl<'t> ModuleTree<'t> {
     /// Continues the walk in the files of `root`, which were read with modules in scope.
     pub(super) fn new(
         root: &'t RootModule,
-        RootFiles { walk, locks }: RootFiles,
-        pins: &'t Pins,
+        ParsedRoot { walk, locks }: ParsedRoot,
+        pins: &'t VersionOverrides,
         packages: &ParsedPackages,
-        reading: ModuleReading<'t>,
+        reading: ModuleReadOptions<'t>,
     ) -> Self {
         let mut walk = walk.expect("modules are in scope");
         walk.share_packages(packages);
@@ -165,7 +165,7 @@ impl<'t> ModuleTree<'t> {
     fn finish(mut self, scope: DependencyScope) -> Result<ResolvedRoot, Diagnostic> {
         self.reading.supplier.scratch().redact_paths(&mut self.walk);
 
-        let mut required = RootRequirements::from_walk(self.walk, self.root, Warnings::Show)?;
+        let mut required = ConfigRequirements::from_walk(self.walk, self.root, WarningMode::Show)?;
         if scope != DependencyScope::Modules {
             required.add_state_if_readable(self.root);
         }
@@ -309,7 +309,7 @@ impl<'t> ModuleTree<'t> {
 /// Trees whose calls go to a supplier together. `ModuleJob::tree_index` is an index into them.
 struct ModuleTrees<'v, 't> {
     trees: &'v mut [Result<ModuleTree<'t>, Diagnostic>],
-    reading: ModuleReading<'v>,
+    reading: ModuleReadOptions<'v>,
 }
 
 impl ModuleVisitor for ModuleTrees<'_, '_> {
@@ -389,7 +389,7 @@ fn is_equivalent(
     old: &LockedModule,
     call: &UnresolvedCall,
     new: &LockedModule,
-    downloaded: &DownloadedModule,
+    downloaded: &UnverifiedModule,
     hashes: &ModuleHashes,
 ) -> bool {
     pins_package(old, &call.source)

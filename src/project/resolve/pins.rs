@@ -10,15 +10,15 @@ use crate::resolve::module_selector::ModuleSelector;
 
 /// How a resolution departs from the lock files. By default, everything keeps its locked version.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Pins {
+pub(crate) struct VersionOverrides {
     /// Versions that replace the locked ones.
     pub(crate) providers: BTreeMap<ProviderAddr, Version>,
     /// Versions for calls of registry modules. A version that its call rejects is ignored.
     pub(crate) modules: BTreeMap<CallKey, ModuleVersion>,
     /// The calls of git branches that take the newest commit. The calls below them stay locked.
     pub(crate) followed_branches: BTreeSet<CallKey>,
-    pub(crate) unpinned_providers: Unpinned<ProviderAddr>,
-    pub(crate) unpinned_modules: Unpinned<ModuleSelector>,
+    pub(crate) unpinned_providers: UnlockedDependencies<ProviderAddr>,
+    pub(crate) unpinned_modules: UnlockedDependencies<ModuleSelector>,
     pub(crate) rejected_versions: RejectedVersions,
 }
 
@@ -36,14 +36,14 @@ pub(crate) enum RejectedVersions {
 
 /// The dependencies that get their newest allowed version, whatever is locked.
 #[derive(Debug, Clone, Default)]
-pub(crate) enum Unpinned<T> {
+pub(crate) enum UnlockedDependencies<T> {
     #[default]
     None,
     All,
     Only(Vec<T>),
 }
 
-impl<T> Unpinned<T> {
+impl<T> UnlockedDependencies<T> {
     fn includes(&self, matches: impl Fn(&T) -> bool) -> bool {
         match self {
             Self::None => false,
@@ -53,12 +53,12 @@ impl<T> Unpinned<T> {
     }
 }
 
-impl Pins {
+impl VersionOverrides {
     /// Lets every dependency move, as `--upgrade` does.
     pub(crate) fn none() -> Self {
         Self {
-            unpinned_providers: Unpinned::All,
-            unpinned_modules: Unpinned::All,
+            unpinned_providers: UnlockedDependencies::All,
+            unpinned_modules: UnlockedDependencies::All,
             ..Self::default()
         }
     }

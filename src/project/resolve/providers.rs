@@ -9,7 +9,7 @@ use tracing::Instrument;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{
-    Citation, Diagnostic, Location, LockSuggestion, Suggestion, hint,
+    Diagnostic, Location, LocationStyle, LockSuggestion, Suggestion, hint,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
@@ -21,14 +21,14 @@ use provender_settings::ReleaseRules;
 
 use crate::resolve::conflict::{contradiction_error, explain_conflict};
 use crate::resolve::diff::ProviderChange;
-use crate::resolve::pins::{Pins, RejectedVersions};
+use crate::resolve::pins::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
-use crate::roots::{RootContext, SourceId};
+use crate::roots::{ConfiguredRoot, SourceId};
 
 /// A root module whose modules have been read, and whose providers are to be selected.
 pub(crate) struct ProviderSelection<'r> {
-    pub(crate) root: &'r RootContext<'r>,
-    pub(crate) pins: &'r Pins,
+    pub(crate) root: &'r ConfiguredRoot<'r>,
+    pub(crate) pins: &'r VersionOverrides,
     pub(crate) resolved: &'r ResolvedRoot,
     /// The providers to select; usually those that `resolved` requires.
     pub(crate) constraints: ProviderConstraints,
@@ -124,7 +124,7 @@ impl ProviderSelection<'_> {
 struct VersionQuery<'r> {
     /// The index of the root module in the run.
     root_index: usize,
-    root: &'r RootContext<'r>,
+    root: &'r ConfiguredRoot<'r>,
     addr: &'r ProviderAddr,
     constraints: &'r VersionConstraints,
     /// Where the root module requires each of its providers.
@@ -381,7 +381,9 @@ impl VersionQuery<'_> {
         if self.addr.is_implied() {
             error = error.hint_first(self.source_hint());
         }
-        error.context("cannot use the provider that is required").citing(location, Citation::In)
+        error
+            .context("cannot use the provider that is required")
+            .citing(location, LocationStyle::In)
     }
 
     /// The hint for an address that the tools assume if a module gives no `source`.

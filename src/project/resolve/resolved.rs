@@ -10,22 +10,22 @@ use provender_foundation::hash::CommitId;
 use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
 use provender_packages::module::{ModuleMismatch, is_tracked_file};
 
-use crate::resolve::unused::OtherUsers;
-use crate::roots::{DependencyScope, RootContext, RootRequirements};
+use crate::resolve::unused::OtherProviderUsers;
+use crate::roots::{ConfigRequirements, ConfiguredRoot, DependencyScope};
 
 /// What a root module depends on, with the selected versions and the parts that could not be read.
 ///
-/// It never changes. A command says beforehand what it wants, with `Pins` and a [`SelectedProviders`].
+/// It never changes. A command says beforehand what it wants, with `VersionOverrides` and a [`SelectedProviders`].
 #[derive(Debug)]
 pub(crate) struct ResolvedRoot {
     pub(super) tool: Tool,
     pub(super) scope: DependencyScope,
-    pub(super) locks: RootLocks,
-    pub(super) required: RootRequirements,
+    pub(super) locks: LoadedLocks,
+    pub(super) required: ConfigRequirements,
     pub(super) calls: BTreeMap<CallKey, ResolvedCall>,
     /// `None` if the command selects no providers.
     pub(super) selection: Option<SelectedProviders>,
-    pub(super) other_users: OtherUsers,
+    pub(super) other_users: OtherProviderUsers,
     /// The locked calls that an untracked override file points to a local path, with its name.
     pub(super) private_overrides: BTreeMap<CallKey, String>,
 }
@@ -43,7 +43,7 @@ pub(crate) struct SelectedProviders {
 
 /// Both lock files of a root module.
 #[derive(Debug, Default)]
-pub(crate) struct RootLocks {
+pub(crate) struct LoadedLocks {
     /// The providers as they are in the file; none if there is no file.
     pub(crate) on_disk: Locks,
     /// `on_disk` plus the locks that OpenTofu adopts from Terraform (facts/providers 5.12).
@@ -93,7 +93,7 @@ impl CallPackage {
     }
 }
 
-impl RootLocks {
+impl LoadedLocks {
     /// The locked version of a provider, even if the constraints no longer allow it.
     pub(crate) fn provider_version(&self, addr: &ProviderAddr) -> Option<&Version> {
         self.usable.providers.get(addr).map(|lock| &lock.version)
@@ -110,15 +110,15 @@ impl ResolvedRoot {
     pub(crate) fn new(
         root: &RootModule,
         scope: DependencyScope,
-        locks: RootLocks,
-        mut required: RootRequirements,
+        locks: LoadedLocks,
+        mut required: ConfigRequirements,
         calls: BTreeMap<CallKey, ResolvedCall>,
     ) -> Self {
         if scope == DependencyScope::Modules {
             required.requirements.clear();
         }
 
-        let other_users = OtherUsers::find(root, &required, &locks.on_disk);
+        let other_users = OtherProviderUsers::find(root, &required, &locks.on_disk);
         Self {
             tool: root.tool,
             scope,
@@ -132,7 +132,7 @@ impl ResolvedRoot {
     }
 
     /// Completes [`Self::new`]. Runs git only if an override file replaces a locked module.
-    pub(crate) async fn find_private_overrides(&mut self, root: &RootContext<'_>) {
+    pub(crate) async fn find_private_overrides(&mut self, root: &ConfiguredRoot<'_>) {
         let git = &root.module_resolver.getter.git;
         let checkout = root.module.repository.dir();
         let Some(lock) = &self.locks.modules else { return };
@@ -162,12 +162,12 @@ impl ResolvedRoot {
     }
 
     /// The lock files that the resolution started from.
-    pub(crate) fn locks(&self) -> &RootLocks {
+    pub(crate) fn locks(&self) -> &LoadedLocks {
         &self.locks
     }
 
     /// The module graph, the constraints on providers, and the unread parts.
-    pub(crate) fn required(&self) -> &RootRequirements {
+    pub(crate) fn required(&self) -> &ConfigRequirements {
         &self.required
     }
 

@@ -6,36 +6,36 @@ use provender_configuration::{ParsedPackages, RootModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::RunContext;
 use provender_packages::module::CachedModuleFetcher;
-use provender_packages::report::Warnings;
+use provender_packages::report::WarningMode;
 
-use crate::resolve::driver::{Batch, RootDriver};
-use crate::resolve::modules::{ModuleReading, ModuleTree, resolve_trees};
+use crate::resolve::driver::{Batch, BatchDriver};
+use crate::resolve::modules::{ModuleReadOptions, ModuleTree, resolve_trees};
 use crate::resolve::options::{ModuleFiles, ResolveOptions};
-use crate::resolve::pins::Pins;
+use crate::resolve::pins::VersionOverrides;
 use crate::resolve::providers::{ProviderSelection, select_providers};
-use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, RootLocks};
-use crate::resolve::root_files::ReadFor;
-use crate::resolve::supplier::CachedSupplier;
-use crate::roots::{DependencyScope, RootContext, SourceId, installed_requirements};
+use crate::resolve::resolved::{LoadedLocks, ProviderConstraints, ResolvedRoot};
+use crate::resolve::root_files::ParsePurpose;
+use crate::resolve::supplier::CachedModuleLoader;
+use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirements};
 
 /// Resolves root modules, any number of times. It fetches and parses each module package once,
 /// writes nothing in the checkout, and needs nothing to be installed.
 pub(crate) struct Resolver<'r> {
     options: ResolveOptions<'r>,
     /// Root modules with the same sources share a supplier, and so its downloads.
-    suppliers: BTreeMap<SourceId, CachedSupplier<'r>>,
+    suppliers: BTreeMap<SourceId, CachedModuleLoader<'r>>,
     packages: ParsedPackages,
 }
 
 impl<'r> Resolver<'r> {
     /// A resolver for `roots`, and for other root modules with the same sources.
-    pub(crate) fn new(roots: &[RootContext<'r>], options: ResolveOptions<'r>) -> Self {
+    pub(crate) fn new(roots: &[ConfiguredRoot<'r>], options: ResolveOptions<'r>) -> Self {
         let ResolveOptions { cache, temp_dir, jobs, .. } = options;
 
         let mut suppliers = BTreeMap::new();
         for root in roots {
             suppliers.entry(root.source_id).or_insert_with(|| {
-                CachedSupplier::new(root.module_resolver, cache, temp_dir, jobs)
+                CachedModuleLoader::new(root.module_resolver, cache, temp_dir, jobs)
             });
         }
 
@@ -48,7 +48,7 @@ impl<'r> Resolver<'r> {
     /// read and no lock file exists. Failures of single dependencies are in the [`ResolvedRoot`].
     pub(crate) async fn resolve(
         &self,
-        roots: &[(&RootContext<'_>, &Pins)],
+        roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
         let results = self.resolve_modules(roots).await;
         self.resolve_providers(roots, results, &|_, resolved| resolved.constraints().clone()).await
@@ -57,9 +57,9 @@ impl<'r> Resolver<'r> {
     /// Like [`Self::resolve`], with everything at its locked version.
     pub(crate) async fn resolve_locked(
         &self,
-        roots: &[RootContext<'_>],
+        roots: &[ConfiguredRoot<'_>],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
-        let pins = Pins::default();
+        let pins = VersionOverrides::default();
         let pinned: Vec<_> = roots.iter().map(|root| (root, &pins)).collect();
         self.resolve(&pinned).await
     }
@@ -67,10 +67,10 @@ impl<'r> Resolver<'r> {
     /// The first step of [`Self::resolve`]: reads the lock files, the modules and the local state.
     pub(crate) async fn resolve_modules(
         &self,
-        roots: &[(&RootContext<'_>, &Pins)],
+        roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
         let ResolveOptions { scope, reporter, .. } = self.options;
-        let driver = RootDriver { scope, purpose: ReadFor::Resolve, reporter };
+        let driver = BatchDriver { scope, purpose: ParsePurpose::Resolve, reporter };
         let follow_calls = async |batch| self.resolve_batch(batch).await;
         let mut results = driver.run(roots, |(root, _)| &root.module, follow_calls).await;
 
@@ -88,7 +88,7 @@ impl<'r> Resolver<'r> {
     /// the index of a root module and its result.
     pub(crate) async fn resolve_providers(
         &self,
-        roots: &[(&RootContext<'_>, &Pins)],
+        roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
         results: Vec<Result<ResolvedRoot, Diagnostic>>,
         constraints: &dyn Fn(usize, &ResolvedRoot) -> ProviderConstraints,
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
@@ -107,7 +107,7 @@ impl<'r> Resolver<'r> {
 
     async fn resolve_batch(
         &self,
-        batch: Batch<'_, (&RootContext<'_>, &Pins)>,
+        batch: Batch<'_, (&ConfiguredRoot<'_>, &VersionOverrides)>,
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
         let ResolveOptions { scope, files, verb, jobs, .. } = self.options;
         let batch = batch.into_iter();
@@ -119,21 +119,21 @@ impl<'r> Resolver<'r> {
 
         let trees = batch.map(|((root, pins), read)| {
             let supplier = &self.suppliers[&root.source_id];
-            let reading = ModuleReading { supplier, files, verb, jobs };
+            let reading = ModuleReadOptions { supplier, files, verb, jobs };
             Ok(ModuleTree::new(&root.module, read?, pins, &self.packages, reading))
         });
         resolve_trees(trees.collect(), scope, jobs).await
     }
 
     /// The fetcher that holds the module packages which were read for `root`.
-    pub(crate) fn module_fetcher(&self, root: &RootContext<'_>) -> &CachedModuleFetcher<'r> {
+    pub(crate) fn module_fetcher(&self, root: &ConfiguredRoot<'_>) -> &CachedModuleFetcher<'r> {
         &self.suppliers[&root.source_id].fetcher
     }
 }
 
 /// Resolves a root module of which only providers are in scope. Fails if a module is not installed.
-fn read_installed(root: &RootModule, locks: RootLocks) -> Result<ResolvedRoot, Diagnostic> {
-    let mut required = installed_requirements(root, Warnings::Show)?;
+fn read_installed(root: &RootModule, locks: LoadedLocks) -> Result<ResolvedRoot, Diagnostic> {
+    let mut required = installed_requirements(root, WarningMode::Show)?;
     if let Some(error) = required.missing_module_error(root) {
         return Err(error);
     }
@@ -146,7 +146,7 @@ fn read_installed(root: &RootModule, locks: RootLocks) -> Result<ResolvedRoot, D
 /// installed are downloaded into the package cache.
 pub(crate) async fn resolve_for_display(
     context: &RunContext<'_>,
-    roots: &[RootContext<'_>],
+    roots: &[ConfiguredRoot<'_>],
     scope: DependencyScope,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let reporter = context.reporter();

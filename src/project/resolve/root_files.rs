@@ -1,26 +1,26 @@
 //! The files of a root module that are in the checkout.
 
 use provender_configuration::lockfile::NonCanonicalConstraints;
-use provender_configuration::{ModuleWalk, NotUnderstood, RootModule};
+use provender_configuration::{ModuleWalk, RootModule, UnsupportedSyntax};
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{read_module_lock, start_walk};
-use provender_packages::report::Warnings;
+use provender_packages::report::WarningMode;
 
-use crate::resolve::resolved::RootLocks;
+use crate::resolve::resolved::LoadedLocks;
 use crate::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
 
 /// What is known about a root module without any package.
-pub(crate) struct RootFiles {
+pub(crate) struct ParsedRoot {
     /// The module walk, after reading the root module and its local modules. `None` if only
     /// providers are in scope.
     pub(crate) walk: Option<ModuleWalk>,
-    pub(crate) locks: RootLocks,
+    pub(crate) locks: LoadedLocks,
 }
 
 /// What the files are read for, which decides what is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ReadFor {
+pub(crate) enum ParsePurpose {
     /// Like `init`, this rejects a lock file whose constraints are not in their canonical form.
     Install,
     /// `lock` rewrites the constraints, and nothing else depends on their form.
@@ -30,36 +30,36 @@ pub(crate) enum ReadFor {
     Needs,
 }
 
-impl RootFiles {
-    /// Adds [`RootLocks::usable`], which may cause warnings.
+impl ParsedRoot {
+    /// Adds [`LoadedLocks::usable`], which may cause warnings.
     pub(super) fn with_usable_locks(mut self, tool: Tool) -> Self {
         let on_disk = self.locks.on_disk.clone();
         for addr in on_disk.other_blocks.extended_providers() {
-            let cause = NotUnderstood(format!("a part of the lock entry of `{addr}`"));
+            let cause = UnsupportedSyntax(format!("a part of the lock entry of `{addr}`"));
             tracing::warn!("{cause}; that part stays until the version changes");
         }
 
-        self.locks.usable = adopt_terraform_locks(on_disk, tool, Warnings::Show);
+        self.locks.usable = adopt_terraform_locks(on_disk, tool, WarningMode::Show);
         self
     }
 
-    /// Reads everything but [`RootLocks::usable`]. Has no effects, so any thread may do it. Blocks.
+    /// Reads everything but [`LoadedLocks::usable`]. Has no effects, so any thread may do it. Blocks.
     ///
     /// Fails if `root` is unreadable, invalid or empty, or if a lock file is invalid.
     pub(super) fn read(
         root: &RootModule,
         scope: DependencyScope,
-        purpose: ReadFor,
+        purpose: ParsePurpose,
     ) -> Result<Self, Diagnostic> {
-        let locks = RootLocks {
+        let locks = LoadedLocks {
             shares_providers: root.lock_files.providers.source_dir().is_some(),
             shares_modules: root.lock_files.modules.source_dir().is_some(),
-            ..RootLocks::default()
+            ..LoadedLocks::default()
         };
         let mut files = Self { walk: None, locks };
 
         if scope != DependencyScope::Providers {
-            let walk = if purpose == ReadFor::Needs && root.lock_files.providers.exists() {
+            let walk = if purpose == ParsePurpose::Needs && root.lock_files.providers.exists() {
                 ModuleWalk::start(root, &root.inputs())?
             } else {
                 start_walk(root)?
@@ -71,8 +71,8 @@ impl RootFiles {
 
         if scope != DependencyScope::Modules {
             let constraints = match purpose {
-                ReadFor::Install => NonCanonicalConstraints::Reject,
-                ReadFor::Resolve | ReadFor::Needs => NonCanonicalConstraints::Accept,
+                ParsePurpose::Install => NonCanonicalConstraints::Reject,
+                ParsePurpose::Resolve | ParsePurpose::Needs => NonCanonicalConstraints::Accept,
             };
             files.locks.on_disk = read_locks_with(root, constraints)?;
         }

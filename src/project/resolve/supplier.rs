@@ -13,12 +13,12 @@ use provender_packages::module::{
 
 /// The package of a call. `None` if the supplier lacks it and was told not to fetch it, or if
 /// another call reports why it has failed.
-pub type SuppliedPackage = Result<Option<FetchedModulePackage>, ModuleInstallError>;
+pub type LoadedPackage = Result<Option<FetchedModulePackage>, ModuleInstallError>;
 
 /// Supplies the packages that a resolution reads. It selects nothing.
 ///
 /// `mirror` stores each package as it supplies it, so that none is downloaded twice.
-pub trait ModuleSupplier {
+pub trait ModuleLoader {
     /// Lists the versions of modules, and has the release policy.
     fn resolver(&self) -> &ModuleResolver;
 
@@ -32,17 +32,17 @@ pub trait ModuleSupplier {
     fn supply(
         &self,
         calls: Vec<ResolvedModuleJob>,
-    ) -> LocalBoxFuture<'_, Vec<(ModuleJob, SuppliedPackage)>>;
+    ) -> LocalBoxFuture<'_, Vec<(ModuleJob, LoadedPackage)>>;
 }
 
 /// Supplies packages as `install` gets them: from the cache, or else from the resolver's sources.
-pub struct CachedSupplier<'s> {
+pub struct CachedModuleLoader<'s> {
     pub(super) fetcher: CachedModuleFetcher<'s>,
     scratch: ScratchDir,
     jobs: usize,
 }
 
-impl<'s> CachedSupplier<'s> {
+impl<'s> CachedModuleLoader<'s> {
     /// Creates a supplier whose downloads go to `temp_dir`, and stay there until it is dropped.
     pub fn new(
         resolver: &'s ModuleResolver,
@@ -55,7 +55,7 @@ impl<'s> CachedSupplier<'s> {
     }
 }
 
-impl ModuleSupplier for CachedSupplier<'_> {
+impl ModuleLoader for CachedModuleLoader<'_> {
     fn resolver(&self) -> &ModuleResolver {
         self.fetcher.resolver()
     }
@@ -71,7 +71,7 @@ impl ModuleSupplier for CachedSupplier<'_> {
     fn supply(
         &self,
         calls: Vec<ResolvedModuleJob>,
-    ) -> LocalBoxFuture<'_, Vec<(ModuleJob, SuppliedPackage)>> {
+    ) -> LocalBoxFuture<'_, Vec<(ModuleJob, LoadedPackage)>> {
         let fetch = async |call: &ResolvedModuleJob| {
             self.fetcher.fetch(call, &self.scratch).await.map(Some)
         };

@@ -7,7 +7,7 @@ use provender_configuration::lockfile::Locks;
 use provender_configuration::{RootModule, has_unread_tests, read_workspace_providers};
 use provender_foundation::address::ProviderAddr;
 
-use crate::roots::RootRequirements;
+use crate::roots::ConfigRequirements;
 
 /// Why the lock entry of a provider stays although nothing that was read requires it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,16 +35,16 @@ impl fmt::Display for KeepReason {
 
 /// The users of providers besides the configuration that was read.
 #[derive(Debug, Clone)]
-pub(super) enum OtherUsers {
+pub(super) enum OtherProviderUsers {
     /// Something that was not read may need any provider.
     Unknown(KeepReason),
     /// The providers in local states, each with one of its workspaces.
     Workspaces(BTreeMap<ProviderAddr, String>),
 }
 
-impl OtherUsers {
+impl OtherProviderUsers {
     /// Looks for the other users of `locks`. Reads nothing if all entries are required. Blocks.
-    pub(super) fn find(root: &RootModule, required: &RootRequirements, locks: &Locks) -> Self {
+    pub(super) fn find(root: &RootModule, required: &ConfigRequirements, locks: &Locks) -> Self {
         if required.unread.may_need_providers() {
             return Self::Unknown(KeepReason::UnreadConfiguration);
         }

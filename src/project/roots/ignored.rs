@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use provender_configuration::RootModule;
-use provender_foundation::fs::{self, RootedPath};
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_protocols::git::{GitClient, IgnoredFile};
 use provender_settings::find_repository_root;
 
@@ -12,7 +12,7 @@ use provender_settings::find_repository_root;
 /// git once for each repository, and finds nothing if that fails.
 pub(crate) async fn find_ignored_files(
     git: &GitClient,
-    files: &[(&RootModule, RootedPath)],
+    files: &[(&RootModule, ConfinedPath)],
 ) -> Vec<IgnoredFile> {
     let mut by_work_tree: BTreeMap<PathBuf, Vec<PathBuf>> = BTreeMap::new();
     for (root, file) in files {
@@ -37,7 +37,7 @@ pub(crate) async fn find_ignored_files(
 }
 
 /// The path that an [`IgnoredFile`] has for `file`.
-pub(super) fn absolute_path(file: &RootedPath) -> Option<PathBuf> {
+pub(super) fn absolute_path(file: &ConfinedPath) -> Option<PathBuf> {
     let relative = file.unchecked().strip_prefix(file.root()).ok()?;
     Some(fs::canonicalize(file.root()).ok()?.join(relative))
 }

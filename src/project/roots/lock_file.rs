@@ -4,13 +4,13 @@ use std::path::Path;
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{
-    LockFileError, LockFileText, Locks, NonCanonicalConstraints, OtherBlocks,
+    LockFileError, LockFileText, Locks, NonCanonicalConstraints, UnknownLockBlocks,
 };
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, Durability, ReadRoot, RootedPath};
-use provender_packages::report::{Warnings, WriteMode};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability, ReadRoot};
+use provender_packages::report::{WarningMode, WriteMode};
 
 /// Reads the lock file of a root module. A missing file means no locks.
 pub(crate) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
@@ -61,9 +61,9 @@ fn read(
 
     if file.outside_error.is_some() {
         // Unknown blocks from outside would be copied into the repository (promise 5).
-        locks.other_blocks = OtherBlocks::default();
+        locks.other_blocks = UnknownLockBlocks::default();
     }
-    if locks.other_blocks != OtherBlocks::default() {
+    if locks.other_blocks != UnknownLockBlocks::default() {
         tracing::info!("{}: skipped unknown blocks", path.display());
     }
 
@@ -72,7 +72,7 @@ fn read(
 
 /// The locks that `tool` uses. OpenTofu adopts locks for `registry.terraform.io/hashicorp` for its
 /// own registry, without hashes (facts/providers 5.12).
-pub(crate) fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: Warnings) -> Locks {
+pub(crate) fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: WarningMode) -> Locks {
     if tool == Tool::Tofu {
         for lock in locks.migrate_terraform_locks() {
             warnings.log(&format!(
@@ -94,7 +94,7 @@ pub(crate) enum WriteOutcome {
 
 /// Writes `text`, or compares the file with it. Line ends make no difference. Blocks.
 pub(crate) fn write_if_changed(
-    path: &RootedPath,
+    path: &ConfinedPath,
     text: &str,
     write_mode: WriteMode,
 ) -> Result<WriteOutcome, DiskError> {
@@ -131,10 +131,10 @@ mod tests {
         std::fs::write(&stale, "half").unwrap();
         let path = dir.path().join("lock.hcl");
 
-        write_if_changed(&RootedPath::from_file(&path), "text", WriteMode::DryRun).unwrap();
+        write_if_changed(&ConfinedPath::from_file(&path), "text", WriteMode::DryRun).unwrap();
         assert!(stale.exists());
 
-        write_if_changed(&RootedPath::from_file(&path), "text", WriteMode::Write).unwrap();
+        write_if_changed(&ConfinedPath::from_file(&path), "text", WriteMode::Write).unwrap();
         assert!(!stale.exists());
     }
 }

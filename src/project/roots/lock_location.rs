@@ -13,9 +13,9 @@ use std::path::{Path, PathBuf};
 use provender_configuration::lockfile::{
     LOCK_FILE_NAME, LockFilePath, LockFileText, LockFiles, LockOwner, Locks,
 };
-use provender_configuration::{ModuleWalk, RootKind, RootModule, UnitSource, stack_lock_dir};
+use provender_configuration::{ModuleWalk, RootModule, RootModuleKind, UnitSource, stack_lock_dir};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay, with_causes};
-use provender_foundation::fs::{self, RootedPath};
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_foundation::task::parallel_map;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
@@ -32,7 +32,7 @@ pub async fn locate_lock_files<'r>(
     roots: impl IntoIterator<Item = &'r mut RootModule>,
 ) {
     let mut units: Vec<_> = roots.into_iter().filter(|root| root.is_unit()).collect();
-    let mut candidates = parallel_map(&units, |unit| Candidates::find(unit));
+    let mut candidates = parallel_map(&units, |unit| CandidateLockPaths::find(unit));
 
     let mut sources = BTreeMap::new();
     let mut own_files = Vec::new();
@@ -57,7 +57,7 @@ pub async fn locate_lock_files<'r>(
 }
 
 /// The places where the lock files of a unit can be.
-struct Candidates {
+struct CandidateLockPaths {
     own: LockFiles,
     /// The files in the unit's directory, which differ from `own` if a stack has generated it.
     in_unit: LockFiles,
@@ -67,10 +67,10 @@ struct Candidates {
     source: Option<RootModule>,
 }
 
-impl Candidates {
+impl CandidateLockPaths {
     /// Blocks.
     fn find(unit: &RootModule) -> Self {
-        let dir = RootedPath::new(&unit.dir);
+        let dir = ConfinedPath::new(&unit.dir);
         let in_unit = LockFiles::in_dir(&dir);
         let own = LockFiles::in_dir(&stack_lock_dir(&unit.dir).unwrap_or(dir));
 
@@ -149,12 +149,12 @@ pub(crate) fn has_entry(path: &Path) -> bool {
 
 /// The root module in `dir`, if it is a plain one that has lock files to stay.
 fn locked_source(context: &RunContext<'_>, dir: &Path) -> Option<RootModule> {
-    if !LockFiles::in_dir(&RootedPath::new(dir)).any_exists() || stack_lock_dir(dir).is_some() {
+    if !LockFiles::in_dir(&ConfinedPath::new(dir)).any_exists() || stack_lock_dir(dir).is_some() {
         return None;
     }
 
     let source = context.root_module(dir.to_owned(), context.settings.tool_for(dir).ok()?);
-    (source.kind == RootKind::Plain && source.is_first_party).then_some(source)
+    (source.kind == RootModuleKind::Plain && source.is_first_party).then_some(source)
 }
 
 fn can_share(unit: &RootModule, source: &RootModule) -> bool {
@@ -283,7 +283,7 @@ pub(crate) fn copy_lock_file(
     }
 
     let changes = describe_version_changes(unit, file);
-    let outcome = write_if_changed(&RootedPath::from_file(destination), &text, write_mode)?;
+    let outcome = write_if_changed(&ConfinedPath::from_file(destination), &text, write_mode)?;
     if let (WriteOutcome::Written, Some(note)) = (outcome, changes) {
         on_note(note);
     }

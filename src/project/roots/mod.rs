@@ -40,16 +40,19 @@ pub(crate) use lock_hashes::{
 };
 pub use lock_location::locate_lock_files;
 pub(crate) use lock_location::{copy_lock_file, has_entry, update_copies};
-pub(crate) use moving_source::{MovingSource, unit_source};
+pub(crate) use moving_source::{UnpinnedSource, unit_source};
 pub(crate) use other_tool::explain_other_tool;
 pub(crate) use others::find_other_roots;
-pub use outcome::RootsSummary;
-pub use readable::{FoundRoots, Symlinks, find_readable_roots};
+pub use outcome::RunSummary;
+pub use readable::{FoundRoots, SymlinkMode, find_readable_roots};
 pub(crate) use requirements::{
-    RootRequirements, installed_requirements, requires_providers, root_requirements, trusted_hosts,
+    ConfigRequirements, installed_requirements, requires_providers, root_requirements,
+    trusted_hosts,
 };
-pub use root_context::{RootContext, SourceId};
-pub(crate) use root_state::{RootCommand, RootOptions, RootState, warn_about_written_locks};
+pub use root_context::{ConfiguredRoot, SourceId};
+pub(crate) use root_state::{
+    LockingCommand, LockingSettings, LockingState, warn_about_written_locks,
+};
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
 pub(crate) use selection::{
@@ -57,11 +60,11 @@ pub(crate) use selection::{
     select_root_modules,
 };
 pub use selection::{add_root_dirs, directory_hint, reject_directories};
-pub(crate) use sources::RootSources;
+pub(crate) use sources::SourcePool;
 pub use units::warn_about_unknown_parts;
 pub(crate) use units::{
     uncomputed_source_hint, unknown_source_error, unlocked_unit_error, unverifiable_module_error,
 };
 #[cfg(test)]
 pub(crate) use unread::UnknownSource;
-pub(crate) use unread::{Unread, unlocked_provider_error};
+pub(crate) use unread::{UnresolvedConfig, unlocked_provider_error};

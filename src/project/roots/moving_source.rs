@@ -10,19 +10,19 @@ use provender_foundation::version::{ModuleVersion, Prereleases};
 use provender_packages::module::{GitModule, OfflineVersions, RefsCache, prerelease_syntax};
 
 use crate::resolve::{CallPackage, ResolvedRoot};
-use crate::roots::root_context::RootContext;
+use crate::roots::root_context::ConfiguredRoot;
 
 /// What Terragrunt would download now for a source that can move.
 #[derive(Debug)]
-pub(crate) enum MovingSource {
+pub(crate) enum UnpinnedSource {
     Branch(CommitId),
     Constraint(ModuleVersion),
 }
 
-impl MovingSource {
+impl UnpinnedSource {
     /// Asks the registry or the repository. `None` if the source is pinned.
     pub(crate) async fn find(
-        root: &RootContext<'_>,
+        root: &ConfiguredRoot<'_>,
         call: &UnresolvedCall,
         refs: &RefsCache,
     ) -> Result<Option<Self>, Diagnostic> {

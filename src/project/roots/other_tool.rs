@@ -3,17 +3,17 @@
 //! The user's choice holds for all root modules, so that a pull request cannot choose what a check
 //! reads (promise 3). A repository with both tools therefore needs one run for each.
 
-use provender_configuration::{ChosenBy, ToolChoice};
+use provender_configuration::{ToolChoice, ToolChoiceOrigin};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
 use provender_packages::context::RunContext;
 use provender_packages::report::Summary;
 
-use crate::roots::root_context::RootContext;
+use crate::roots::root_context::ConfiguredRoot;
 
 /// Adds a hint to the differences in the `result` for `root`, if it is such a root module. Blocks.
 pub(crate) fn explain_other_tool(
     context: &RunContext<'_>,
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     result: Result<&mut Summary, &mut Diagnostic>,
 ) {
     let mut errors = match result {
@@ -26,7 +26,7 @@ pub(crate) fn explain_other_tool(
     errors.retain(|error| error.exit_code() == ExitCode::Difference);
 
     if !errors.is_empty()
-        && let Some(OtherTool { hint, replaces_lock }) = find_other_tool(context, root)
+        && let Some(ToolMismatch { hint, replaces_lock }) = find_other_tool(context, root)
     {
         for error in errors {
             *error = if replaces_lock && error.is_outdated_lock() {
@@ -38,16 +38,16 @@ pub(crate) fn explain_other_tool(
     }
 }
 
-struct OtherTool {
+struct ToolMismatch {
     hint: Hint,
     /// Whether `lock` is no repair, because one of several root modules has a project file for the
     /// other tool. Otherwise the user may be switching tools.
     replaces_lock: bool,
 }
 
-fn find_other_tool(context: &RunContext<'_>, root: &RootContext<'_>) -> Option<OtherTool> {
-    let RootContext { name, module: root, .. } = root;
-    if root.tool_choice().chosen_by != ChosenBy::User {
+fn find_other_tool(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) -> Option<ToolMismatch> {
+    let ConfiguredRoot { name, module: root, .. } = root;
+    if root.tool_choice().chosen_by != ToolChoiceOrigin::User {
         return None;
     }
 
@@ -71,5 +71,5 @@ fn find_other_tool(context: &RunContext<'_>, root: &RootContext<'_>) -> Option<O
             .text(format_args!(", and check it in a second run with `--tool {own}`")),
         None => hint!("check it with `--tool {own}`"),
     });
-    Some(OtherTool { hint, replaces_lock: name.is_some() && project.tool().is_some() })
+    Some(ToolMismatch { hint, replaces_lock: name.is_some() && project.tool().is_some() })
 }

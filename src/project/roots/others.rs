@@ -4,16 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use provender_configuration::{
-    RootModule, RootModuleSearch, RootSearchError, data_dir, find_root_modules,
+    RootModule, RootModuleSearch, RootModuleSearchError, data_dir, find_root_modules,
 };
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
-use crate::candidates::{OtherRoot, OtherRoots};
-use crate::roots::root_context::RootContext;
+use crate::candidates::{UnselectedRoot, UnselectedRoots};
+use crate::roots::root_context::ConfiguredRoot;
 
 /// The root modules in the repository of `roots`, besides these. Blocks.
-pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_>]) -> OtherRoots {
+pub(crate) fn find_other_roots(
+    context: &RunContext<'_>,
+    roots: &[ConfiguredRoot<'_>],
+) -> UnselectedRoots {
     let settings = &context.settings;
 
     // `--root` may lead into another repository than that of `--chdir`.
@@ -21,7 +24,7 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
         Some(root) if !settings.is_recursive => root,
         Some(_) | None => &context.dir,
     };
-    let Ok(dir) = fs::canonicalize(start) else { return OtherRoots::default() };
+    let Ok(dir) = fs::canonicalize(start) else { return UnselectedRoots::default() };
 
     let mut repositories = roots.iter().map(|root| root.module.repository.dir());
     let top = repositories.find(|top| dir.starts_with(top)).unwrap_or(&dir);
@@ -38,13 +41,14 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
     let found = match find_root_modules(&search) {
         Ok(found) => found,
         Err(
-            RootSearchError::NotFound { rest, .. } | RootSearchError::NotGenerated { rest, .. },
+            RootModuleSearchError::NotFound { rest, .. }
+            | RootModuleSearchError::NotGenerated { rest, .. },
         ) => *rest,
         Err(error) => {
             tracing::warn!(
                 "cannot find out whether other root modules use the same files: {error}"
             );
-            return OtherRoots::default();
+            return UnselectedRoots::default();
         }
     };
 
@@ -54,7 +58,7 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
     let others = others.map(|root| {
         let module = context.root_module(root.dir, root.tool);
         let hint = inclusion_hint(context, &module, top);
-        OtherRoot { name: root.name, module, hint }
+        UnselectedRoot { name: root.name, module, hint }
     });
 
     let mut templates = BTreeMap::new();
@@ -66,7 +70,7 @@ pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_
         templates.extend(stack.templates.into_iter().map(|dir| (dir, reason.clone())));
     }
 
-    OtherRoots { templates, roots: others.collect(), called_dirs: found.called_dirs }
+    UnselectedRoots { templates, roots: others.collect(), called_dirs: found.called_dirs }
 }
 
 /// How to include `root` in an upgrade. `None` if a project file excludes it and it has no lock

@@ -6,40 +6,41 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{ErrorRow, Summary, SummaryDocument, Totals};
 
-use crate::roots::root_context::RootContext;
+use crate::roots::root_context::ConfiguredRoot;
 
 /// The results of a command for all of its root modules.
 #[derive(Debug, Default)]
-pub struct RootsSummary {
+pub struct RunSummary {
     /// In the order of the request.
-    pub roots: Vec<RootOutcome>,
+    pub roots: Vec<RootModuleOutcome>,
 }
 
 /// The result for one root module.
 #[derive(Debug)]
-pub struct RootOutcome {
+pub struct RootModuleOutcome {
     /// The name in reports; empty if the run has only one root module.
     pub name: String,
     pub(crate) tool: Tool,
     pub summary: Summary,
 }
 
-impl RootsSummary {
+impl RunSummary {
     /// Combines the results for `roots`, in the same order. `verb` is for error messages.
     pub(crate) fn new(
         verb: &'static str,
-        roots: &[RootContext<'_>],
+        roots: &[ConfiguredRoot<'_>],
         results: Vec<Result<Summary, Diagnostic>>,
     ) -> Self {
-        let outcome =
-            |(root, result): (&RootContext<'_>, Result<Summary, Diagnostic>)| RootOutcome {
+        let outcome = |(root, result): (&ConfiguredRoot<'_>, Result<Summary, Diagnostic>)| {
+            RootModuleOutcome {
                 name: root.name.clone().unwrap_or_default(),
                 tool: root.module.tool,
                 summary: result.unwrap_or_else(|error| Summary {
                     failures: vec![error.in_root(verb, root.name.as_deref())],
                     ..Summary::default()
                 }),
-            };
+            }
+        };
         Self { roots: roots.iter().zip(results).map(outcome).collect() }
     }
 
@@ -64,14 +65,14 @@ impl RootsSummary {
 }
 
 #[derive(Serialize)]
-struct RootsDocument<'r> {
+struct RunSummaryDocument<'r> {
     #[serde(flatten)]
     all: SummaryDocument,
-    roots: Vec<RootRow<'r>>,
+    roots: Vec<RootModuleRow<'r>>,
 }
 
 #[derive(Serialize)]
-struct RootRow<'r> {
+struct RootModuleRow<'r> {
     root: &'r str,
     tool: &'static str,
     summary: Totals,
@@ -79,20 +80,20 @@ struct RootRow<'r> {
     errors: Vec<ErrorRow>,
 }
 
-impl Serialize for RootsSummary {
+impl Serialize for RunSummary {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if let Some(only) = self.only() {
             return only.serialize(serializer);
         }
 
         let all = SummaryDocument::new(&self.summaries().collect::<Vec<_>>());
-        let roots = self.roots.iter().map(|root| RootRow {
+        let roots = self.roots.iter().map(|root| RootModuleRow {
             root: &root.name,
             tool: root.tool.name(),
             summary: SummaryDocument::new(&[&root.summary]).totals,
             errors: root.summary.failures.iter().map(ErrorRow::new).collect(),
         });
 
-        RootsDocument { all, roots: roots.collect() }.serialize(serializer)
+        RunSummaryDocument { all, roots: roots.collect() }.serialize(serializer)
     }
 }

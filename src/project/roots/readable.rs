@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{DiscoveredRootModule, DiscoveredRootModules, RootSearchError};
+use provender_configuration::{DiscoveredRootModule, DiscoveredRootModules, RootModuleSearchError};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{normalize_path, real_path, to_slash_string};
 use provender_packages::context::RunContext;
@@ -28,7 +28,7 @@ pub struct FoundRoots {
 
 /// How a search treats symlinks to directories.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Symlinks {
+pub enum SymlinkMode {
     Skip,
     /// Only for a command that neither writes there nor downloads anything (promises 2 and 6).
     Follow,
@@ -40,11 +40,11 @@ pub enum Symlinks {
 /// Fails if `--chdir` cannot be read, the search exceeds a limit, or a project file is invalid.
 pub async fn find_readable_roots(
     context: &RunContext<'_>,
-    symlinks: Symlinks,
+    symlinks: SymlinkMode,
     is_covered: impl Fn(&Path) -> bool,
 ) -> Result<FoundRoots, Diagnostic> {
     let mut discovered = allow_empty(discover_directories(context).await)?;
-    if symlinks == Symlinks::Follow {
+    if symlinks == SymlinkMode::Follow {
         follow_links(context, &mut discovered).await?;
     }
 
@@ -59,20 +59,21 @@ pub async fn find_readable_roots(
     let roots = std::mem::take(&mut discovered.roots);
     let project_dirs = std::mem::take(&mut discovered.project_dirs);
     let not_found = roots.is_empty().then(|| {
-        RootSearchError::NotFound { top: context.dir.clone(), rest: Box::new(discovered) }.into()
+        RootModuleSearchError::NotFound { top: context.dir.clone(), rest: Box::new(discovered) }
+            .into()
     });
     Ok(FoundRoots { roots, project_dirs, unreadable, not_found })
 }
 
 fn allow_empty(
-    result: Result<DiscoveredRootModules, RootSearchError>,
+    result: Result<DiscoveredRootModules, RootModuleSearchError>,
 ) -> Result<DiscoveredRootModules, Diagnostic> {
     match result {
         Ok(discovered) => Ok(discovered),
-        Err(RootSearchError::NotFound { rest, .. }) => Ok(*rest),
-        Err(RootSearchError::NotGenerated { error, .. } | RootSearchError::Other(error)) => {
-            Err(error)
-        }
+        Err(RootModuleSearchError::NotFound { rest, .. }) => Ok(*rest),
+        Err(
+            RootModuleSearchError::NotGenerated { error, .. } | RootModuleSearchError::Other(error),
+        ) => Err(error),
     }
 }
 

@@ -2,7 +2,7 @@
 //! and its state.
 //!
 //! Modules that are not installed are listed, and state in a remote backend is not read. The
-//! requirements are incomplete then (`RootRequirements::is_complete`), and callers must not remove
+//! requirements are incomplete then (`ConfigRequirements::is_complete`), and callers must not remove
 //! locks that seem unused. A source or requirement without a value is a failure, but does not stop
 //! the others. What is not understood is only a warning.
 
@@ -20,15 +20,15 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
-use provender_packages::report::Warnings;
+use provender_packages::report::WarningMode;
 
 use crate::roots::lock_file::{adopt_terraform_locks, read_locks_leniently};
 use crate::roots::units::unreadable_unit_error;
-use crate::roots::unread::{UnknownSource, Unread};
+use crate::roots::unread::{UnknownSource, UnresolvedConfig};
 
 /// The providers that a root module requires, and how complete that list is.
 #[derive(Debug, Default)]
-pub(crate) struct RootRequirements {
+pub(crate) struct ConfigRequirements {
     /// Every required provider, with the constraints of all modules.
     pub(crate) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where the configuration requires each provider.
@@ -49,7 +49,7 @@ pub(crate) struct RootRequirements {
     /// The host that `localterraform.com` stands for.
     pub(crate) backend_host: Option<Hostname>,
     /// The parts of the configuration that were not read.
-    pub(crate) unread: Unread,
+    pub(crate) unread: UnresolvedConfig,
     /// Whether there is a state that was not read, and may need further providers.
     pub(crate) has_unread_state: bool,
     /// Why a local state could not be read.
@@ -60,17 +60,17 @@ pub(crate) struct RootRequirements {
     pub(crate) not_installed: Vec<UnresolvedCall>,
 }
 
-impl RootRequirements {
+impl ConfigRequirements {
     /// The requirements of the modules in a finished `walk` from `root`, without the state.
     ///
     /// Fails if a module is invalid, or if nothing was read and there is no lock file to fall back on.
     pub(crate) fn from_walk(
         walk: ModuleWalk,
         root: &RootModule,
-        warnings: Warnings,
+        warnings: WarningMode,
     ) -> Result<Self, Diagnostic> {
         let graph = walk.graph();
-        let unread = Unread::new(&walk, &graph);
+        let unread = UnresolvedConfig::new(&walk, &graph);
 
         // The backends of units and stacks are not in their configuration files.
         let backend = if root.is_cache_only() {
@@ -81,7 +81,7 @@ impl RootRequirements {
         };
 
         let source_locks =
-            adopt_terraform_locks(walk.source_locks.clone(), root.tool, Warnings::Hide);
+            adopt_terraform_locks(walk.source_locks.clone(), root.tool, WarningMode::Hide);
         let source_versions =
             source_locks.providers.into_iter().map(|(addr, lock)| (addr, lock.version.clone()));
 
@@ -127,7 +127,7 @@ impl RootRequirements {
         &mut self,
         failure: ModuleCallError,
         root: &RootModule,
-        warnings: Warnings,
+        warnings: WarningMode,
     ) -> Result<(), Diagnostic> {
         if let ModuleCallErrorKind::Scan(error) = failure.problem {
             return Err(error.into());
@@ -147,7 +147,12 @@ impl RootRequirements {
     }
 
     /// Reports an expression without a value. A unit may get that value from Terragrunt.
-    fn add_evaluation_error(&mut self, error: Diagnostic, root: &RootModule, warnings: Warnings) {
+    fn add_evaluation_error(
+        &mut self,
+        error: Diagnostic,
+        root: &RootModule,
+        warnings: WarningMode,
+    ) {
         if root.is_unit() {
             warnings.log(&format!("using the unit's lock file: {}", with_causes(&error)));
         } else {
@@ -170,7 +175,7 @@ impl RootRequirements {
     pub(crate) fn add_state(
         &mut self,
         root: &RootModule,
-        warnings: Warnings,
+        warnings: WarningMode,
     ) -> Result<(), Diagnostic> {
         if self.backend == Some(StateLocation::Unknown) {
             warnings.log("the path of the local backend is not a plain string, so the providers in its state are unknown");
@@ -185,7 +190,7 @@ impl RootRequirements {
 
     /// Like [`Self::add_state`], but only records the error for a state that it cannot read.
     pub(crate) fn add_state_if_readable(&mut self, root: &RootModule) {
-        if let Err(error) = self.add_state(root, Warnings::Hide) {
+        if let Err(error) = self.add_state(root, WarningMode::Hide) {
             tracing::info!("{error}");
             self.has_unread_state = true;
             self.state_error = Some(error);
@@ -232,8 +237,8 @@ impl RootRequirements {
 /// The requirements of `root`, its installed modules and its local state. Makes no requests.
 pub(crate) fn root_requirements(
     root: &RootModule,
-    warnings: Warnings,
-) -> Result<RootRequirements, Diagnostic> {
+    warnings: WarningMode,
+) -> Result<ConfigRequirements, Diagnostic> {
     let mut required = installed_requirements(root, warnings)?;
     required.add_state(root, warnings)?;
     Ok(required)
@@ -242,21 +247,21 @@ pub(crate) fn root_requirements(
 /// Like [`root_requirements`], but without the state.
 pub(crate) fn installed_requirements(
     root: &RootModule,
-    warnings: Warnings,
-) -> Result<RootRequirements, Diagnostic> {
+    warnings: WarningMode,
+) -> Result<ConfigRequirements, Diagnostic> {
     let (walk, mut not_installed) = walk_installed(root)?;
     if root.is_cache_only() && root.lock_files.providers.exists() {
         // Modules are never installed there, so their providers are taken from the lock file.
         not_installed.clear();
     }
 
-    Ok(RootRequirements { not_installed, ..RootRequirements::from_walk(walk, root, warnings)? })
+    Ok(ConfigRequirements { not_installed, ..ConfigRequirements::from_walk(walk, root, warnings)? })
 }
 
 /// Whether the configuration of `root` may require a provider, which means that it needs a lock
 /// file.
 pub(crate) fn requires_providers(root: &RootModule) -> Result<bool, Diagnostic> {
-    let required = installed_requirements(root, Warnings::Hide)?;
+    let required = installed_requirements(root, WarningMode::Hide)?;
 
     // Without any lock file, nothing shows what the remote source of a unit requires.
     let is_unknown = required.unread.is_everything && !root.lock_files.modules.exists();
@@ -294,11 +299,11 @@ fn walk_installed(root: &RootModule) -> Result<(ModuleWalk, Vec<UnresolvedCall>)
 /// constraints include those of the unread parts, so they apply, too, unless the configuration has
 /// changed so that it rejects the locked version.
 fn require_locked_providers(
-    required: &mut RootRequirements,
+    required: &mut ConfigRequirements,
     root: &RootModule,
 ) -> Result<(), Diagnostic> {
     let locks = read_locks_leniently(root)?;
-    let locks = adopt_terraform_locks(locks, root.tool, Warnings::Hide).providers;
+    let locks = adopt_terraform_locks(locks, root.tool, WarningMode::Hide).providers;
 
     // An unread `required_providers` can give a local name another address than the implied one.
     // So drop an implied `hashicorp/github` if only `integrations/github` is locked.
@@ -336,7 +341,7 @@ fn require_locked_providers(
 /// Only an exact constraint selects a prerelease, and a state has no constraints. So a provider
 /// that only the state needs keeps a locked prerelease.
 fn allow_locked_prereleases(
-    required: &mut RootRequirements,
+    required: &mut ConfigRequirements,
     root: &RootModule,
 ) -> Result<(), Diagnostic> {
     if required.state_only.is_empty() {
@@ -344,7 +349,7 @@ fn allow_locked_prereleases(
     }
 
     let locks = read_locks_leniently(root)?;
-    for (addr, lock) in adopt_terraform_locks(locks, root.tool, Warnings::Hide).providers {
+    for (addr, lock) in adopt_terraform_locks(locks, root.tool, WarningMode::Hide).providers {
         if lock.version.is_prerelease() && required.state_only.contains(&addr) {
             required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));
         }
@@ -356,10 +361,10 @@ fn allow_locked_prereleases(
 /// Adds the providers in the state file at `path`. `None` stands for a state outside the
 /// repository, which is not read and leaves the requirements incomplete.
 fn add_state_file(
-    required: &mut RootRequirements,
+    required: &mut ConfigRequirements,
     path: Option<PathBuf>,
     root: &RootModule,
-    warnings: Warnings,
+    warnings: WarningMode,
 ) -> Result<(), Diagnostic> {
     let Some(path) = path else {
         required.has_unread_state = true;

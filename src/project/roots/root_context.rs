@@ -7,11 +7,11 @@ use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_packages::context::{Clients, DevOverride};
 use provender_packages::module::ModuleResolver;
-use provender_packages::provider::{PackageSource, PluginCache, ProviderFetcher};
+use provender_packages::provider::{PackageSource, PluginCache, ProviderDownloader};
 use provender_protocols::http::Client;
 use provender_protocols::signature::ExpiredKeyPolicy;
 
-use crate::roots::requirements::RootRequirements;
+use crate::roots::requirements::ConfigRequirements;
 
 /// Identifies the sources of a root module within a run. Root modules with the same id have the
 /// same tool, sources and release policy, so they can share responses and packages.
@@ -20,7 +20,7 @@ pub struct SourceId(pub(crate) usize);
 
 /// A root module with its settings and the sources of its packages.
 #[derive(Debug, Clone)]
-pub struct RootContext<'s> {
+pub struct ConfiguredRoot<'s> {
     /// Name in reports; `None` if the run has only one root module.
     pub name: Option<String>,
     /// Its tool decides how the lock file is read and written.
@@ -43,7 +43,7 @@ pub struct RootContext<'s> {
     pub expired_keys: ExpiredKeyPolicy,
 }
 
-impl<'s> RootContext<'s> {
+impl<'s> ConfiguredRoot<'s> {
     /// Pairs the only root module of a run with its clients.
     pub(crate) fn new(clients: &'s Clients, module: RootModule) -> Self {
         Self {
@@ -62,7 +62,7 @@ impl<'s> RootContext<'s> {
 
     /// Tells its sources which hosts only third parties name (promise 6), and which releases are
     /// locked, since the minimum age does not apply to these.
-    pub(crate) fn register(&self, required: &RootRequirements, locks: &Locks) {
+    pub(crate) fn register(&self, required: &ConfigRequirements, locks: &Locks) {
         self.module_resolver.register_third_party_hosts(&required.third_party_hosts);
 
         if self.module.is_first_party {
@@ -73,8 +73,8 @@ impl<'s> RootContext<'s> {
     }
 
     /// A copy of the run's fetcher that applies the rules of this root module's tool.
-    pub(crate) fn fetcher<'f>(&'f self, run: &ProviderFetcher<'f>) -> ProviderFetcher<'f> {
-        ProviderFetcher {
+    pub(crate) fn fetcher<'f>(&'f self, run: &ProviderDownloader<'f>) -> ProviderDownloader<'f> {
+        ProviderDownloader {
             http: self.http,
             expired_keys: self.expired_keys,
             sizes: run.sizes.clone(),

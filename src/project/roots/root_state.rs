@@ -8,10 +8,12 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use provender_configuration::RootKind;
+use provender_configuration::RootModuleKind;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks, ProviderLock};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, Hint, LockSuggestion, Scope, Suggestion, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorScope, Hint, LockSuggestion, Suggestion, hint,
+};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::report::{
@@ -20,49 +22,49 @@ use provender_packages::report::{
 
 use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::lock_file::read_locks_leniently;
-use crate::roots::root_context::RootContext;
+use crate::roots::root_context::ConfiguredRoot;
 
-/// The commands that track their root modules in a [`RootState`].
+/// The commands that track their root modules in a [`LockingState`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RootCommand {
+pub(crate) enum LockingCommand {
     Install,
     Lock,
 }
 
 /// How a command works on its root modules.
 #[derive(Clone, Copy)]
-pub(crate) struct RootOptions<'r> {
+pub(crate) struct LockingSettings<'r> {
     /// Selects the wording and the hints of errors.
-    pub(crate) command: RootCommand,
+    pub(crate) command: LockingCommand,
     pub(crate) write_mode: WriteMode,
     pub(crate) reporter: &'r dyn Reporter,
 }
 
-impl RootOptions<'_> {
+impl LockingSettings<'_> {
     /// The verb in "cannot VERB ...".
     pub(crate) fn verb(self) -> &'static str {
         self.write_mode.verb(match self.command {
-            RootCommand::Install => "install",
-            RootCommand::Lock => "lock",
+            LockingCommand::Install => "install",
+            LockingCommand::Lock => "lock",
         })
     }
 }
 
 /// A root module during `install` or `lock`. Register each package with `add_pending_package`,
 /// report it with one of the `record` methods, and get the new locks from `take_locks`.
-pub(crate) struct RootState<'r> {
-    pub(crate) root: &'r RootContext<'r>,
-    pub(crate) options: RootOptions<'r>,
+pub(crate) struct LockingState<'r> {
+    pub(crate) root: &'r ConfiguredRoot<'r>,
+    pub(crate) options: LockingSettings<'r>,
     pub(crate) resolved: ResolvedRoot,
     /// The selected providers that get no packages and no new entry.
     pub(crate) skipped: BTreeSet<ProviderAddr>,
     /// The constraints for new entries, where they differ from those of the selection.
     pub(crate) constraints: ProviderConstraints,
-    results: RefCell<RootResults>,
+    results: RefCell<LockingResults>,
 }
 
 /// The results so far.
-struct RootResults {
+struct LockingResults {
     summary: Summary,
     locks: Locks,
     /// The number of unfinished packages.
@@ -78,15 +80,15 @@ struct RootResults {
     is_written: bool,
 }
 
-impl<'r> RootState<'r> {
+impl<'r> LockingState<'r> {
     /// `modules` are the results for its modules so far.
     pub(crate) fn new(
-        root: &'r RootContext<'r>,
-        options: RootOptions<'r>,
+        root: &'r ConfiguredRoot<'r>,
+        options: LockingSettings<'r>,
         resolved: ResolvedRoot,
         modules: Summary,
     ) -> Self {
-        let results = RootResults {
+        let results = LockingResults {
             summary: label_with_root(modules, options.verb(), root.name.as_deref()),
             locks: resolved.locks().usable.clone(),
             pending: 0,
@@ -153,7 +155,7 @@ impl<'r> RootState<'r> {
     pub(crate) fn new_lock(&self, id: &PackageId, hashes: Vec<PackageHash>) -> Arc<ProviderLock> {
         let selected = || self.resolved.constraints().get(&id.addr);
         let constraints = match self.existing_lock(id) {
-            _ if self.root.module.kind == RootKind::Stack => None,
+            _ if self.root.module.kind == RootModuleKind::Stack => None,
             Some(existing) if self.resolved.required().lacks_constraints() => {
                 Some(&existing.constraints)
             }
@@ -166,7 +168,7 @@ impl<'r> RootState<'r> {
 
     /// The text of its lock file with these locks.
     pub(crate) fn render(&self, locks: &Locks) -> String {
-        if self.root.module.kind == RootKind::Stack {
+        if self.root.module.kind == RootModuleKind::Stack {
             locks.render_for_stack()
         } else {
             locks.render(self.tool())
@@ -218,7 +220,7 @@ impl<'r> RootState<'r> {
         }
 
         // `install` does not report the packages of other platforms, which it only hashes.
-        if self.options.command == RootCommand::Install
+        if self.options.command == LockingCommand::Install
             && matches!(outcome.action, Action::Locked | Action::Skipped)
         {
             self.options.reporter.on_download_end(&outcome.id);
@@ -258,9 +260,9 @@ impl<'r> RootState<'r> {
     }
 
     fn with_context(&self, mut error: Diagnostic) -> Diagnostic {
-        let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
+        let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Host));
         // `lock` asks the registries unless a mirror is named.
-        if self.options.command == RootCommand::Lock && lacks_registry {
+        if self.options.command == LockingCommand::Lock && lacks_registry {
             error = error.hint("without access to the registry, use a mirror with `--mirror DIR`");
         }
 
@@ -384,7 +386,7 @@ impl<'r> RootState<'r> {
     }
 }
 
-impl RootResults {
+impl LockingResults {
     /// Adds the hashes of `other` if the same version is locked.
     fn merge_if_same_version(&mut self, addr: &ProviderAddr, other: Arc<ProviderLock>) {
         if let Some(lock) = self.locks.providers.remove(addr) {
@@ -423,13 +425,13 @@ fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> 
 }
 
 /// Warns about the changes to lock files that the user should check.
-pub(crate) fn warn_about_written_locks(states: &[&RootState<'_>]) {
+pub(crate) fn warn_about_written_locks(states: &[&LockingState<'_>]) {
     warn_about_lost_platforms(states);
     warn_about_unattributed_hashes(states);
 }
 
 /// Warns once for each release. The hash may be that of an own build, so this is no error.
-fn warn_about_unattributed_hashes(states: &[&RootState<'_>]) {
+fn warn_about_unattributed_hashes(states: &[&LockingState<'_>]) {
     let mut releases = BTreeSet::new();
     for state in states.iter().filter(|state| state.results.borrow().is_written) {
         releases.extend(state.results.borrow().unattributed.iter().cloned());
@@ -444,7 +446,7 @@ fn warn_about_unattributed_hashes(states: &[&RootState<'_>]) {
 }
 
 /// Warns once if any lock file lacks platforms that it had.
-fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
+fn warn_about_lost_platforms(states: &[&LockingState<'_>]) {
     if states.iter().any(|state| state.results.borrow().has_lost_platforms) {
         hint!("hashes for other platforms were removed with the old versions")
             .and(hint!("run ", LockSuggestion::default().platform(&"OS_ARCH"), " to add them"))

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use provender_configuration::{
-    DiscoveredRootModules, RootModuleSearch, RootSearchError, ToolChoice, UnitEnvironment,
+    DiscoveredRootModules, RootModuleSearch, RootModuleSearchError, ToolChoice, UnitEnvironment,
     data_dir, find_root_modules,
 };
 use provender_foundation::address::DirPattern;
@@ -19,7 +19,7 @@ pub(crate) async fn discover_root_modules(
     excluded: &[DirPattern],
     unit_environment: &UnitEnvironment,
     project_files: &ProjectFiles,
-) -> Result<DiscoveredRootModules, RootSearchError> {
+) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     let search = RootModuleSearch {
         top: search_dir.to_owned(),
         tool,

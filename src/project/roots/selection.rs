@@ -4,30 +4,31 @@ use std::collections::BTreeSet;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use provender_configuration::{
-    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GENERATED_UNITS_DIR, Generation,
-    RootSearchError, ToolChoice, generating_stacks, stack_generation, stale_stacks_error,
+    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GENERATED_UNITS_DIR,
+    GenerationStatus, RootModuleSearchError, ToolChoice, generating_stacks, stack_generation,
+    stale_stacks_error,
 };
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
-use provender_foundation::fs::{self, RootedPath};
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext, not_a_directory};
-use provender_packages::provider::ProviderFetcher;
+use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, pluralize};
 
-use crate::roots::sources::RootSources;
-use crate::{RootContext, discover_root_modules, locate_lock_files, warn_about_unknown_parts};
+use crate::roots::sources::SourcePool;
+use crate::{ConfiguredRoot, discover_root_modules, locate_lock_files, warn_about_unknown_parts};
 
 /// At least one root module, with the clients that serve each.
 pub(crate) struct SelectedRoots {
     roots: Vec<DiscoveredRootModule>,
-    sources: RootSources,
+    sources: SourcePool,
     /// Whether a stack may have changed since it generated some of them.
     pub(crate) may_be_stale: bool,
 }
 
 /// The result of [`select`].
 #[derive(Default)]
-struct Selection {
+struct RootModuleSelection {
     roots: Vec<DiscoveredRootModule>,
     may_be_stale: bool,
 }
@@ -39,17 +40,17 @@ impl SelectedRoots {
         mode: SearchMode,
         fetch_rules: FetchRules<'_>,
     ) -> Result<Self, Diagnostic> {
-        let Selection { roots, may_be_stale } = select(context, mode).await?;
+        let RootModuleSelection { roots, may_be_stale } = select(context, mode).await?;
 
         let dirs = roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
-        let sources = RootSources::new(context, dirs, fetch_rules)?;
+        let sources = SourcePool::new(context, dirs, fetch_rules)?;
         Ok(Self { roots, sources, may_be_stale })
     }
 
     /// Marks directories that are only assumed to be root modules, by creating their data
     /// directories. Otherwise, if this run is interrupted after writing some lock files, the next
     /// run would classify the rest as library modules (promise 10).
-    pub(crate) fn mark_assumed_roots(&self, context: &RunContext<'_>) -> RootMarkers {
+    pub(crate) fn mark_assumed_roots(&self, context: &RunContext<'_>) -> DataDirMarkers {
         let assumed = self.roots.iter().filter(|root| root.is_assumed && self.roots.len() > 1);
         let dirs = assumed.map(|root| context.root_module(root.dir.clone(), root.tool).data_dir);
         let dirs: Vec<_> = dirs.collect();
@@ -57,7 +58,7 @@ impl SelectedRoots {
         for error in dirs.iter().filter_map(|dir| fs::create_dir_all(dir).err()) {
             tracing::info!("{error}: {}", error.source);
         }
-        RootMarkers(dirs)
+        DataDirMarkers(dirs)
     }
 
     /// The tool that all root modules use, if they agree. It decides the default host of addresses.
@@ -66,17 +67,17 @@ impl SelectedRoots {
         self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
     }
 
-    /// See [`RootSources::fetcher`].
+    /// See [`SourcePool::fetcher`].
     pub(crate) fn fetcher<'r>(
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,
-    ) -> ProviderFetcher<'r> {
+    ) -> ProviderDownloader<'r> {
         self.sources.fetcher(reporter, cache)
     }
 
     /// Each root module, paired with its sources.
-    pub(crate) async fn with_sources(&self, context: &RunContext<'_>) -> Vec<RootContext<'_>> {
+    pub(crate) async fn with_sources(&self, context: &RunContext<'_>) -> Vec<ConfiguredRoot<'_>> {
         let modules = self.roots.iter().map(|root| {
             let name = context.settings.has_many_roots().then(|| root.name.clone());
             (name, context.root_module(root.dir.clone(), root.tool))
@@ -90,9 +91,9 @@ impl SelectedRoots {
 }
 
 /// The data directories from [`SelectedRoots::mark_assumed_roots`].
-pub(crate) struct RootMarkers(Vec<RootedPath>);
+pub(crate) struct DataDirMarkers(Vec<ConfinedPath>);
 
-impl RootMarkers {
+impl DataDirMarkers {
     /// Removes the directories that are still empty. Call this after a run without failures.
     pub(crate) fn remove(self) {
         for error in self.0.iter().filter_map(|dir| dir.remove_empty_dir().err()) {
@@ -153,7 +154,10 @@ pub(crate) async fn select_root_modules(
     Ok(select(context, mode).await?.roots)
 }
 
-async fn select(context: &RunContext<'_>, mode: SearchMode) -> Result<Selection, Diagnostic> {
+async fn select(
+    context: &RunContext<'_>,
+    mode: SearchMode,
+) -> Result<RootModuleSelection, Diagnostic> {
     if !context.settings.has_many_roots() {
         let may_be_stale = check_generating_stacks(context, &[PathBuf::from(".")], mode)?;
         let root = DiscoveredRootModule {
@@ -162,11 +166,11 @@ async fn select(context: &RunContext<'_>, mode: SearchMode) -> Result<Selection,
             tool: context.tool_choice(),
             is_assumed: false,
         };
-        return Ok(Selection { roots: vec![root], may_be_stale });
+        return Ok(RootModuleSelection { roots: vec![root], may_be_stale });
     }
 
     let named = &context.settings.roots;
-    let mut found = Selection::default();
+    let mut found = RootModuleSelection::default();
     if context.settings.is_recursive || named.is_empty() {
         found = search_root_modules(context, mode).await?;
     }
@@ -234,9 +238,9 @@ pub(crate) fn check_generating_stacks(
     for stack in stacks {
         let repository = context.root_module(stack.to_owned(), context.tool_choice()).repository;
         match stack_generation(stack, repository, &context.settings.unit_environment) {
-            Generation::Current => {}
-            Generation::Stale if mode != SearchMode::Lenient => stale.push(stack),
-            Generation::Missing | Generation::Stale | Generation::MayBeStale => {
+            GenerationStatus::Current => {}
+            GenerationStatus::Stale if mode != SearchMode::Lenient => stale.push(stack),
+            GenerationStatus::Missing | GenerationStatus::Stale | GenerationStatus::MayBeStale => {
                 warn_about_changed_stack(&stack.user_display().to_string());
                 has_warned = true;
             }
@@ -278,7 +282,7 @@ fn named_root_module(
 async fn search_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
-) -> Result<Selection, RootSearchError> {
+) -> Result<RootModuleSelection, RootModuleSearchError> {
     let mut discovered = discover_directories(context).await?;
     if mode == SearchMode::Strict {
         discovered = discovered.require_complete()?;
@@ -290,7 +294,10 @@ async fn search_root_modules(
     finish_search(context, &discovered)?;
     note_libraries(context, &discovered);
 
-    Ok(Selection { roots: discovered.roots, may_be_stale: !discovered.stale_stacks.is_empty() })
+    Ok(RootModuleSelection {
+        roots: discovered.roots,
+        may_be_stale: !discovered.stale_stacks.is_empty(),
+    })
 }
 
 /// Names a skipped directory with `-v`, because a new root module without a backend looks like a library.
@@ -345,9 +352,9 @@ fn is_named_root(context: &RunContext<'_>, name: &str) -> bool {
 /// have a role even before their stacks are generated.
 pub(crate) async fn list_directories(
     context: &RunContext<'_>,
-) -> Result<DiscoveredRootModules, RootSearchError> {
+) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     let discovered = match discover_directories(context).await {
-        Err(RootSearchError::NotGenerated { rest, .. }) => *rest,
+        Err(RootModuleSearchError::NotGenerated { rest, .. }) => *rest,
         result => result?,
     };
 
@@ -357,7 +364,7 @@ pub(crate) async fn list_directories(
 
 pub(super) async fn discover_directories(
     context: &RunContext<'_>,
-) -> Result<DiscoveredRootModules, RootSearchError> {
+) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     let discovered = discover_root_modules(
         &context.dir,
         context.settings.default_tool,

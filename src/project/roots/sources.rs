@@ -12,13 +12,13 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::parallel_map;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, FetchRules, IgnoredSettings, RunContext, SourceKind};
-use provender_packages::provider::{ProviderFetcher, ReleasePolicy};
+use provender_packages::provider::{ProviderDownloader, ReleasePolicy};
 use provender_packages::report::Reporter;
 
-use crate::{RootContext, SourceId};
+use crate::{ConfiguredRoot, SourceId};
 
 /// The clients and platforms for a list of root modules.
-pub(crate) struct RootSources {
+pub(crate) struct SourcePool {
     /// Never empty. The index is the [`SourceId`].
     clients: Vec<Clients>,
     /// The sources and platforms of each root module.
@@ -37,7 +37,7 @@ struct SourceKey {
     backend_host: Option<Hostname>,
 }
 
-impl RootSources {
+impl SourcePool {
     /// Builds the sources for `roots`, each a directory with its tool.
     ///
     /// Fails if a project file or the location of a mirror is invalid.
@@ -91,25 +91,25 @@ impl RootSources {
     pub(crate) fn attach(
         &self,
         roots: impl IntoIterator<Item = (Option<String>, RootModule)>,
-    ) -> Vec<RootContext<'_>> {
+    ) -> Vec<ConfiguredRoot<'_>> {
         let contexts =
             roots.into_iter().zip(&self.roots).map(|((name, module), (id, platforms))| {
-                RootContext {
+                ConfiguredRoot {
                     name,
                     source_id: *id,
                     platforms: platforms.clone(),
-                    ..RootContext::new(&self.clients[id.0], module)
+                    ..ConfiguredRoot::new(&self.clients[id.0], module)
                 }
             });
         contexts.collect()
     }
 
-    /// The fetcher of the run. [`RootContext::fetcher`] adapts it to each root module.
+    /// The fetcher of the run. [`ConfiguredRoot::fetcher`] adapts it to each root module.
     pub(crate) fn fetcher<'r>(
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,
-    ) -> ProviderFetcher<'r> {
+    ) -> ProviderDownloader<'r> {
         self.clients[0].fetcher(reporter, cache)
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
-use provender_configuration::{RootModule, UnitSource, UnknownPart};
+use provender_configuration::{RootModule, UnitSource, UnresolvedUnitPart};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, UserDisplay, hint};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
@@ -13,7 +13,7 @@ use provender_packages::report::pluralize;
 const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- providers lock`";
 
 /// The error for a unit of which nothing can be read, and that has no lock file.
-pub(super) fn unreadable_unit_error(parts: &[UnknownPart]) -> Diagnostic {
+pub(super) fn unreadable_unit_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
     let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
     let message = format!("the unit cannot be read and has no `{LOCK_FILE_NAME}`{reason}");
     missing_lock_error(message, parts)
@@ -21,7 +21,10 @@ pub(super) fn unreadable_unit_error(parts: &[UnknownPart]) -> Diagnostic {
 
 /// The error of `lock` for a unit that cannot be read completely, and whose lock file is missing or
 /// lacks the providers `unlocked`.
-pub(crate) fn unlocked_unit_error(parts: &[UnknownPart], unlocked: Vec<String>) -> Diagnostic {
+pub(crate) fn unlocked_unit_error(
+    parts: &[UnresolvedUnitPart],
+    unlocked: Vec<String>,
+) -> Diagnostic {
     let problem = if unlocked.is_empty() { "has no" } else { "requires providers that are not in" };
     let message = format!("the unit cannot be read completely and {problem} `{LOCK_FILE_NAME}`");
     let error = missing_lock_error(message, parts);
@@ -33,9 +36,9 @@ pub(crate) fn unlocked_unit_error(parts: &[UnknownPart], unlocked: Vec<String>) 
     error.hint(hint!("if the unread parts have no version constraints, run ").command(lock))
 }
 
-fn missing_lock_error(message: String, parts: &[UnknownPart]) -> Diagnostic {
+fn missing_lock_error(message: String, parts: &[UnresolvedUnitPart]) -> Diagnostic {
     let mut error = ExitCode::Difference.error(message);
-    if parts.iter().any(UnknownPart::is_invalid) {
+    if parts.iter().any(UnresolvedUnitPart::is_invalid) {
         error = error.hint("if it is only a template, add it to `exclude` in `provender.hcl`");
     }
     error.hint(missing_lock_hint(parts))
@@ -43,7 +46,10 @@ fn missing_lock_error(message: String, parts: &[UnknownPart]) -> Diagnostic {
 
 /// The error of `verify --registry` for a locked module whose call may be in one of the unknown
 /// `parts` of a unit. A lock entry alone is not trusted (promise 3). `None` if `parts` is empty.
-pub(crate) fn unverifiable_module_error(key: &str, parts: &[UnknownPart]) -> Option<Diagnostic> {
+pub(crate) fn unverifiable_module_error(
+    key: &str,
+    parts: &[UnresolvedUnitPart],
+) -> Option<Diagnostic> {
     let hint = match sufficient_allow_env(parts) {
         Some(option) => format!("add `{option}`"),
         None => "use only values that are known without running Terragrunt, or skip the unit with `--exclude GLOB`".to_owned(),
@@ -53,7 +59,7 @@ pub(crate) fn unverifiable_module_error(key: &str, parts: &[UnknownPart]) -> Opt
 }
 
 /// The error for a unit whose source is among its unknown `parts`, and is not locked.
-pub(crate) fn unknown_source_error(parts: &[UnknownPart]) -> Diagnostic {
+pub(crate) fn unknown_source_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
     let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
     let hint = match sufficient_allow_env(parts) {
         Some(option) => format!("add `{option}`"),
@@ -67,8 +73,8 @@ pub(crate) fn unknown_source_error(parts: &[UnknownPart]) -> Diagnostic {
 }
 
 /// How to make the source of a unit with these unknown `parts` computable.
-pub(crate) fn uncomputed_source_hint(parts: &[UnknownPart]) -> String {
-    match parts.iter().find_map(UnknownPart::variable) {
+pub(crate) fn uncomputed_source_hint(parts: &[UnresolvedUnitPart]) -> String {
+    match parts.iter().find_map(UnresolvedUnitPart::variable) {
         Some(name) => {
             format!("set `PROVENDER_ALLOW_ENV={}`, or add that name to it", name.escape_debug())
         }
@@ -79,7 +85,7 @@ pub(crate) fn uncomputed_source_hint(parts: &[UnknownPart]) -> String {
 }
 
 /// Names an option and not a command, so that the user keeps the other options and variables.
-fn missing_lock_hint(parts: &[UnknownPart]) -> String {
+fn missing_lock_hint(parts: &[UnresolvedUnitPart]) -> String {
     match sufficient_allow_env(parts) {
         Some(option) => format!("add `{option}`"),
         None => TERRAGRUNT_LOCK_HINT.to_owned(),
@@ -87,8 +93,8 @@ fn missing_lock_hint(parts: &[UnknownPart]) -> String {
 }
 
 /// The option that allows the variables which `parts` need; `None` if they need none.
-fn allow_env(parts: &[UnknownPart]) -> Option<String> {
-    let variables = parts.iter().filter_map(UnknownPart::variable);
+fn allow_env(parts: &[UnresolvedUnitPart]) -> Option<String> {
+    let variables = parts.iter().filter_map(UnresolvedUnitPart::variable);
     let variables: BTreeSet<String> =
         variables.map(|name| name.escape_debug().to_string()).collect();
     if variables.is_empty() {
@@ -99,7 +105,7 @@ fn allow_env(parts: &[UnknownPart]) -> Option<String> {
 }
 
 /// Like [`allow_env`], but `None` if any part is unknown for another reason.
-fn sufficient_allow_env(parts: &[UnknownPart]) -> Option<String> {
+fn sufficient_allow_env(parts: &[UnresolvedUnitPart]) -> Option<String> {
     if parts.iter().all(|part| part.variable().is_some()) { allow_env(parts) } else { None }
 }
 
@@ -136,12 +142,12 @@ pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModu
 struct IncompleteUnits {
     files: Vec<PathBuf>,
     /// The unknown parts of all units, in the order of `files`.
-    parts: Vec<UnknownPart>,
+    parts: Vec<UnresolvedUnitPart>,
 }
 
 impl IncompleteUnits {
     /// Adds a unit, unless it has no unknown `parts`.
-    fn add(&mut self, file: &Path, parts: Vec<UnknownPart>) {
+    fn add(&mut self, file: &Path, parts: Vec<UnresolvedUnitPart>) {
         for part in &parts {
             tracing::info!("`{}`: cannot compute {part}", file.display());
         }

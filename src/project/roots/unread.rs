@@ -4,22 +4,24 @@
 use std::collections::BTreeSet;
 
 use provender_configuration::lockfile::{Locks, ModuleLock};
-use provender_configuration::{DependencyGraph, ModuleWalk, PartKind, UnknownPart, UnreadPart};
+use provender_configuration::{
+    DependencyGraph, ModuleWalk, UnresolvedPart, UnresolvedPartKind, UnresolvedUnitPart,
+};
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
-use provender_packages::report::Warnings;
+use provender_packages::report::WarningMode;
 
 /// What is missing from a module graph. Each part may call modules and require providers.
 #[derive(Debug, Default)]
-pub(crate) struct Unread {
+pub(crate) struct UnresolvedConfig {
     /// The keys of the calls whose source is unknown, or whose package is not available.
     pub(crate) calls: BTreeSet<String>,
     /// The calls whose source cannot be computed, or is not understood.
     pub(crate) unknown_sources: Vec<UnknownSource>,
     /// The blocks, files and provider requirements that were not read.
-    pub(crate) parts: Vec<UnreadPart>,
+    pub(crate) parts: Vec<UnresolvedPart>,
     /// The parts of a Terragrunt unit that cannot be computed.
-    pub(crate) unit_parts: Vec<UnknownPart>,
+    pub(crate) unit_parts: Vec<UnresolvedUnitPart>,
     /// Whether no file of the root module itself was read, as for a unit without its source.
     pub(crate) is_everything: bool,
     /// Whether a block has an unknown type. Without a `source`, it only keeps unused locks.
@@ -35,7 +37,7 @@ pub(crate) struct UnknownSource {
     pub(crate) is_not_understood: bool,
 }
 
-impl Unread {
+impl UnresolvedConfig {
     /// What a finished `walk` lacks. `graph` is its graph.
     pub(super) fn new(walk: &ModuleWalk, graph: &DependencyGraph) -> Self {
         let unavailable = graph.calls().filter(|(_, module, _)| !module.is_read);
@@ -58,7 +60,7 @@ impl Unread {
     }
 
     /// Names each part that is not understood.
-    pub(crate) fn warn_if_not_understood(&self, warnings: Warnings) {
+    pub(crate) fn warn_if_not_understood(&self, warnings: WarningMode) {
         const DOWNLOAD: &str = "leaving a download to the tool";
 
         for call in self.calls_not_understood() {
@@ -66,8 +68,10 @@ impl Unread {
         }
         for part in self.parts.iter().filter(|part| part.is_not_understood()) {
             let outcome = match part.kind {
-                PartKind::Download => DOWNLOAD,
-                PartKind::Local | PartKind::Requirement(_) => "going by the lock file",
+                UnresolvedPartKind::Download => DOWNLOAD,
+                UnresolvedPartKind::Local | UnresolvedPartKind::Requirement(_) => {
+                    "going by the lock file"
+                }
             };
             warnings.log(&format!("{outcome}: {}", with_causes(&part.to_diagnostic())));
         }
@@ -91,12 +95,14 @@ impl Unread {
 
     /// Why no version of `addr` can be selected: a part that may have constraints on it.
     pub(crate) fn constraint_on(&self, addr: &ProviderAddr) -> Option<Diagnostic> {
-        let may_constrain = |part: &&UnreadPart| match &part.kind {
-            PartKind::Requirement(provider) => provider.as_ref().is_none_or(|other| other == addr),
-            PartKind::Local | PartKind::Download => false,
+        let may_constrain = |part: &&UnresolvedPart| match &part.kind {
+            UnresolvedPartKind::Requirement(provider) => {
+                provider.as_ref().is_none_or(|other| other == addr)
+            }
+            UnresolvedPartKind::Local | UnresolvedPartKind::Download => false,
         };
 
-        let part = self.parts.iter().find(may_constrain).map(UnreadPart::to_diagnostic);
+        let part = self.parts.iter().find(may_constrain).map(UnresolvedPart::to_diagnostic);
         part.or_else(|| self.calls_not_understood().next().map(|call| call.error.clone()))
     }
 
@@ -105,20 +111,20 @@ impl Unread {
     pub(crate) fn unlocked_downloads(&self, lock: Option<&ModuleLock>) -> Vec<Diagnostic> {
         let is_locked = |key: &str| lock.is_some_and(|lock| lock.calls.contains_key(key));
         let calls = self.calls_not_understood().filter(|call| !is_locked(&call.key));
-        let blocks = self.parts.iter().filter(|part| part.kind == PartKind::Download);
+        let blocks = self.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
 
         let errors =
-            calls.map(|call| call.error.clone()).chain(blocks.map(UnreadPart::to_diagnostic));
+            calls.map(|call| call.error.clone()).chain(blocks.map(UnresolvedPart::to_diagnostic));
         errors.map(unlocked_download_error).collect()
     }
 
     /// The unread requirements that `locks` do not stand in for. Any entry may be that of a
     /// requirement whose provider is unknown.
-    pub(crate) fn unlocked_requirements(&self, locks: &Locks) -> Vec<&UnreadPart> {
-        let is_unlocked = |part: &&UnreadPart| match &part.kind {
-            PartKind::Requirement(Some(addr)) => !locks.providers.contains_key(addr),
-            PartKind::Requirement(None) => locks.providers.is_empty(),
-            PartKind::Local | PartKind::Download => false,
+    pub(crate) fn unlocked_requirements(&self, locks: &Locks) -> Vec<&UnresolvedPart> {
+        let is_unlocked = |part: &&UnresolvedPart| match &part.kind {
+            UnresolvedPartKind::Requirement(Some(addr)) => !locks.providers.contains_key(addr),
+            UnresolvedPartKind::Requirement(None) => locks.providers.is_empty(),
+            UnresolvedPartKind::Local | UnresolvedPartKind::Download => false,
         };
         self.parts.iter().filter(is_unlocked).collect()
     }

@@ -10,7 +10,7 @@ use provender_foundation::version::Version;
 
 /// What a root module depends on.
 #[derive(Debug)]
-pub struct RootTree {
+pub struct DependencyTree {
     /// `None` if the run has only one root module.
     pub name: Option<String>,
     pub graph: DependencyGraph,

@@ -7,15 +7,15 @@ use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool, s
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::version::Prereleases;
 
-use crate::candidates::{Package, Release, ReleaseLists};
-use crate::roots::RootContext;
+use crate::candidates::{Release, ReleaseLists, VersionedSource};
+use crate::roots::ConfiguredRoot;
 use crate::tree::dependency::{DependencyEdge, NewerVersion, ProviderVersions};
 
 /// The dependencies on the provider or module `address`, and the calls that lead to them.
 pub(super) async fn dependencies_on(
     lists: &ReleaseLists,
     address: &str,
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     graph: &DependencyGraph,
     versions: &ProviderVersions,
     depth: usize,
@@ -24,7 +24,8 @@ pub(super) async fn dependencies_on(
     if let Ok(addr) = ProviderAddr::parse(address, root.module.tool) {
         for (key, provider) in graph.dependents(&addr) {
             let selected = versions.get(&addr).map(Release::from_provider);
-            let newer = newer_release(lists, root, Package::Provider(addr.clone()), selected).await;
+            let newer =
+                newer_release(lists, root, VersionedSource::Provider(addr.clone()), selected).await;
             let newer =
                 newer.as_ref().and_then(Release::provider_version).map(|version| NewerVersion {
                     is_excluded: !provider.constraints.allows(version, Prereleases::ExactOnly),
@@ -39,7 +40,8 @@ pub(super) async fn dependencies_on(
     let targets = graph.calls().filter(|(.., call)| names(address, &call.source, root.module.tool));
     for (key, module, call) in targets {
         let selected = module.version.as_ref().map(Release::from_module);
-        let newer = newer_release(lists, root, Package::from_source(&call.source), selected).await;
+        let newer =
+            newer_release(lists, root, VersionedSource::from_source(&call.source), selected).await;
         let newer = newer.map(|Release { name, version, .. }| NewerVersion {
             is_excluded: call.constraints.as_ref().is_some_and(|allowed| !allowed.allows(&version)),
             version: name,
@@ -90,8 +92,8 @@ fn names(address: &str, source: &ModuleSource, tool: Tool) -> bool {
 /// Looks up a newer release. A failure is only a warning, since the tree is useful without it.
 async fn newer_release(
     lists: &ReleaseLists,
-    root: &RootContext<'_>,
-    package: Package,
+    root: &ConfiguredRoot<'_>,
+    package: VersionedSource,
     selected: Option<Release>,
 ) -> Option<Release> {
     lists.newer_release(root, &package, selected.as_ref()).await.unwrap_or_else(|error| {

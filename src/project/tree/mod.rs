@@ -8,6 +8,6 @@ mod invert;
 mod report;
 mod resolve;
 
-pub use dependency::{DependencyEdge, RootTree};
+pub use dependency::{DependencyEdge, DependencyTree};
 pub use report::TreeReport;
 pub use resolve::{TreeRequest, tree};

@@ -5,13 +5,13 @@ use serde::{Serialize, Serializer};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::to_slash_string;
 
-use crate::tree::dependency::{DependencyEdge, RootTree};
+use crate::tree::dependency::{DependencyEdge, DependencyTree};
 
 /// The trees of the root modules, as far as they can be resolved.
 #[derive(Debug, Serialize)]
 pub struct TreeReport {
     #[serde(rename = "dependencies", serialize_with = "serialize_edges")]
-    pub trees: Vec<RootTree>,
+    pub trees: Vec<DependencyTree>,
     /// Only with `--invert`: how many levels above the package the trees have.
     #[serde(skip)]
     pub inverted_depth: Option<usize>,
@@ -19,7 +19,10 @@ pub struct TreeReport {
     pub failures: Vec<Diagnostic>,
 }
 
-fn serialize_edges<S: Serializer>(trees: &[RootTree], serializer: S) -> Result<S::Ok, S::Error> {
+fn serialize_edges<S: Serializer>(
+    trees: &[DependencyTree],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     serializer.collect_seq(trees.iter().flat_map(DependencyRow::all_in))
 }
 
@@ -46,11 +49,11 @@ struct DependencyRow {
 }
 
 impl DependencyRow {
-    fn all_in(tree: &RootTree) -> impl Iterator<Item = Self> {
+    fn all_in(tree: &DependencyTree) -> impl Iterator<Item = Self> {
         tree.dependencies.iter().map(|dependency| Self::new(tree, dependency))
     }
 
-    fn new(tree: &RootTree, dependency: &DependencyEdge) -> Self {
+    fn new(tree: &DependencyTree, dependency: &DependencyEdge) -> Self {
         let newer = dependency.newer.as_ref();
         Self {
             kind: if dependency.call.is_some() { "module" } else { "provider" },

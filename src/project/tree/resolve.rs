@@ -10,8 +10,8 @@ use provender_packages::module::ModulesDir;
 
 use crate::candidates::ReleaseLists;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot, resolve_for_display};
-use crate::roots::{DependencyScope, RootContext, SearchMode, SelectedRoots};
-use crate::tree::dependency::{ProviderVersions, RootTree, all_dependencies};
+use crate::roots::{ConfiguredRoot, DependencyScope, SearchMode, SelectedRoots};
+use crate::tree::dependency::{DependencyTree, ProviderVersions, all_dependencies};
 use crate::tree::invert::dependencies_on;
 use crate::tree::report::TreeReport;
 
@@ -49,7 +49,7 @@ pub async fn tree(
 }
 
 async fn build_trees(
-    roots: &[RootContext<'_>],
+    roots: &[ConfiguredRoot<'_>],
     results: Vec<Result<ResolvedRoot, Diagnostic>>,
     request: &TreeRequest<'_>,
 ) -> TreeReport {
@@ -85,7 +85,7 @@ async fn build_trees(
 
         dependencies.sort_by(|a, b| (&a.required_by, a.key()).cmp(&(&b.required_by, b.key())));
         if request.target.is_none() || !dependencies.is_empty() {
-            trees.push(RootTree { name: root.name.clone(), graph, dependencies });
+            trees.push(DependencyTree { name: root.name.clone(), graph, dependencies });
         }
     }
 
@@ -97,7 +97,10 @@ async fn build_trees(
 }
 
 /// The commit of each call: the fetched, the installed or the locked one.
-fn module_commits(root: &RootContext<'_>, resolved: &ResolvedRoot) -> BTreeMap<CallKey, CommitId> {
+fn module_commits(
+    root: &ConfiguredRoot<'_>,
+    resolved: &ResolvedRoot,
+) -> BTreeMap<CallKey, CommitId> {
     // No call uses an installed module if the manifest is unreadable.
     let dir = ModulesDir::for_root(&root.module);
     let installed = dir.recorded_commits(&dir.read_manifest(resolved.tool()).unwrap_or_default());

@@ -10,13 +10,13 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
-use crate::candidates::{Package, Release, ResolvedReleases};
-use crate::roots::RootContext;
+use crate::candidates::{Release, ResolvedReleases, VersionedSource};
+use crate::roots::ConfiguredRoot;
 
 /// A package that an upgrade adds, drops or moves to another release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VersionChange {
-    pub package: Package,
+    pub package: VersionedSource,
     /// `None` if a new module version adds the dependency.
     pub old: Option<Release>,
     /// `None` if a new module version drops it.
@@ -43,7 +43,7 @@ impl VersionChanges {
     pub(super) fn add(
         &mut self,
         index: usize,
-        root: &RootContext<'_>,
+        root: &ConfiguredRoot<'_>,
         before: ResolvedReleases,
         after: ResolvedReleases,
     ) {
@@ -55,7 +55,7 @@ impl VersionChanges {
     }
 
     /// Looks up release dates and signers. A failed lookup is only a warning.
-    pub(super) async fn look_up_details(&mut self, roots: &[RootContext<'_>], jobs: usize) {
+    pub(super) async fn look_up_details(&mut self, roots: &[ConfiguredRoot<'_>], jobs: usize) {
         let lookups = stream::iter(&mut self.0).map(async |(change, details)| {
             let root = &roots[details.index];
             if let Err(error) = details.look_up(root, change).await {
@@ -87,16 +87,18 @@ fn difference(mut before: ResolvedReleases, after: ResolvedReleases) -> Vec<Vers
 impl ChangeDetails {
     async fn look_up(
         &mut self,
-        root: &RootContext<'_>,
+        root: &ConfiguredRoot<'_>,
         change: &VersionChange,
     ) -> Result<(), Diagnostic> {
         let Some(new) = &change.new else { return Ok(()) };
 
-        if let Package::Module(addr) = &change.package {
+        if let VersionedSource::Module(addr) = &change.package {
             self.released = root.module_resolver.release_date(addr, &new.version).await?;
         }
 
-        if let (Package::Provider(addr), Some(new)) = (&change.package, new.provider_version()) {
+        if let (VersionedSource::Provider(addr), Some(new)) =
+            (&change.package, new.provider_version())
+        {
             self.released = root.source.release_date(addr, new).await?;
 
             if let Some(old) = change.old.as_ref().and_then(Release::provider_version) {
@@ -111,7 +113,7 @@ impl ChangeDetails {
 
     /// The id of the key that has signed a release.
     async fn signer(
-        root: &RootContext<'_>,
+        root: &ConfiguredRoot<'_>,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Option<String>, Diagnostic> {

@@ -8,19 +8,19 @@ use serde::{Serialize, Serializer};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
 
-use crate::candidates::{Candidates, EditedFile, HeldBack, Release};
-use crate::roots::RootsSummary;
+use crate::candidates::{EditedFile, HeldBackRelease, Release, UpgradeCandidates};
+use crate::roots::RunSummary;
 use crate::upgrade::changes::VersionChanges;
 
 /// What an upgrade has changed, or would change.
 pub struct UpgradeReport {
-    pub roots: RootsSummary,
+    pub roots: RunSummary,
     pub files: Vec<EditedFile>,
     /// The paths of `files` are shown relative to this directory.
     pub dir: PathBuf,
     pub changes: VersionChanges,
     /// The rows that `outdated` would have shown.
-    pub candidates: Vec<Candidates>,
+    pub candidates: Vec<UpgradeCandidates>,
     pub write_mode: WriteMode,
     /// `--check`: a change is an error.
     pub(super) is_check: bool,
@@ -66,7 +66,7 @@ struct UpgradeDocument<'r> {
     edited_files: Vec<String>,
     held_back: Vec<HeldBackRow<'r>>,
     #[serde(flatten)]
-    roots: &'r RootsSummary,
+    roots: &'r RunSummary,
 }
 
 #[derive(Serialize)]
@@ -81,7 +81,7 @@ struct UpgradeRow<'r> {
 struct HeldBackRow<'r> {
     address: String,
     #[serde(flatten)]
-    held_back: &'r HeldBack,
+    held_back: &'r HeldBackRelease,
     roots: BTreeSet<String>,
 }
 

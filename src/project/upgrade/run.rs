@@ -7,14 +7,14 @@ use futures_util::FutureExt;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::provider::ProviderFetcher;
+use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Summary, WriteMode};
 
-use crate::candidates::{Planner, UpgradeGoals, UpgradeRequest};
+use crate::candidates::{UpgradeGoals, UpgradePlanner, UpgradeRequest};
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
 use crate::resolve::{ModuleFiles, UnusedEntries};
 use crate::roots::{
-    RootCommand, RootOptions, RootsSummary, SearchMode, SelectedRoots, find_other_roots,
+    LockingCommand, LockingSettings, RunSummary, SearchMode, SelectedRoots, find_other_roots,
     update_copies, warn_about_written_locks,
 };
 use crate::upgrade::changes::VersionChanges;
@@ -75,11 +75,11 @@ pub async fn upgrade(
 }
 
 async fn upgrade_roots(
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     request: &UpgradeRequest<'_>,
     dir: &Path,
 ) -> Result<UpgradeReport, Diagnostic> {
-    let mut planner = Planner::new(fetcher, request, ModuleFiles::Packages).await?;
+    let mut planner = UpgradePlanner::new(fetcher, request, ModuleFiles::Packages).await?;
     let mut locks = loop {
         planner.plan().await;
 
@@ -121,7 +121,7 @@ async fn upgrade_roots(
         results.push(Ok(summary));
     }
 
-    let roots = RootsSummary::new("upgrade", request.roots, results);
+    let roots = RunSummary::new("upgrade", request.roots, results);
     let LockOptions { write_mode, is_check, .. } = request.options;
     Ok(UpgradeReport {
         roots,
@@ -137,12 +137,12 @@ async fn upgrade_roots(
 /// The new locks of the planned root modules, by index. A dry run hashes no providers. `None` if
 /// something has failed and was rejected, so that a new plan is needed.
 async fn prepare_locks<'r>(
-    planner: &mut Planner<'r>,
-    fetcher: &ProviderFetcher<'r>,
+    planner: &mut UpgradePlanner<'r>,
+    fetcher: &ProviderDownloader<'r>,
     options: &LockOptions,
 ) -> Option<BTreeMap<usize, LockPlan<'r>>> {
-    let root_options = RootOptions {
-        command: RootCommand::Lock,
+    let root_options = LockingSettings {
+        command: LockingCommand::Lock,
         write_mode: options.write_mode,
         reporter: fetcher.reporter,
     };

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{Durability, RootedPath};
+use provender_foundation::fs::{ConfinedPath, Durability};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::process::defer_interruption;
 use provender_packages::report::WriteMode;
@@ -54,7 +54,7 @@ fn replace(path: &Path, from: &str, to: &str) -> Result<(), Diagnostic> {
     }
 
     // A run that was killed while it wrote this file has left its temporary file here.
-    let path = RootedPath::from_file(path);
+    let path = ConfinedPath::from_file(path);
     if let Some(Err(error)) = path.parent_dir().as_ref().map(fs::remove_stale_temps) {
         tracing::info!("{error}: {}", error.source);
     }

@@ -4,10 +4,12 @@
 use std::collections::BTreeSet;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{ExitCode, Hint, LockSuggestion, Scope, Suggestion, hint};
+use provender_foundation::diagnostic::{
+    ErrorScope, ExitCode, Hint, LockSuggestion, Suggestion, hint,
+};
 use provender_packages::report::{Fixability, VerifyReport, update_locks_hint};
 
-use crate::verify::targets::VerifyRoot;
+use crate::verify::targets::RootToVerify;
 
 /// Only Terragrunt updates the configuration in a working copy.
 const INIT_UNIT: &str = "`provender exec -- terragrunt init` in each affected unit";
@@ -30,7 +32,7 @@ pub(super) fn merge_missing_lock_files(report: &mut VerifyReport) {
 /// Adds the commands that repair an installation.
 pub(super) fn add_repair_hints(
     report: &mut VerifyReport,
-    roots: &[VerifyRoot],
+    roots: &[RootToVerify],
     platforms: &BTreeSet<Platform>,
 ) {
     let install = |text| install_hint(text, report, roots, platforms);
@@ -60,7 +62,7 @@ pub(super) fn add_repair_hints(
 fn install_hint(
     text: &str,
     report: &VerifyReport,
-    roots: &[VerifyRoot],
+    roots: &[RootToVerify],
     platforms: &BTreeSet<Platform>,
 ) -> Hint {
     let names = outdated_roots(report);
@@ -85,7 +87,7 @@ fn outdated_roots(report: &VerifyReport) -> BTreeSet<Option<String>> {
     let mut names: BTreeSet<_> = findings.map(|finding| finding.lock_name.clone()).collect();
 
     for error in report.outdated_lock_errors() {
-        names.insert(if let Some(Scope::Root { dir, .. }) = error.scope() {
+        names.insert(if let Some(ErrorScope::Root { dir, .. }) = error.scope() {
             Some(dir.clone())
         } else {
             None

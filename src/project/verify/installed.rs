@@ -18,21 +18,21 @@ use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
 use provender_foundation::fs;
-use provender_foundation::fs::{FileFingerprint, RootedPath};
+use provender_foundation::fs::{ConfinedPath, FileFingerprint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::provider::{
-    PackageError, Prepared, ProviderFetcher, ProvidersDir, WorkerSlot, run_largest_first,
+    PackageError, PreparedWork, ProviderDownloader, ProvidersDir, WorkerSlot, run_largest_first,
 };
 use provender_packages::report::{
-    CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport, Warnings,
-    outdated_lock_error, package_span, update_locks_hint,
+    CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport,
+    WarningMode, outdated_lock_error, package_span, update_locks_hint,
 };
 
 use crate::lock::{HashedPackage, PackageHasher};
 use crate::resolve::{ProviderChange, lock_again};
-use crate::roots::{RootContext, root_requirements};
+use crate::roots::{ConfiguredRoot, root_requirements};
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
 };
@@ -42,7 +42,7 @@ use crate::verify::registry_hashes::hash_package;
 /// The root modules whose installed packages to verify.
 #[derive(Debug)]
 pub(crate) struct VerifyInstalledRequest<'s> {
-    pub(crate) roots: Vec<RootContext<'s>>,
+    pub(crate) roots: Vec<ConfiguredRoot<'s>>,
     /// The platforms that have to be installed.
     pub(crate) platforms: BTreeSet<Platform>,
     /// How many directories are read at once.
@@ -54,7 +54,7 @@ pub(crate) struct VerifyInstalledRequest<'s> {
 /// Compares the lock files of each root module, for providers and for modules, with what is
 /// installed.
 pub(crate) async fn verify_installed(
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     request: &VerifyInstalledRequest<'_>,
 ) -> VerifyReport {
     let mut has_unchecked = false;
@@ -109,7 +109,7 @@ pub(crate) async fn verify_installed(
     }
 
     // A directory without a locked `h1:` hash may still match a locked archive.
-    let prepare = async |work| Prepared::Work { work, size: 0 };
+    let prepare = async |work| PreparedWork::Work { work, size: 0 };
     let compare = async |(check, h1): (DirCheck, PackageHash), slot| {
         compare_by_archive(fetcher, request, &check, &h1, &slot).await
     };
@@ -155,9 +155,10 @@ struct RequiredProviders {
 }
 
 impl RequiredProviders {
-    fn for_root(root: &RootContext<'_>) -> Self {
-        let required = root_requirements(&root.module, Warnings::Hide);
-        match required.inspect(|required| required.unread.warn_if_not_understood(Warnings::Show)) {
+    fn for_root(root: &ConfiguredRoot<'_>) -> Self {
+        let required = root_requirements(&root.module, WarningMode::Hide);
+        match required.inspect(|required| required.unread.warn_if_not_understood(WarningMode::Show))
+        {
             Ok(required) => Self {
                 is_incomplete: !(required.not_installed.is_empty() && required.failures.is_empty()),
                 providers: (required.requirements.into_iter())
@@ -206,7 +207,7 @@ impl RequiredProviders {
 /// reported as missing.
 fn plan_checks(
     root_index: usize,
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     platforms: &BTreeSet<Platform>,
     lacks_modules: bool,
 ) -> Result<CheckPlan, Diagnostic> {
@@ -260,7 +261,7 @@ fn plan_checks(
 
 /// Reports the directories that `install` removes. Blocks.
 fn find_unexpected_dirs(providers_dir: &ProvidersDir) -> Result<Vec<Finding>, Diagnostic> {
-    let to_finding = |(id, dir): (Option<PackageId>, RootedPath)| {
+    let to_finding = |(id, dir): (Option<PackageId>, ConfinedPath)| {
         let reason = match id {
             Some(_) => {
                 "its name is equivalent to that of the installed package, and the tools may run either"
@@ -393,7 +394,7 @@ fn check_executable(check: &DirCheck) -> Option<Finding> {
 /// Checks a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if
 /// the lock file only has a hash of the archive, so the archive decides.
 async fn compare_by_archive(
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     request: &VerifyInstalledRequest<'_>,
     check: &DirCheck,
     h1: &PackageHash,

@@ -8,12 +8,12 @@ use provender_configuration::lockfile::{
 };
 use provender_configuration::{RootModule, has_configuration};
 use provender_foundation::address::{PackageId, Platform, Tool};
-use provender_foundation::diagnostic::{Diagnostic, Fact, ReasonKind};
+use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, ReasonKind};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::hcl::HclProblem;
 use provender_packages::module::start_walk;
-use provender_packages::report::{Finding, FindingKind, FindingSubject, Warnings};
+use provender_packages::report::{Finding, FindingKind, FindingSubject, WarningMode};
 
 use crate::roots::{installed_requirements, read_lock_file};
 
@@ -47,7 +47,7 @@ impl LockFileLocation {
     /// Fails if it belongs to a unit or a stack that cannot be read, as other commands do. Blocks.
     pub(super) fn reject_unreadable_unit(&self) -> Result<(), Diagnostic> {
         if let Some(root) = self.root.as_ref().filter(|root| root.is_cache_only()) {
-            installed_requirements(root, Warnings::Hide)?;
+            installed_requirements(root, WarningMode::Hide)?;
         }
         Ok(())
     }
@@ -75,7 +75,7 @@ impl ParsedLockFile {
                 start_walk(root)?;
             }
 
-            let fact = Fact::new(format!("`{LOCK_FILE_NAME}`"), "does not exist");
+            let fact = ReasonDetail::new(format!("`{LOCK_FILE_NAME}`"), "does not exist");
             let reason = location.root.is_some().then(|| ReasonKind::OutdatedLocks.with([fact]));
             return Err(no_lock_file(&location.path).with_reason(reason));
         }

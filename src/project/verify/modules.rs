@@ -25,15 +25,15 @@ use provender_foundation::secret::redact_url;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    CachedModuleFetcher, ChangeFinder, ModuleLockGap, ModuleRecord, ModulesDir, ModulesManifest,
-    ScratchDir, find_lock_gap, is_locked_package, read_module_lock, start_walk,
+    CachedModuleFetcher, ChangeFinder, ModuleRecord, ModulesDir, ModulesManifest, ScratchDir,
+    UnlockedReason, find_lock_gap, is_locked_package, read_module_lock, start_walk,
 };
-use provender_packages::provider::ProviderFetcher;
+use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Reporter,
 };
 
-use crate::roots::RootContext;
+use crate::roots::ConfiguredRoot;
 use crate::verify::lock_file::parse_finding;
 
 const WRONG_DIRECTORY: &str = "`modules.json` points to another directory";
@@ -52,8 +52,8 @@ pub(crate) struct ModuleVerification {
 /// Compares the module lock of a root module with what is installed. To name the files that differ,
 /// it may fetch a package to `temp_dir`.
 pub(crate) async fn verify_modules(
-    context: &RootContext<'_>,
-    fetcher: &ProviderFetcher<'_>,
+    context: &ConfiguredRoot<'_>,
+    fetcher: &ProviderDownloader<'_>,
     temp_dir: &Path,
     jobs: usize,
 ) -> ModuleVerification {
@@ -440,13 +440,13 @@ impl ModuleTreeCheck<'_> {
     }
 
     /// Reports a call that has a lock entry, but is not locked by it.
-    fn check_stale_entry(&self, call: &UnresolvedCall, gap: &ModuleLockGap) -> Option<Finding> {
+    fn check_stale_entry(&self, call: &UnresolvedCall, gap: &UnlockedReason) -> Option<Finding> {
         let explanation = match gap {
-            ModuleLockGap::Absent => return None,
-            ModuleLockGap::Other(_) => {
+            UnlockedReason::Absent => return None,
+            UnlockedReason::Other(_) => {
                 "the source, version or directory in the module lock does not match the call"
             }
-            ModuleLockGap::Incomplete => {
+            UnlockedReason::Incomplete => {
                 "the module lock locks it without the `commit` or `archive` of its package"
             }
         };

@@ -14,8 +14,8 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Classify, ExitCode, with_causes};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
-    CachedFetcher, PackageError, PackageMeta, PackageSource, Prepared, ProviderFetcher,
-    SourceError, run_largest_first,
+    CachedProviderFetcher, PackageError, PackageMeta, PackageSource, PreparedWork,
+    ProviderDownloader, SourceError, run_largest_first,
 };
 use provender_packages::report::{
     CheckedDetails, Finding, FindingKind, FindingSubject, PackageOutcome, VerifyReport,
@@ -26,7 +26,7 @@ use provender_protocols::registry::{DiscoveryClient, ServiceId};
 
 use crate::hash_owners::check_metadata;
 use crate::lock::PackageHasher;
-use crate::roots::{RootContext, trusted_hosts};
+use crate::roots::{ConfiguredRoot, trusted_hosts};
 use crate::verify::lock_file::ParsedLockFile;
 use crate::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
 use crate::verify::registry_hashes::LockedRelease;
@@ -37,7 +37,7 @@ use crate::verify::results::{VerifyResults, finding_kind};
 pub(crate) struct VerifyPublishedRequest<'s> {
     pub(crate) providers: Vec<PublishedProviders<'s>>,
     /// The root modules that have a module lock.
-    pub(crate) modules: Vec<RootContext<'s>>,
+    pub(crate) modules: Vec<ConfiguredRoot<'s>>,
     /// How many modules are fetched at once.
     pub(crate) jobs: usize,
     /// Directory for packages that no cache stores.
@@ -49,7 +49,7 @@ pub(crate) struct PublishedProviders<'s> {
     pub(crate) source: &'s dyn PackageSource,
     /// `None` under `--offline` and `--mirror`.
     pub(crate) discovery: Option<&'s DiscoveryClient>,
-    pub(crate) fetcher: ProviderFetcher<'s>,
+    pub(crate) fetcher: ProviderDownloader<'s>,
     pub(crate) request: VerifyLocksRequest,
 }
 
@@ -96,7 +96,7 @@ async fn verify_providers(
         fetch_locked_releases(hasher.cached_fetcher, discovery, &lock_files, request, &mut results)
             .await;
 
-    let prepare = async |work| Prepared::Work { work, size: 0 };
+    let prepare = async |work| PreparedWork::Work { work, size: 0 };
     let verify =
         async |(_, release): (_, LockedRelease<'_>), slot| release.verify(hasher, &slot).await;
     let verified = run_largest_first(
@@ -119,7 +119,7 @@ async fn verify_providers(
 
 /// The locked versions with valid metadata. Adds the problems of the others to `results`.
 async fn fetch_locked_releases<'l>(
-    CachedFetcher { source, fetcher }: CachedFetcher<'_>,
+    CachedProviderFetcher { source, fetcher }: CachedProviderFetcher<'_>,
     discovery: Option<&DiscoveryClient>,
     lock_files: &'l LockFileSet,
     request: &VerifyLocksRequest,
@@ -220,7 +220,7 @@ fn record_published(
     results: &mut VerifyResults,
     meta: &PackageMeta,
     locks: &PackageLocks<'_>,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
 ) -> bool {
     results.checked.insert(meta.id.clone(), CheckedDetails { verdict: None, size: meta.size });
     let Err(failure) = check_metadata(meta, fetcher) else {

@@ -6,7 +6,7 @@ use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_packages::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
+use provender_packages::provider::{PackageError, PackageMeta, ProviderDownloader, WorkerSlot};
 use provender_packages::report::{Action, Finding, FindingKind, FindingSubject, PackageOutcome};
 
 use crate::hash_owners::{HashOwner, HashOwners};
@@ -81,7 +81,7 @@ impl<'l> LockedRelease<'l> {
 
     /// What the metadata of the requested packages says. Unsigned hashes count where the tool
     /// would lock them.
-    fn announced_hashes(&self, id: &PackageId, fetcher: &ProviderFetcher<'_>) -> HashOwners {
+    fn announced_hashes(&self, id: &PackageId, fetcher: &ProviderDownloader<'_>) -> HashOwners {
         let platforms = self.requested.iter().map(|meta| meta.id.platform.clone());
         let mut owners = HashOwners::new(&id.addr, &id.version, platforms);
 

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use futures_util::{StreamExt, stream};
 
-use provender_configuration::{PartKind, UnreadPart};
+use provender_configuration::{UnresolvedPart, UnresolvedPartKind};
 use provender_foundation::diagnostic::{ExitCode, LockSuggestion, Suggestion, hint};
 use provender_packages::module::RefsCache;
 use provender_packages::report::{
@@ -20,13 +20,13 @@ use crate::resolve::{
     UnusedEntries,
 };
 use crate::roots::{
-    DependencyScope, MovingSource, RootContext, unit_source, unverifiable_module_error,
+    ConfiguredRoot, DependencyScope, UnpinnedSource, unit_source, unverifiable_module_error,
 };
 use crate::verify::modules::ModuleVerification;
 
 /// Verifies the module lock of each root module.
 pub(crate) async fn verify_published_modules(
-    roots: &[RootContext<'_>],
+    roots: &[ConfiguredRoot<'_>],
     jobs: usize,
     temp_dir: &Path,
 ) -> Vec<ModuleVerification> {
@@ -106,12 +106,12 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
 /// Reports a unit whose source has moved, since Terragrunt would not download the locked one.
 async fn compare_unit_source(
     verified: &mut ModuleVerification,
-    root: &RootContext<'_>,
+    root: &ConfiguredRoot<'_>,
     resolved: &ResolvedRoot,
     refs: &RefsCache,
 ) {
     let Some((call, locked)) = unit_source(resolved) else { return };
-    let difference = match MovingSource::find(root, call, refs).await {
+    let difference = match UnpinnedSource::find(root, call, refs).await {
         Ok(source) => source.and_then(|source| source.difference(locked)),
         Err(error) => return verified.failures.push(error),
     };
@@ -143,9 +143,9 @@ fn reject_source_locks(verified: &mut ModuleVerification, resolved: &ResolvedRoo
 fn reject_unread_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
     let unread = &resolved.required().unread;
     let calls = unread.unknown_sources.iter().map(|call| call.error.clone());
-    let blocks = unread.parts.iter().filter(|part| part.kind == PartKind::Download);
+    let blocks = unread.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
 
-    for error in calls.chain(blocks.map(UnreadPart::to_diagnostic)) {
+    for error in calls.chain(blocks.map(UnresolvedPart::to_diagnostic)) {
         verified.failures.push(error.hint("to go on, skip the root module with `--exclude GLOB`"));
     }
 

@@ -12,14 +12,14 @@ use provender_packages::provider::LockMode;
 use provender_packages::report::{Finding, Fixability, Reporter, VerifyReport};
 
 use crate::install::{InstallOptions, ensure_separate_data_dirs, install_roots};
-use crate::roots::{DependencyScope, RootSources, RootsSummary};
-use crate::verify::targets::VerifyRoot;
+use crate::roots::{DependencyScope, RunSummary, SourcePool};
+use crate::verify::targets::RootToVerify;
 
 /// Reinstalls packages with findings.
 pub(super) struct Reinstaller<'a> {
     pub(crate) context: &'a RunContext<'a>,
     pub(crate) reporter: &'a dyn Reporter,
-    pub(crate) roots: &'a [VerifyRoot],
+    pub(crate) roots: &'a [RootToVerify],
     pub(crate) platforms: &'a BTreeSet<Platform>,
 }
 
@@ -87,7 +87,7 @@ impl Reinstaller<'_> {
 
     async fn reinstall(
         &self,
-        roots: &[&VerifyRoot],
+        roots: &[&RootToVerify],
         runs: &[InstallOptions],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         // A unit takes its settings from its own directory, not from its downloaded source.
@@ -100,7 +100,7 @@ impl Reinstaller<'_> {
             }
         }
 
-        let sources = RootSources::new(self.context, dirs, FetchRules::INSTALL)?;
+        let sources = SourcePool::new(self.context, dirs, FetchRules::INSTALL)?;
         let cache = self.context.writable_cache();
         let fetcher = sources.fetcher(self.reporter, cache.as_ref());
 
@@ -110,7 +110,7 @@ impl Reinstaller<'_> {
             request.changed_files = ChangedFiles::MoveAside;
             let results = Box::pin(install_roots(&fetcher, &request)).await;
 
-            let installed = RootsSummary::new("install", &request.roots, results);
+            let installed = RunSummary::new("install", &request.roots, results);
             failures
                 .extend(installed.roots.into_iter().flat_map(|root| root.summary.into_errors()));
         }

@@ -16,14 +16,14 @@ use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_protocols::registry::ModuleRegistryClient;
 
 use crate::exec::verify_unit_source;
-use crate::roots::RootSources;
+use crate::roots::SourcePool;
 use crate::verify::hints::{add_repair_hints, merge_missing_lock_files};
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::lock_file_set::VerifyLocksRequest;
 use crate::verify::registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
 use crate::verify::repair::Reinstaller;
-use crate::verify::targets::{PublishedTargets, VerifyRoot, named_roots};
+use crate::verify::targets::{PublishedTargets, RootToVerify, named_roots};
 
 /// The rules for comparing lock files with published packages. A pull request can change the
 /// configured mirror and other settings in the checkout, but not the command line (promise 3).
@@ -100,7 +100,7 @@ async fn check_and_fix(
     Ok(report)
 }
 
-fn has_installed_packages((_, root): &VerifyRoot) -> bool {
+fn has_installed_packages((_, root): &RootToVerify) -> bool {
     if root.is_unit() {
         return root.working_copy().is_some();
     }
@@ -110,7 +110,7 @@ fn has_installed_packages((_, root): &VerifyRoot) -> bool {
 
 async fn check_installed(
     context: &RunContext<'_>,
-    roots: &[VerifyRoot],
+    roots: &[RootToVerify],
     platforms: &BTreeSet<Platform>,
     reporter: &dyn Reporter,
 ) -> Result<VerifyReport, Diagnostic> {
@@ -220,11 +220,11 @@ async fn check_published(
 /// The sources of `roots`, to be attached in the same order.
 fn root_sources(
     context: &RunContext<'_>,
-    roots: &[VerifyRoot],
+    roots: &[RootToVerify],
     fetch_rules: FetchRules<'_>,
-) -> Result<RootSources, Diagnostic> {
+) -> Result<SourcePool, Diagnostic> {
     let dirs = roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool));
-    RootSources::new(context, dirs, fetch_rules)
+    SourcePool::new(context, dirs, fetch_rules)
 }
 
 /// Builds a request that checks each lock file for the platforms of its own project files.

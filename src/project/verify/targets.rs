@@ -20,14 +20,14 @@ use crate::verify::lock_file::LockFileLocation;
 use crate::verify::unit_locks::{UnitLocks, may_use_any_lock_file, missing_unit_error};
 
 /// A root module, with its name in reports.
-pub(super) type VerifyRoot = (Option<String>, RootModule);
+pub(super) type RootToVerify = (Option<String>, RootModule);
 
 /// What is compared with the published packages.
 pub(super) struct PublishedTargets {
     /// The providers' lock files.
     pub(crate) locks: Vec<LockFileLocation>,
     /// The root modules that have a module lock.
-    pub(crate) roots: Vec<VerifyRoot>,
+    pub(crate) roots: Vec<RootToVerify>,
     /// The errors for lock files that cannot be compared.
     pub(crate) failures: Vec<Diagnostic>,
 }
@@ -69,7 +69,7 @@ impl PublishedTargets {
 }
 
 /// The root modules of the run.
-pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<VerifyRoot>, Diagnostic> {
+pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<RootToVerify>, Diagnostic> {
     let roots = select_root_modules(context, SearchMode::Strict).await?.into_iter().map(|root| {
         let name = context.settings.has_many_roots().then_some(root.name);
         (name, context.root_module(root.dir, root.tool))
@@ -77,7 +77,10 @@ pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<VerifyRo
     Ok(with_lock_files(context, roots.collect()).await)
 }
 
-async fn with_lock_files(context: &RunContext<'_>, mut roots: Vec<VerifyRoot>) -> Vec<VerifyRoot> {
+async fn with_lock_files(
+    context: &RunContext<'_>,
+    mut roots: Vec<RootToVerify>,
+) -> Vec<RootToVerify> {
     locate_lock_files(context, roots.iter_mut().map(|(_, root)| root)).await;
     roots
 }
@@ -87,7 +90,7 @@ fn lacks_unit(root: &RootModule) -> bool {
     root.dir.iter().any(|name| name == STACK_LOCKS_DIR)
 }
 
-fn expected_lock_files(roots: &[VerifyRoot]) -> Vec<LockFileLocation> {
+fn expected_lock_files(roots: &[RootToVerify]) -> Vec<LockFileLocation> {
     let mut locks = Vec::new();
     for (name, root) in roots {
         let file = &root.lock_files.providers;
@@ -133,7 +136,7 @@ pub fn named_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec
     locations.collect()
 }
 
-fn roots_of_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<VerifyRoot> {
+fn roots_of_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<RootToVerify> {
     let mut names = BTreeMap::new();
     for file in lock_files {
         let dir = context.resolve_path(file.parent().unwrap_or(file));
@@ -163,8 +166,8 @@ fn tool_in(context: &RunContext<'_>, dir: &Path) -> ToolChoice {
 /// request could hide a lock file like this (promise 3).
 async fn find_hidden_roots(
     context: &RunContext<'_>,
-    discovered: &[VerifyRoot],
-) -> Result<Vec<VerifyRoot>, Diagnostic> {
+    discovered: &[RootToVerify],
+) -> Result<Vec<RootToVerify>, Diagnostic> {
     let settings = &context.settings;
     let excluded = if settings.project_files.is_in_checkout() {
         &settings.exclude_option

@@ -28,7 +28,7 @@ use reqwest::{Method, Response, StatusCode};
 use url::{Host, Url};
 
 use provender_foundation::secret::{RedactedUrl, Secret};
-use provender_foundation::task::Waiting;
+use provender_foundation::task::WaitGuard;
 
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
@@ -84,7 +84,7 @@ impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, StoreHttpError> {
         let lists_objects = request.uri().to_string().parse().is_ok_and(|url| is_listing(&url));
         let _waiting =
-            Waiting::new(format!("waiting for {}", request.uri().host().unwrap_or_default()));
+            WaitGuard::new(format!("waiting for {}", request.uri().host().unwrap_or_default()));
         let response = self.send(request).await.map_err(|error| {
             let error = error.into_error(1);
             StoreHttpError::new(store_error_kind(&error), error)

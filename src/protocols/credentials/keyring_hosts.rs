@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Hostname;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, Durability, FileLock, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock};
 
 /// Far longer than any real list.
 const MAX_FILE_SIZE: u64 = 1 << 20;
@@ -55,7 +55,7 @@ impl KeyringHosts {
             return Ok(false);
         }
 
-        let path = RootedPath::from_file(&self.path);
+        let path = ConfinedPath::from_file(&self.path);
         fs::create_private_dir_all(path.unchecked().parent().unwrap_or(Path::new(".")))?;
         let _lock = FileLock::exclusive(&path.with_file_name("keyring-hosts.lock"), || {})?;
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_settings::{
-    Checkout, CliConfig, Environment, credentials_file, helper_dirs, home_dir,
+    CliConfig, Environment, UntrustedDirs, credentials_file, helper_dirs, home_dir,
 };
 
 use crate::credentials::{Credentials, CredentialsHelper};
@@ -18,7 +18,7 @@ pub struct CredentialsPaths {
 
 impl CredentialsPaths {
     /// Finds the paths that `tool` uses. Helper directories inside the `checkout` are left out.
-    pub fn new(tool: Tool, environment: &Environment, checkout: &Checkout) -> Self {
+    pub fn new(tool: Tool, environment: &Environment, checkout: &UntrustedDirs) -> Self {
         let home = home_dir(environment);
 
         Self {

@@ -11,7 +11,7 @@ use url::Url;
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::process::is_terminal_shared;
 use provender_foundation::secret::{RedactedUrl, Secret};
-use provender_foundation::task::Waiting;
+use provender_foundation::task::WaitGuard;
 
 use crate::git::client::{GitClient, UrlRewrites};
 use crate::git::command::{CommandKind, GitInput};
@@ -83,8 +83,10 @@ impl FetchAttempts<'_> {
         self.retries += 1;
 
         let host = host_and_port(&url).unwrap_or_default();
-        let _waiting =
-            Waiting::for_retry(format!("retrying {host} ({} of {})", self.retries, policy.retries));
+        let _waiting = WaitGuard::for_retry(format!(
+            "retrying {host} ({} of {})",
+            self.retries, policy.retries
+        ));
         let delay = policy.next_delay(&url, self.retries, &error.to_string(), None);
         tokio::time::sleep(delay).await;
         Ok(())

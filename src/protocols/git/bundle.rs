@@ -8,7 +8,7 @@ use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Seek as _, SeekFrom};
 use std::path::Path;
 
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 
@@ -142,7 +142,7 @@ impl GitRepository {
     pub async fn write_bundle<'o>(
         &self,
         known: impl IntoIterator<Item = &'o CommitId>,
-    ) -> Result<RootedPath, GitError> {
+    ) -> Result<ConfinedPath, GitError> {
         let path = self.workspace.clone_dir().join("new.bundle");
         let name = path.unchecked().to_string_lossy();
 

@@ -19,7 +19,7 @@ use provender_foundation::address::OutsidePackageError;
 use provender_foundation::archive::{ModuleLimits, is_within_limits};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath, SafePath};
+use provender_foundation::fs::{ConfinedPath, DiskError, SafePath};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 
@@ -45,7 +45,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// A directory that receives the files of a repository and then those of its submodules.
 #[derive(Debug)]
 pub struct GitCheckout {
-    dest: RootedPath,
+    dest: ConfinedPath,
     usage: SizeCounter,
     pending: Vec<CheckoutJob>,
     submodule_count: usize,
@@ -69,7 +69,7 @@ impl GitClient {
     pub async fn fetch_module(
         &self,
         source: GitSource,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
         limits: ModuleLimits,
     ) -> Result<CommitId, GitError> {
         let is_for_mirror = self.publishing_client().is_some() && !source.is_local();
@@ -90,7 +90,7 @@ impl GitClient {
 
 impl GitCheckout {
     /// Starts with the repository of `source`, to be written to the empty directory `dest`.
-    pub fn new(source: GitSource, dest: &RootedPath, limits: ModuleLimits) -> Self {
+    pub fn new(source: GitSource, dest: &ConfinedPath, limits: ModuleLimits) -> Self {
         Self {
             dest: dest.to_owned(),
             usage: SizeCounter::new(limits),
@@ -198,7 +198,7 @@ impl GitCheckout {
     }
 
     /// The directory for a job. Git created it empty for a submodule.
-    async fn prepare_dir(&self, submodule_path: Option<String>) -> Result<RootedPath, GitError> {
+    async fn prepare_dir(&self, submodule_path: Option<String>) -> Result<ConfinedPath, GitError> {
         let Some(submodule_path) = submodule_path else {
             return Ok(self.dest.clone());
         };
@@ -408,7 +408,7 @@ mod tests {
             let limits =
                 ModuleLimits { bytes: (text.len() + 50) as u64, ..ModuleLimits::default() };
             let source = GitSource::parse("https://h.example/a.git").unwrap();
-            let mut checkout = GitCheckout::new(source, &RootedPath::new(root.path()), limits);
+            let mut checkout = GitCheckout::new(source, &ConfinedPath::new(root.path()), limits);
             let job = checkout.next_job().unwrap();
 
             let result = checkout.check_out(&job, &repository, &commit).await;

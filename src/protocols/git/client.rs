@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::OnceCell;
 
-use provender_foundation::fs::{DiskError, RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, DiskError, TempDir};
 use provender_foundation::secret::Secret;
 use provender_foundation::task::run_blocking;
 
@@ -143,7 +143,8 @@ impl GitClient {
     fn create_workspace_blocking(&self) -> Result<GitWorkspace, GitError> {
         static CLEANED: Once = Once::new();
         let temp_dir = std::path::absolute(&self.temp_dir);
-        let temp_dir = RootedPath::new(&temp_dir.map_err(DiskError::wrap("use", &self.temp_dir))?);
+        let temp_dir =
+            ConfinedPath::new(&temp_dir.map_err(DiskError::wrap("use", &self.temp_dir))?);
         CLEANED.call_once(|| {
             if let Err(error) = provender_foundation::fs::remove_stale_temps(&temp_dir) {
                 tracing::info!("{error}: {}", error.source);
@@ -180,7 +181,7 @@ impl GitClient {
         &self,
         remote: &GitRemote,
         mut config: String,
-        dir: &RootedPath,
+        dir: &ConfinedPath,
     ) -> Result<ServerAccess, GitError> {
         let mut address = remote.address.clone();
         config.push_str(remote.config.expose());
@@ -213,7 +214,7 @@ impl GitClient {
     fn remote_environment(
         &self,
         remote: &GitRemote,
-        dir: &RootedPath,
+        dir: &ConfinedPath,
     ) -> Result<Vec<(&'static str, OsString)>, DiskError> {
         let mut environment = Vec::new();
         if let Some(key) = &remote.source.ssh_key {

@@ -21,12 +21,12 @@ use url::Url;
 
 use provender_foundation::address::short_repository;
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::{DiskError, Durability, RootedPath, TempDir, WalkLimits, walk};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempDir, WalkLimits, walk};
 use provender_foundation::process::{
     ProcessTree, acquire_terminal, is_terminal_shared, without_terminal,
 };
 use provender_foundation::secret::{Secret, redact_url};
-use provender_foundation::task::{Waiting, run_blocking};
+use provender_foundation::task::{WaitGuard, run_blocking};
 
 use crate::git::error::GitError;
 use crate::git::prompt::{PROMPT_TIMEOUT, PromptMonitor};
@@ -162,16 +162,16 @@ pub(crate) enum CommandKind {
 /// Receives output piece by piece.
 pub(crate) type OutputSink<'s> = &'s mut (dyn FnMut(&[u8]) -> Result<(), GitError> + Send);
 
-pub(super) fn write_private(path: &RootedPath, text: &str) -> Result<(), DiskError> {
+pub(super) fn write_private(path: &ConfinedPath, text: &str) -> Result<(), DiskError> {
     provender_foundation::fs::write_atomically_private(path, text.as_bytes(), Durability::Unsynced)
 }
 
 impl GitWorkspace {
-    pub(crate) fn clone_dir(&self) -> RootedPath {
+    pub(crate) fn clone_dir(&self) -> ConfinedPath {
         self.dir.path().join(CLONE_DIR)
     }
 
-    pub(crate) fn git_dir(&self) -> RootedPath {
+    pub(crate) fn git_dir(&self) -> ConfinedPath {
         self.clone_dir().join(".git")
     }
 
@@ -387,7 +387,7 @@ impl GitWorkspace {
             if may_log_in && self.may_prompt() { acquire_terminal().await } else { None };
         // The semaphore is never closed.
         let _connection = if is_remote { CONNECTIONS.acquire().await.ok() } else { None };
-        let _waiting = Waiting::new(self.activity(kind));
+        let _waiting = WaitGuard::new(self.activity(kind));
         let _trace = if is_remote && !Trace::is_started(command) {
             Some(self.trace().start(command, self.access.has_custom_headers)?)
         } else {

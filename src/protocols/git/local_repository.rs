@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::unescape;
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs;
-use provender_foundation::fs::{CopyOptions, DiskError, Durability, RootedPath, to_slash_string};
+use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, Durability, to_slash_string};
 
 use crate::git::error::GitError;
 use crate::git::git_dir::{bare_config, is_dir, is_file};
@@ -39,7 +39,7 @@ const REF_LIST_FILES: [&str; 2] = ["packed-refs", "shallow"];
 /// the source is not on disk.
 pub(crate) fn create_sanitized_view(
     source: &GitSource,
-    view: &RootedPath,
+    view: &ConfinedPath,
 ) -> Result<bool, GitError> {
     if !source.is_local() {
         return Ok(false);
@@ -94,7 +94,7 @@ pub(crate) fn create_sanitized_view(
 }
 
 /// Makes the files in `dir` appear in `link`. On Windows, most users may not create symlinks.
-fn share_dir(dir: &Path, link: &RootedPath) -> Result<(), DiskError> {
+fn share_dir(dir: &Path, link: &ConfinedPath) -> Result<(), DiskError> {
     fs::link_dir(dir, link).or_else(|_| {
         fs::create_dir_all(link)?;
         fs::copy_tree(dir, link, CopyOptions::HARD_LINKED_OR_COPIED).map(drop)
@@ -108,7 +108,7 @@ pub(super) fn view_url(view: &Path) -> String {
 }
 
 /// Gives `view` the object format of `repository`, and none of its other settings.
-pub(super) fn write_view_config(repository: &Path, view: &RootedPath) -> Result<(), DiskError> {
+pub(super) fn write_view_config(repository: &Path, view: &ConfinedPath) -> Result<(), DiskError> {
     let config = fs::read_capped(&repository.join("config"), MAX_FILE_SIZE).unwrap_or_default();
     let config = String::from_utf8_lossy(&config).to_lowercase().replace(' ', "");
     let is_sha256 = config.contains("objectformat=sha256");
@@ -121,7 +121,7 @@ pub(super) fn write_view_config(repository: &Path, view: &RootedPath) -> Result<
 
 /// Copies branches and tags, each of which is a file with a commit. Links are not followed, since
 /// they could point to any file.
-fn copy_loose_refs(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+fn copy_loose_refs(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
     fs::create_dir_all(to)?;
 
     let mut entries = fs::walk(from, fs::WalkLimits::default());

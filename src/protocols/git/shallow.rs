@@ -19,14 +19,14 @@ const RESERVED_NAMES: [&str; 7] = ["HEAD", "@", "origin", "refs", "heads", "tags
 
 /// What a ref asks for, as far as its text tells.
 #[derive(Debug, PartialEq, Eq)]
-enum Wanted<'s> {
+enum RequestedRef<'s> {
     DefaultBranch,
     Tag(&'s str),
     TagOrBranch(&'s str),
     Commit(CommitId),
 }
 
-impl<'s> Wanted<'s> {
+impl<'s> RequestedRef<'s> {
     /// `None` for other spellings and for expressions, such as `origin/main` and `v1~2`.
     fn from_source(source: &'s GitSource) -> Option<Self> {
         if let Some(commit) = source.commit() {
@@ -58,7 +58,7 @@ impl GitClient {
         if has_depth || remote.credentials == GitCredentials::Interactive {
             return Ok(None);
         }
-        let Some(wanted) = Wanted::from_source(&job.source) else { return Ok(None) };
+        let Some(wanted) = RequestedRef::from_source(&job.source) else { return Ok(None) };
 
         match self.clone_wanted(remote, job, wanted).await {
             Err(error) if error.may_be_about_shallow_clone() => {
@@ -73,13 +73,13 @@ impl GitClient {
         &self,
         remote: &GitRemote,
         job: &CheckoutJob,
-        wanted: Wanted<'_>,
+        wanted: RequestedRef<'_>,
     ) -> Result<Option<(GitRepository, CommitId)>, GitError> {
         let reference = match &wanted {
-            Wanted::DefaultBranch => None,
-            Wanted::Tag(name) | Wanted::TagOrBranch(name) => Some((*name).to_owned()),
+            RequestedRef::DefaultBranch => None,
+            RequestedRef::Tag(name) | RequestedRef::TagOrBranch(name) => Some((*name).to_owned()),
             // A server also sends the commits of forks by their ids, which a clone would not have.
-            Wanted::Commit(commit) => {
+            RequestedRef::Commit(commit) => {
                 let refs = self.remote_refs(remote).await?;
                 let Some(name) = refs.name_of(commit) else { return Ok(None) };
                 Some(name.to_owned())
@@ -92,17 +92,21 @@ impl GitClient {
         // `git clone --branch` prefers a branch to a tag, and detaches `HEAD` for a tag.
         let is_branch = matches!(repository.head, Some(Head::Branch(_)));
         let is_meant = match &wanted {
-            Wanted::Tag(_) => !is_branch,
-            Wanted::TagOrBranch(name) if is_branch => !self.may_be_hidden(remote, name).await?,
-            Wanted::DefaultBranch | Wanted::TagOrBranch(_) | Wanted::Commit(_) => true,
+            RequestedRef::Tag(_) => !is_branch,
+            RequestedRef::TagOrBranch(name) if is_branch => {
+                !self.may_be_hidden(remote, name).await?
+            }
+            RequestedRef::DefaultBranch
+            | RequestedRef::TagOrBranch(_)
+            | RequestedRef::Commit(_) => true,
         };
         if !is_meant {
             return Ok(None);
         }
 
         let expected = match wanted {
-            Wanted::Commit(commit) => Some(commit),
-            Wanted::DefaultBranch | Wanted::Tag(_) | Wanted::TagOrBranch(_) => {
+            RequestedRef::Commit(commit) => Some(commit),
+            RequestedRef::DefaultBranch | RequestedRef::Tag(_) | RequestedRef::TagOrBranch(_) => {
                 source.locked.as_ref().map(|locked| locked.id.clone())
             }
         };
@@ -143,9 +147,9 @@ mod tests {
     #[test]
     fn only_plain_names_are_fetched_alone() {
         for (reference, expected) in [
-            ("v1.0.0", Some(Wanted::TagOrBranch("v1.0.0"))),
-            ("feature/origin", Some(Wanted::TagOrBranch("feature/origin"))),
-            ("refs/tags/v1", Some(Wanted::Tag("v1"))),
+            ("v1.0.0", Some(RequestedRef::TagOrBranch("v1.0.0"))),
+            ("feature/origin", Some(RequestedRef::TagOrBranch("feature/origin"))),
+            ("refs/tags/v1", Some(RequestedRef::Tag("v1"))),
             ("tags/v1", None),
             ("refs/heads/main", None),
             ("origin/main", None),
@@ -154,7 +158,7 @@ mod tests {
         ] {
             let source =
                 GitSource::parse(&format!("https://example.com/a.git?ref={reference}")).unwrap();
-            assert_eq!(Wanted::from_source(&source), expected, "{reference}");
+            assert_eq!(RequestedRef::from_source(&source), expected, "{reference}");
         }
 
         let names = ["cafe", "v1-2-gcafe", "main", "add"];

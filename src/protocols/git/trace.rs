@@ -9,7 +9,7 @@ use std::path::Path;
 use serde::Deserialize;
 use tokio::process::Command;
 
-use provender_foundation::fs::{DiskError, RootedPath, open_file};
+use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
 
 use crate::git::trace_file::TraceFile;
 
@@ -24,13 +24,13 @@ const PROXY_SETTINGS: &str = "git's `http.proxy`, `HTTPS_PROXY` or `http_proxy`"
 /// The traces of the running command in a workspace.
 #[derive(Clone)]
 pub(super) struct Trace {
-    events: RootedPath,
-    http: RootedPath,
+    events: ConfinedPath,
+    http: ConfinedPath,
 }
 
 /// What git's credential helpers and askpass programs have done so far.
 #[derive(Default)]
-pub(super) struct Helpers {
+pub(super) struct HelperActivity {
     /// By the session of their parent, and their number there.
     running: BTreeSet<(String, u64)>,
     /// The last one that was asked for a login, for messages.
@@ -53,7 +53,7 @@ struct ChildEvent {
 /// What git has sent over HTTP, and the last response.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
-pub(super) struct Exchange {
+pub(super) struct HttpExchange {
     status: Option<u16>,
     pub(super) location: Option<String>,
     has_authorization: bool,
@@ -65,7 +65,7 @@ pub(super) struct Exchange {
 }
 
 impl Trace {
-    pub(super) fn new(workspace: &RootedPath) -> Self {
+    pub(super) fn new(workspace: &ConfinedPath) -> Self {
         Self { events: workspace.join("events"), http: workspace.join("trace") }
     }
 
@@ -97,16 +97,16 @@ impl Trace {
         self.http.unchecked().metadata().map_or(0, |metadata| metadata.len())
     }
 
-    pub(super) fn helpers(&self) -> Helpers {
-        let mut helpers = Helpers::default();
+    pub(super) fn helpers(&self) -> HelperActivity {
+        let mut helpers = HelperActivity::default();
         for event in read_lines(&self.events).flat_map(|line| serde_json::from_str(&line)) {
             helpers.record(event);
         }
         helpers
     }
 
-    pub(super) fn last_exchange(&self) -> Exchange {
-        let mut exchange = Exchange::default();
+    pub(super) fn last_exchange(&self) -> HttpExchange {
+        let mut exchange = HttpExchange::default();
         for line in read_lines(&self.http) {
             exchange.record(&line);
         }
@@ -129,7 +129,7 @@ impl Trace {
     }
 
     /// Completes "the login from".
-    fn login_source(&self, exchange: &Exchange, login: LoginFacts) -> String {
+    fn login_source(&self, exchange: &HttpExchange, login: LoginFacts) -> String {
         if !exchange.has_login {
             return "git's `http.extraHeader`".to_owned();
         }
@@ -154,7 +154,7 @@ pub(super) struct LoginFacts {
     pub(super) is_unanswered: bool,
 }
 
-impl Helpers {
+impl HelperActivity {
     pub(super) fn is_running(&self) -> bool {
         !self.running.is_empty()
     }
@@ -194,7 +194,7 @@ impl Helpers {
     }
 }
 
-impl Exchange {
+impl HttpExchange {
     fn record(&mut self, line: &str) {
         if let Some((_, header)) = line.split_once("<= Recv header: ") {
             let (name, value) = header.split_once([':', ' ']).unwrap_or_default();
@@ -229,7 +229,7 @@ fn describe_helper(command: &str) -> String {
 }
 
 /// A trace that cannot be read has no lines.
-fn read_lines(file: &RootedPath) -> impl Iterator<Item = String> {
+fn read_lines(file: &ConfinedPath) -> impl Iterator<Item = String> {
     let readers = open_file(file.unchecked())
         .into_iter()
         .map(|file| BufReader::new(file.take(MAX_TRACE_LEN)));
@@ -243,7 +243,7 @@ mod tests {
 
     #[test]
     fn git_waits_for_the_server_unless_that_has_asked_for_a_login() {
-        let mut exchange = Exchange::default();
+        let mut exchange = HttpExchange::default();
         for (line, expected) in [
             ("== Info:   Trying 127.0.0.1:443...", false),
             ("=> Send header: GET /a.git/info/refs HTTP/1.1", true),

@@ -6,19 +6,19 @@
 
 use std::fs::{self, File};
 
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError};
 
 use crate::git::command::write_private;
 
 /// Removed when it is dropped.
 pub(super) struct TraceFile {
-    path: RootedPath,
+    path: ConfinedPath,
     unnamed: Option<File>,
 }
 
 impl TraceFile {
     /// Creates an empty file at `path`, which is in a private directory.
-    pub(super) fn create(path: &RootedPath) -> Result<Self, DiskError> {
+    pub(super) fn create(path: &ConfinedPath) -> Result<Self, DiskError> {
         let unnamed = link_to_unnamed_file(path);
         if unnamed.is_none() {
             write_private(path, "")?;
@@ -42,7 +42,7 @@ impl Drop for TraceFile {
 
 /// `None` if a child process could not write through such a link.
 #[cfg(unix)]
-fn link_to_unnamed_file(link: &RootedPath) -> Option<File> {
+fn link_to_unnamed_file(link: &ConfinedPath) -> Option<File> {
     use std::os::fd::AsRawFd as _;
     use std::os::unix::fs::{MetadataExt as _, symlink};
     use std::path::Path;
@@ -65,6 +65,6 @@ fn link_to_unnamed_file(link: &RootedPath) -> Option<File> {
 }
 
 #[cfg(not(unix))]
-fn link_to_unnamed_file(_link: &RootedPath) -> Option<File> {
+fn link_to_unnamed_file(_link: &ConfinedPath) -> Option<File> {
     None
 }

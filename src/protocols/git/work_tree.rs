@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, Durability, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::Secret;
 
@@ -173,7 +173,7 @@ impl WorkTree {
     }
 }
 
-fn copy_if_present(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+fn copy_if_present(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
     if !is_file(from) {
         return Ok(());
     }

@@ -27,7 +27,7 @@ use std::str::FromStr;
 use parking_lot::Mutex;
 use url::Url;
 
-use provender_foundation::address::{Origin, unescape};
+use provender_foundation::address::{SourceAuthor, unescape};
 
 /// The networks and credentials that a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,11 +51,11 @@ pub enum SpecifiedBy {
     ThirdParty,
 }
 
-impl From<Origin> for SpecifiedBy {
-    fn from(origin: Origin) -> Self {
+impl From<SourceAuthor> for SpecifiedBy {
+    fn from(origin: SourceAuthor) -> Self {
         match origin {
-            Origin::FirstParty | Origin::Organisation => Self::User,
-            Origin::ThirdParty => Self::ThirdParty,
+            SourceAuthor::FirstParty | SourceAuthor::Organisation => Self::User,
+            SourceAuthor::ThirdParty => Self::ThirdParty,
         }
     }
 }

@@ -10,14 +10,14 @@ use reqwest::header::{
 use url::Url;
 
 use provender_foundation::secret::{RedactedUrl, Secret};
-use provender_foundation::task::Waiting;
+use provender_foundation::task::WaitGuard;
 
 use crate::http::access::{SpecifiedBy, host_and_port};
 use crate::http::basic_auth::url_secrets;
 use crate::http::client::{Client, Pool};
 use crate::http::encoding::GzipDecoder;
 use crate::http::error::HttpError;
-use crate::http::evidence::{Evidence, Sent, starts_like_web_page};
+use crate::http::evidence::{ResponseDetails, SentAuthentication, starts_like_web_page};
 use crate::http::origin;
 use crate::http::request_body::RequestBody;
 use crate::http::response::header_str;
@@ -66,7 +66,7 @@ pub(crate) struct ResponseStream {
     pub(crate) redirect_chain: Vec<RedactedUrl>,
     /// Who chose the final URL.
     pub(crate) specified_by: SpecifiedBy,
-    pub(crate) evidence: Evidence,
+    pub(crate) evidence: ResponseDetails,
     decoder: Option<GzipDecoder>,
     /// The start of the body, if it has been looked at.
     peeked: Option<Bytes>,
@@ -81,7 +81,7 @@ impl ResponseStream {
         Self {
             redirect_chain: vec![RedactedUrl::new(&url)],
             length: response.content_length(),
-            evidence: Evidence::new(response.status().as_u16(), response.headers(), &url),
+            evidence: ResponseDetails::new(response.status().as_u16(), response.headers(), &url),
             response,
             url,
             specified_by,
@@ -155,7 +155,12 @@ pub(crate) enum AttemptError {
     /// A retry may help, depending on the kind.
     Transport { url: RedactedUrl, source: TransportError },
     /// An unexpected status, and the wait that the server requests.
-    Status { url: RedactedUrl, status: u16, evidence: Box<Evidence>, retry_after: Option<Duration> },
+    Status {
+        url: RedactedUrl,
+        status: u16,
+        evidence: Box<ResponseDetails>,
+        retry_after: Option<Duration>,
+    },
     /// A retry would fail in the same way.
     Permanent(HttpError),
 }
@@ -164,7 +169,7 @@ impl AttemptError {
     /// The error for a response with an unexpected status and this `Retry-After` header.
     pub(crate) fn from_status(
         url: &Url,
-        evidence: &Evidence,
+        evidence: &ResponseDetails,
         retry_after_header: Option<&str>,
     ) -> Self {
         let status = evidence.status;
@@ -259,8 +264,11 @@ pub(crate) async fn send_following_redirects(
             let mut stream = ResponseStream::new(response, url, specified_by);
             stream.evidence.is_redirected = !origin::is_same_origin(request.url, &stream.url);
             stream.evidence.proxy = client.proxy_for(&stream.url).cloned();
-            stream.evidence.sent =
-                if bearer.is_some() { Sent::Token } else { client.sent_login(&stream.url) };
+            stream.evidence.sent = if bearer.is_some() {
+                SentAuthentication::Token
+            } else {
+                client.sent_login(&stream.url)
+            };
             if !stream.evidence.is_redirected {
                 stream.evidence.netrc = client.netrc_name().map(str::to_owned);
             }
@@ -288,8 +296,8 @@ pub(crate) async fn send_following_redirects(
 }
 
 /// Lets the screen name the host of `url`.
-pub(crate) fn waiting_for(url: &Url) -> Waiting {
-    Waiting::new(format!("waiting for {}", host_and_port(url).unwrap_or_default()))
+pub(crate) fn waiting_for(url: &Url) -> WaitGuard {
+    WaitGuard::new(format!("waiting for {}", host_and_port(url).unwrap_or_default()))
 }
 
 /// Adds to a network error which proxy the request went through, and why that has refused it.

@@ -9,7 +9,7 @@ use provender_foundation::secret::Secret;
 
 use crate::http::access::{AccessLevel, host_and_port};
 use crate::http::client::Client;
-use crate::http::evidence::Sent;
+use crate::http::evidence::SentAuthentication;
 use crate::http::options::BasicCredentials;
 
 pub(crate) fn has_userinfo(url: &Url) -> bool {
@@ -74,16 +74,16 @@ impl Client {
     }
 
     /// Where the login in `url` comes from.
-    pub(super) fn sent_login(&self, url: &Url) -> Sent {
+    pub(super) fn sent_login(&self, url: &Url) -> SentAuthentication {
         if !has_userinfo(url) {
-            return Sent::Nothing;
+            return SentAuthentication::Nothing;
         }
 
         let mut anonymous = url.clone();
         set_userinfo(&mut anonymous, "", &Secret::new(""));
         let from_netrc = with_credentials(&anonymous, self.netrc_credentials(), AccessLevel::Full);
 
-        Sent::Login(match self.netrc_name() {
+        SentAuthentication::Login(match self.netrc_name() {
             Some(file) if from_netrc == *url => format!("`{file}`"),
             Some(_) | None => "the address".to_owned(),
         })

@@ -14,7 +14,7 @@ use provender_foundation::secret::RedactedUrl;
 
 use crate::http::access::host_and_port;
 use crate::http::download::renewal::may_be_expired;
-use crate::http::evidence::{Evidence, Resource};
+use crate::http::evidence::{RequestedResource, ResponseDetails};
 use crate::http::retry::policy::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
@@ -36,12 +36,12 @@ pub enum HttpError {
         url: RedactedUrl,
         /// The status of the last attempt.
         status: u16,
-        evidence: Box<Evidence>,
+        evidence: Box<ResponseDetails>,
         attempts: u32,
     },
     /// The status says success, but somebody else than the server has probably written the body.
     #[error("`{url}` responded with a web page instead of the file")]
-    WebPage { url: RedactedUrl, evidence: Box<Evidence> },
+    WebPage { url: RedactedUrl, evidence: Box<ResponseDetails> },
     /// The URL was refused, and its source gave no usable new one.
     #[error(transparent)]
     Renewal(Diagnostic),
@@ -126,7 +126,7 @@ pub enum HttpError {
 }
 
 impl HttpError {
-    pub(crate) fn web_page(url: &Url, evidence: &Evidence) -> Self {
+    pub(crate) fn web_page(url: &Url, evidence: &ResponseDetails) -> Self {
         Self::WebPage { url: RedactedUrl::new(url), evidence: Box::new(evidence.clone()) }
     }
 
@@ -274,12 +274,12 @@ fn direct_hint(kind: TransportErrorKind) -> Option<&'static str> {
     }
 }
 
-fn classify_status(evidence: &Evidence) -> Classification {
+fn classify_status(evidence: &ResponseDetails) -> Classification {
     let status = evidence.status;
     let exit_code =
         if matches!(status, 401 | 403 | 407) { ExitCode::Authentication } else { ExitCode::Remote };
     exit_code
-        .hints(evidence.hints(Resource::Package))
+        .hints(evidence.hints(RequestedResource::Package))
         .with_permanence(is_permanent_status(status))
         .with_request_failure(evidence.request_failure())
 }

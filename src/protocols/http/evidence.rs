@@ -1,4 +1,4 @@
-//! [`Evidence`]: what an unwanted response shows about its cause. Every hint for a status comes from
+//! [`ResponseDetails`]: what an unwanted response shows about its cause. Every hint for a status comes from
 //! here.
 //!
 //! On a company's network, a proxy or a firewall answers as often as the server does. So the
@@ -16,7 +16,7 @@ use crate::http::response::header_str;
 
 /// The facts about a response and its request.
 #[derive(Debug, Clone, Default)]
-pub struct Evidence {
+pub struct ResponseDetails {
     pub(crate) status: u16,
     /// Whether the content type is that of a web page.
     pub(crate) is_html: bool,
@@ -28,14 +28,14 @@ pub struct Evidence {
     pub(crate) is_redirected: bool,
     /// The proxy that the request went through.
     pub(crate) proxy: Option<ProxyUrl>,
-    pub(crate) sent: Sent,
+    pub(crate) sent: SentAuthentication,
     /// The name of the `.netrc` file, if a login from there can reach this URL.
     pub(crate) netrc: Option<String>,
 }
 
 /// The credentials that a request had for the server.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) enum Sent {
+pub(crate) enum SentAuthentication {
     #[default]
     Nothing,
     Token,
@@ -45,7 +45,7 @@ pub(crate) enum Sent {
 
 /// What was requested. It decides which credentials the user can give.
 #[derive(Debug, Clone)]
-pub enum Resource {
+pub enum RequestedResource {
     /// A document of a registry or a mirror. The hint says what to do about the host's token.
     Api(Hint),
     /// A package, which gets the logins in `.netrc`.
@@ -54,7 +54,7 @@ pub enum Resource {
     Document,
 }
 
-impl Evidence {
+impl ResponseDetails {
     /// For a response from `url` without a redirect or a proxy.
     pub(crate) fn new(status: u16, headers: &HeaderMap, url: &Url) -> Self {
         let media_type = header_str(headers, CONTENT_TYPE.as_str()).unwrap_or_default();
@@ -78,11 +78,11 @@ impl Evidence {
 
     /// Whether the request for the final URL had a token or a login.
     pub(crate) fn had_credentials(&self) -> bool {
-        self.sent != Sent::Nothing
+        self.sent != SentAuthentication::Nothing
     }
 
     /// What the user can do about the status, the most likely cause first.
-    pub fn hints(&self, resource: Resource) -> Vec<Hint> {
+    pub fn hints(&self, resource: RequestedResource) -> Vec<Hint> {
         let host = &self.host;
 
         let hint = match (self.status, resource) {
@@ -101,15 +101,15 @@ impl Evidence {
                 }
                 None => hint!("`{host}` has a problem; try again later"),
             },
-            (_, Resource::Api(_)) => {
+            (_, RequestedResource::Api(_)) => {
                 hint!("check the URL of `{host}`, and that the address exists there")
             }
-            (404 | 410, Resource::Package | Resource::Document) => {
+            (404 | 410, RequestedResource::Package | RequestedResource::Document) => {
                 hint!(
                     "the source refers to a file that its server does not have; contact their operators"
                 )
             }
-            (_, Resource::Package | Resource::Document) => {
+            (_, RequestedResource::Package | RequestedResource::Document) => {
                 hint!(
                     "the server refuses a file that the source refers to; contact their operators"
                 )
@@ -136,35 +136,37 @@ impl Evidence {
     }
 
     /// For 401 and 403. Only a 401 or a challenge asks for credentials.
-    fn refusal_hints(&self, resource: Resource) -> Vec<Hint> {
+    fn refusal_hints(&self, resource: RequestedResource) -> Vec<Hint> {
         let host = &self.host;
         let asks_for_login = self.status == 401 || !self.challenges.is_empty();
         let blocked = (self.is_html && !asks_for_login).then(|| self.web_page_hint());
 
         let hint = match (resource, &self.sent) {
             _ if self.challenges.are_unsupported() => self.unsupported_login_hint(),
-            (Resource::Api(token), Sent::Login(source)) => {
+            (RequestedResource::Api(token), SentAuthentication::Login(source)) => {
                 return vec![self.refused_login_hint(source), token];
             }
-            (Resource::Api(_), _) if self.is_redirected => hint!(
+            (RequestedResource::Api(_), _) if self.is_redirected => hint!(
                 "the request was redirected to `{host}`, which gets no token; contact the operator of the registry"
             ),
             // A web server before a registry refuses a token with a web page, too.
-            (Resource::Api(token), _) if self.proxy.is_some() => {
+            (RequestedResource::Api(token), _) if self.proxy.is_some() => {
                 return blocked.into_iter().chain([token]).collect();
             }
-            (Resource::Api(token), _) => return [token].into_iter().chain(blocked).collect(),
-            (Resource::Package | Resource::Document, _) if blocked.is_some() => {
+            (RequestedResource::Api(token), _) => {
+                return [token].into_iter().chain(blocked).collect();
+            }
+            (RequestedResource::Package | RequestedResource::Document, _) if blocked.is_some() => {
                 return Vec::from_iter(blocked);
             }
-            (_, Sent::Login(source)) if self.challenges.allow(Scheme::Basic) => {
+            (_, SentAuthentication::Login(source)) if self.challenges.allow(Scheme::Basic) => {
                 self.refused_login_hint(source)
             }
-            (_, Sent::Token) => hint!(
+            (_, SentAuthentication::Token) => hint!(
                 "`{host}` refuses the token for this file; run `provender auth status` to see where it comes from"
             ),
             (resource, _) if asks_for_login => self.missing_login_hint(&resource),
-            (Resource::Package | Resource::Document, _) => hint!(
+            (RequestedResource::Package | RequestedResource::Document, _) => hint!(
                 "the address may have expired, or `{host}` may refuse your network; if it keeps failing, contact its operator"
             ),
         };
@@ -183,11 +185,13 @@ impl Evidence {
         hint!("`{host}` refuses the user name and password from {source}; correct them there")
     }
 
-    fn missing_login_hint(&self, resource: &Resource) -> Hint {
+    fn missing_login_hint(&self, resource: &RequestedResource) -> Hint {
         let host = &self.host;
         let takes_password = self.challenges.allow(Scheme::Basic);
 
-        if let (Resource::Package, Some(file), true) = (resource, &self.netrc, takes_password) {
+        if let (RequestedResource::Package, Some(file), true) =
+            (resource, &self.netrc, takes_password)
+        {
             return hint!(
                 "the server requires a user name and password: add `machine {host} login NAME password WORD` to `{file}`"
             );
@@ -211,43 +215,53 @@ mod tests {
 
     #[test]
     fn hint_follows_the_evidence() {
-        let status = |status| Evidence {
+        let status = |status| ResponseDetails {
             status,
             host: "h".to_owned(),
             netrc: Some(".netrc".to_owned()),
-            ..Evidence::default()
+            ..ResponseDetails::default()
         };
-        let page = |code| Evidence { is_html: true, ..status(code) };
-        let asks = |header: &str| Evidence { challenges: Challenges::parse([header]), ..page(403) };
-        let via_proxy =
-            |evidence| Evidence { proxy: ProxyUrl::parse("HTTPS_PROXY", "p:3128"), ..evidence };
-        let api = || Resource::Api("about the token".into());
+        let page = |code| ResponseDetails { is_html: true, ..status(code) };
+        let asks =
+            |header: &str| ResponseDetails { challenges: Challenges::parse([header]), ..page(403) };
+        let via_proxy = |evidence| ResponseDetails {
+            proxy: ProxyUrl::parse("HTTPS_PROXY", "p:3128"),
+            ..evidence
+        };
+        let api = || RequestedResource::Api("about the token".into());
 
         for (evidence, resource, expected) in [
-            (status(401), Resource::Package, "`machine h login"),
-            (asks("Bearer, Basic"), Resource::Package, "`machine h login"),
+            (status(401), RequestedResource::Package, "`machine h login"),
+            (asks("Bearer, Basic"), RequestedResource::Package, "`machine h login"),
             (
-                Evidence { sent: Sent::Login("the address".to_owned()), ..status(401) },
-                Resource::Package,
+                ResponseDetails {
+                    sent: SentAuthentication::Login("the address".to_owned()),
+                    ..status(401)
+                },
+                RequestedResource::Package,
                 "refuses the user name",
             ),
-            (asks("Bearer"), Resource::Package, "no token is sent"),
-            (status(401), Resource::Document, "no token is sent"),
+            (asks("Bearer"), RequestedResource::Package, "no token is sent"),
+            (status(401), RequestedResource::Document, "no token is sent"),
             (asks("NTLM"), api(), "a kind of login"),
             (asks("Negotiate, Bearer"), api(), "about the token"),
             (
-                Evidence { sent: Sent::Token, ..asks("Bearer") },
-                Resource::Package,
+                ResponseDetails { sent: SentAuthentication::Token, ..asks("Bearer") },
+                RequestedResource::Package,
                 "refuses the token",
             ),
-            (Evidence { netrc: None, ..asks("Basic") }, Resource::Package, "no password is sent"),
-            (status(403), Resource::Package, "may have expired"),
-            (page(403), Resource::Package, "a proxy or a firewall"),
-            (via_proxy(page(403)), Resource::Document, "the proxy `p:3128` may block"),
+            (
+                ResponseDetails { netrc: None, ..asks("Basic") },
+                RequestedResource::Package,
+                "no password is sent",
+            ),
+            (status(403), RequestedResource::Package, "may have expired"),
+            (page(403), RequestedResource::Package, "a proxy or a firewall"),
+            (via_proxy(page(403)), RequestedResource::Document, "the proxy `p:3128` may block"),
             (via_proxy(page(403)), api(), "the proxy `p:3128` may block"),
             (via_proxy(page(401)), api(), "about the token"),
             (page(403), api(), "about the token"),
-            (Evidence { is_redirected: true, ..status(401) }, api(), "gets no token"),
+            (ResponseDetails { is_redirected: true, ..status(401) }, api(), "gets no token"),
             (via_proxy(status(502)), api(), "or the proxy `p:3128`"),
             (status(407), api(), "`HTTPS_PROXY`"),
         ] {

@@ -69,8 +69,8 @@ pub use download::request::{DownloadProgress, DownloadRequest, DownloadedFile, N
 pub(crate) use download::speed_monitor::SpeedMonitor;
 pub use error::HttpError;
 pub(crate) use error::allow_host_hint;
-pub(crate) use evidence::Sent;
-pub use evidence::{Evidence, Resource};
+pub(crate) use evidence::SentAuthentication;
+pub use evidence::{RequestedResource, ResponseDetails};
 pub use get::{DocumentRequest, OverflowPolicy};
 pub use loopback::{is_https_or_loopback, is_loopback};
 pub use no_proxy::NoProxy;

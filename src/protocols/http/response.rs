@@ -6,7 +6,7 @@ use url::Url;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::error::HttpError;
-use crate::http::evidence::{Evidence, starts_like_web_page};
+use crate::http::evidence::{ResponseDetails, starts_like_web_page};
 
 /// A response with any status, after following redirects. The body is complete and within the size
 /// limit.
@@ -26,7 +26,7 @@ pub struct Response {
     /// For statuses other than 2xx, it may be cut short.
     pub body: Vec<u8>,
     /// For the hints of an error about this response.
-    pub evidence: Evidence,
+    pub evidence: ResponseDetails,
 }
 
 impl Response {

@@ -92,7 +92,7 @@ impl TransportErrorKind {
 #[derive(Debug)]
 pub struct TransportError {
     kind: TransportErrorKind,
-    detail: Option<Detail>,
+    detail: Option<InnermostError>,
     is_unexpected_eof: bool,
     /// The proxy that the request went through, and the logins that it offers.
     proxy: Option<Box<(ProxyUrl, Challenges)>>,
@@ -100,7 +100,7 @@ pub struct TransportError {
 
 /// The innermost message of the libraries.
 #[derive(Debug)]
-struct Detail(String);
+struct InnermostError(String);
 
 impl TransportError {
     pub(crate) fn kind(&self) -> TransportErrorKind {
@@ -112,7 +112,7 @@ impl TransportError {
     }
 
     fn with_detail(kind: TransportErrorKind, detail: String) -> Self {
-        Self { kind, detail: Some(Detail(detail)), is_unexpected_eof: false, proxy: None }
+        Self { kind, detail: Some(InnermostError(detail)), is_unexpected_eof: false, proxy: None }
     }
 
     /// The same error of a request through `proxy`, which gave `response` when asked for a tunnel.
@@ -187,13 +187,13 @@ impl Error for TransportError {
     }
 }
 
-impl fmt::Display for Detail {
+impl fmt::Display for InnermostError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl Error for Detail {}
+impl Error for InnermostError {}
 
 /// The causes of `error`, outermost first. `source` skips an error that is wrapped in an I/O error,
 /// so look for it separately.
@@ -209,11 +209,11 @@ fn causes(error: &reqwest::Error) -> Vec<&(dyn Error + 'static)> {
 }
 
 /// The last cause is the most specific. Those above it only add variants of "error while".
-fn innermost_detail(error: &reqwest::Error) -> Option<Detail> {
+fn innermost_detail(error: &reqwest::Error) -> Option<InnermostError> {
     let last = causes(error).last()?.to_string();
     // Some messages of the TLS library end with a link to its documentation.
     let message = last.split(": https://").next().unwrap_or_default();
-    Some(Detail(message.to_owned()))
+    Some(InnermostError(message.to_owned()))
 }
 
 fn classify(error: &reqwest::Error) -> TransportErrorKind {

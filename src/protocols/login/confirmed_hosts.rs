@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Hostname;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, Durability, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 1 << 20;
@@ -41,7 +41,7 @@ impl ConfirmedHosts {
 
         fs::create_private_dir_all(self.path.parent().unwrap_or(Path::new(".")))?;
         fs::write_atomically_private(
-            &RootedPath::from_file(&self.path),
+            &ConfinedPath::from_file(&self.path),
             text.as_bytes(),
             Durability::Synced,
         )

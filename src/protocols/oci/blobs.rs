@@ -12,8 +12,8 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::{
-    DownloadRequest, DownloadedFile, Evidence, HttpError, Method, NoProgress, RequestBody,
-    Response, RetryPolicy,
+    DownloadRequest, DownloadedFile, HttpError, Method, NoProgress, RequestBody, Response,
+    ResponseDetails, RetryPolicy,
 };
 use crate::oci::client::{OciClient, OciRequest, apply_auth, repository_url};
 use crate::oci::error::OciError;
@@ -87,7 +87,7 @@ impl OciClient {
         // This request authenticates if necessary, which the download cannot do itself.
         if !self.has_blob(repository, digest).await? {
             let url = RedactedUrl::new(&repository_url(repository, &blob_path(digest)));
-            let evidence = Box::new(Evidence { status: 404, ..Evidence::default() });
+            let evidence = Box::new(ResponseDetails { status: 404, ..ResponseDetails::default() });
             return Err(
                 HttpError::UnexpectedStatus { url, status: 404, evidence, attempts: 1 }.into()
             );

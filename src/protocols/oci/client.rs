@@ -18,7 +18,7 @@ use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::{
     Challenge, Client, DocumentRequest, Method, PostRequest, RequestBody, Response, RetryPolicy,
-    Scheme, Sent, SpecifiedBy, allow_host_hint, is_same_origin, set_userinfo,
+    Scheme, SentAuthentication, SpecifiedBy, allow_host_hint, is_same_origin, set_userinfo,
 };
 use crate::oci::credentials::{OciCredential, OciCredentialStore, OciLogin};
 use crate::oci::error::OciError;
@@ -354,9 +354,9 @@ impl OciClient {
     ) -> Result<(), OciError> {
         let count = self.auth_slot(repository).lock().await.as_ref().map_or(0, |(count, _)| *count);
 
-        response.evidence.sent = Sent::Nothing;
+        response.evidence.sent = SentAuthentication::Nothing;
         for OciLogin { credential, source } in self.find_logins(repository, count).await? {
-            response.evidence.sent = Sent::Login(source);
+            response.evidence.sent = SentAuthentication::Login(source);
             if let OciCredential::Password { password: secret, .. }
             | OciCredential::Token { refresh: Some(secret), .. } = credential
             {

@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::{
 use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
 
-use crate::http::{Evidence, HttpError, Resource, Response, Sent};
+use crate::http::{HttpError, RequestedResource, Response, ResponseDetails, SentAuthentication};
 
 /// Why a request to an OCI registry failed.
 #[derive(Debug, thiserror::Error)]
@@ -29,7 +29,7 @@ pub enum OciError {
         /// The code of the registry's first error, such as `DENIED`.
         code: String,
         status: u16,
-        evidence: Box<Evidence>,
+        evidence: Box<ResponseDetails>,
     },
     #[error(transparent)]
     Other(#[from] Diagnostic),
@@ -100,17 +100,18 @@ fn sanitize(text: &str) -> String {
     provender_foundation::secret::excerpt(text, 200).replace(char::is_control, "")
 }
 
-fn refusal_hints(evidence: &Evidence) -> Vec<Hint> {
+fn refusal_hints(evidence: &ResponseDetails) -> Vec<Hint> {
     if evidence.is_redirected {
-        return Evidence { sent: Sent::Nothing, ..evidence.clone() }.hints(Resource::Document);
+        return ResponseDetails { sent: SentAuthentication::Nothing, ..evidence.clone() }
+            .hints(RequestedResource::Document);
     }
 
     let host = &evidence.host;
     vec![match &evidence.sent {
-        Sent::Login(source) => hint!(
+        SentAuthentication::Login(source) => hint!(
             "the login from {source} needs permission to read the repository, and to write and delete for a mirror"
         ),
-        Sent::Nothing | Sent::Token => hint!(
+        SentAuthentication::Nothing | SentAuthentication::Token => hint!(
             "no login was sent; check the repository's name, and that you have run `docker login {host}`"
         ),
     }]

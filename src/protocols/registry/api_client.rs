@@ -10,15 +10,15 @@ use url::Url;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, ReasonKind, ResultExt, Scope, hint,
+    Diagnostic, ErrorScope, ExitCode, Hint, ReasonKind, ResultExt, hint,
 };
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
 
 use crate::credentials::Credentials;
 use crate::http::{
-    Client, DocumentRequest, Resource, Response, RetryPolicy, SpecifiedBy, allow_host_hint,
-    host_and_port, is_permanent_status, is_same_origin, may_be_expired,
+    Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy,
+    allow_host_hint, host_and_port, is_permanent_status, is_same_origin, may_be_expired,
 };
 use crate::registry::blocked::reject_firewall_response;
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
@@ -90,7 +90,7 @@ impl ApiClient {
             let is_unreachable = error.exit_code() == ExitCode::Remote;
             error
                 .with_hints(if is_unreachable { self.alternative.clone() } else { None })
-                .with_scope(Scope::Host)
+                .with_scope(ErrorScope::Host)
                 .with_reason(ReasonKind::Host(host.to_string()).with([]))
                 .context(format!("cannot find the {kind} registry of `{host}`"))
         })?;
@@ -132,7 +132,7 @@ impl ApiClient {
             return Ok(response.body);
         }
 
-        let error = unexpected_status(&response, description, &[200], Resource::Document);
+        let error = unexpected_status(&response, description, &[200], RequestedResource::Document);
         if may_be_expired(response.status) {
             return Err(ProviderRegistryError::UrlRefused(error));
         }
@@ -225,8 +225,8 @@ impl ApiResponse {
         hint!("check the address").and(problem)
     }
 
-    fn resource(&self) -> Resource {
-        Resource::Api(self.credentials.refusal_hint(&self.host))
+    fn resource(&self) -> RequestedResource {
+        RequestedResource::Api(self.credentials.refusal_hint(&self.host))
     }
 
     /// The error for a body that cannot be parsed.
@@ -249,7 +249,7 @@ fn unexpected_status(
     response: &Response,
     description: &str,
     expected: &[u16],
-    resource: Resource,
+    resource: RequestedResource,
 ) -> Diagnostic {
     let status = response.status;
     let url = RedactedUrl::new(&response.final_url);

@@ -1,7 +1,7 @@
 //! Registries that respond to every request with 404, which then says nothing about a package.
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope};
+use provender_foundation::diagnostic::{Diagnostic, ErrorScope, ExitCode};
 
 use crate::http::Response;
 
@@ -20,7 +20,7 @@ pub(super) fn reject_firewall_response(
     Err(ExitCode::Remote
         .error(format!("`{host}` blocks your network or region (status 404)"))
         .hint("set `HTTPS_PROXY` to a proxy that can reach it, or use a mirror")
-        .with_scope(Scope::Host))
+        .with_scope(ErrorScope::Host))
 }
 
 /// The error for a known registry that lacks even its discovery document.
@@ -28,5 +28,5 @@ pub(super) fn blocked_error(host: &Hostname) -> Diagnostic {
     ExitCode::Remote
         .error(format!("`{host}` seems to be blocked or down: it responds only with status 404"))
         .hint("try again later, or check whether a proxy or a firewall blocks it")
-        .with_scope(Scope::Host)
+        .with_scope(ErrorScope::Host)
 }

@@ -23,7 +23,7 @@ pub struct ReleaseResponse {
 
 /// What it means if the registry has no page about a release that it lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MissingDate {
+pub(crate) enum MissingDatePolicy {
     /// For providers, whose signatures have a date.
     Unknown,
     /// For modules, which would otherwise escape the minimum age.
@@ -38,7 +38,7 @@ impl ApiClient {
         host: &Hostname,
         path: String,
         release: &str,
-        missing: MissingDate,
+        missing: MissingDatePolicy,
     ) -> Result<Option<Timestamp>, Diagnostic> {
         if host.for_comparison() != Tool::Terraform.default_host() {
             return Ok(None);
@@ -56,7 +56,7 @@ impl ApiClient {
         if self.discovery.has_override(host) && response.response.status < 500 {
             return Ok(time.unwrap_or_default());
         }
-        if response.response.status == 404 && missing == MissingDate::Unknown {
+        if response.response.status == 404 && missing == MissingDatePolicy::Unknown {
             return Ok(None);
         }
 

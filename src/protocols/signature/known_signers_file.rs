@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{Durability, FileLock, RootedPath};
+use provender_foundation::fs::{ConfinedPath, Durability, FileLock};
 
 use crate::signature::known_signers::KnownSigners;
 
@@ -86,11 +86,11 @@ impl KnownSignersFile {
     ///
     /// Fails if the file is malformed, or cannot be read or written.
     pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {
-        let path = RootedPath::from_file(&self.path);
+        let path = ConfinedPath::from_file(&self.path);
         let dir = path.unchecked().parent().filter(|dir| !dir.as_os_str().is_empty());
         if let Some(dir) = dir.filter(|dir| dir.is_dir()) {
             // A killed run may have left its temporary file.
-            fs::remove_stale_temps(&RootedPath::new(dir))?;
+            fs::remove_stale_temps(&ConfinedPath::new(dir))?;
         }
 
         if self.merged_with(new)?.is_none() {

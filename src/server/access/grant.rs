@@ -1,6 +1,6 @@
 //! The namespaces to which tokens may publish (promise 9).
 
-use crate::access::{Access, Token};
+use crate::access::{AccessControl, Token};
 
 /// Parses what follows a token on its line: nothing, or `publish=NAMESPACE,…`.
 pub(super) fn parse_grant(text: &str) -> Option<Vec<String>> {
@@ -23,7 +23,7 @@ impl Token {
     }
 }
 
-impl Access {
+impl AccessControl {
     pub(crate) fn accepts_uploads(&self) -> bool {
         self.tokens.iter().any(|token| !token.namespaces.is_empty())
     }

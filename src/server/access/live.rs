@@ -1,4 +1,4 @@
-//! [`LiveAccess`]: the access rules that follow from the secret files as they are now.
+//! [`ReloadableAccess`]: the access rules that follow from the secret files as they are now.
 //!
 //! Each file is read by itself, so that an invalid one cannot keep another one from revoking.
 
@@ -9,11 +9,11 @@ use tokio::task::JoinSet;
 
 use provender_foundation::secret::Secret;
 
-use crate::access::{Access, Token, TokenLine};
-use crate::reload::{Reloadable, Stale};
+use crate::access::{AccessControl, Token, TokenLine};
+use crate::reload::{Reloadable, StaleValue};
 use crate::sign_in::{Issuer, Keys, SignIn};
 
-/// What an [`Access`] is made from.
+/// What an [`AccessControl`] is made from.
 #[derive(Debug)]
 pub(crate) struct AccessSources {
     /// `None` without a token file.
@@ -27,18 +27,18 @@ pub(crate) struct AccessSources {
 
 /// Clones share the rules.
 #[derive(Debug, Clone)]
-pub(crate) struct LiveAccess {
+pub(crate) struct ReloadableAccess {
     sources: Arc<AccessSources>,
-    current: Arc<RwLock<Arc<Access>>>,
+    current: Arc<RwLock<Arc<AccessControl>>>,
 }
 
-impl LiveAccess {
+impl ReloadableAccess {
     pub(crate) fn new(sources: AccessSources) -> Self {
         let current = Arc::new(RwLock::new(Arc::new(sources.combine())));
         Self { sources: Arc::new(sources), current }
     }
 
-    pub(crate) fn current(&self) -> Arc<Access> {
+    pub(crate) fn current(&self) -> Arc<AccessControl> {
         Arc::clone(&self.current.read())
     }
 
@@ -59,7 +59,7 @@ impl LiveAccess {
     }
 
     /// The secrets whose files are invalid.
-    pub(crate) fn stale(&self) -> Vec<Stale> {
+    pub(crate) fn stale(&self) -> Vec<StaleValue> {
         let AccessSources { tokens, signing_secret, sign_in, .. } = &*self.sources;
         let tokens = tokens.as_ref().and_then(Reloadable::stale);
         let client_secret = sign_in.as_ref().and_then(|(_, secret)| secret.stale());
@@ -75,7 +75,7 @@ impl LiveAccess {
 }
 
 impl AccessSources {
-    fn combine(&self) -> Access {
+    fn combine(&self) -> AccessControl {
         let secret = self.signing_secret.current();
         let lines = self.tokens.as_ref().map(Reloadable::current).unwrap_or_default();
         let sign_in = self.sign_in.as_ref().map(|(issuer, client_secret)| SignIn {
@@ -84,7 +84,7 @@ impl AccessSources {
             keys: Keys::new(&secret),
         });
 
-        Access {
+        AccessControl {
             requires_token: self.tokens.is_some() || sign_in.is_some(),
             tokens: lines.iter().map(|line| Token::new(line, &secret)).collect(),
             sign_in,

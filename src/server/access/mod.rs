@@ -18,7 +18,7 @@ use axum::http::{Method, StatusCode};
 use jiff::Timestamp;
 
 pub(super) use identity::Identity;
-pub(crate) use live::{AccessSources, LiveAccess};
+pub(crate) use live::{AccessSources, ReloadableAccess};
 pub(super) use signed_url::UrlSigner;
 pub(crate) use token::{Token, TokenFile, TokenLine};
 
@@ -36,7 +36,7 @@ const EXPIRED_LOGIN: &str =
 
 /// Who may use the server.
 #[derive(Debug)]
-pub(crate) struct Access {
+pub(crate) struct AccessControl {
     /// Follows from the options, so that a token file without tokens opens nothing (promise 9).
     requires_token: bool,
     pub(super) tokens: Vec<Token>,
@@ -45,7 +45,7 @@ pub(crate) struct Access {
     pub(super) opens_public_packages: bool,
 }
 
-impl Access {
+impl AccessControl {
     pub(crate) fn requires_token(&self) -> bool {
         self.requires_token
     }

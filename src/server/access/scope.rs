@@ -11,7 +11,7 @@ use subtle::ConstantTimeEq as _;
 use provender_foundation::address::Hostname;
 use provender_foundation::secret::Secret;
 
-use crate::access::{Access, Token};
+use crate::access::{AccessControl, Token};
 
 impl Token {
     /// Derives the token that a client stores for the registry `host`. The result does not reveal
@@ -24,7 +24,7 @@ impl Token {
     }
 }
 
-impl Access {
+impl AccessControl {
     /// Finds the token that equals `offered`, or from which `offered` was derived for `registry`.
     pub(super) fn find_token(
         &self,

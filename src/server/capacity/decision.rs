@@ -10,7 +10,7 @@ use provender_packages::report::format_bytes;
 
 /// Why an entry must stay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Protection {
+pub(super) enum EvictionProtection {
     Published,
     Added,
     /// Evicting the entry would also delete its denial.
@@ -25,31 +25,31 @@ pub(super) enum Protection {
 
 /// A stored entry, with all its platforms or bundles.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Candidate {
+pub(super) struct EvictionCandidate {
     /// In bytes.
     pub(super) size: u64,
     pub(super) used: Option<Timestamp>,
-    pub(super) protection: Option<Protection>,
+    pub(super) protection: Option<EvictionProtection>,
 }
 
 /// Why a package does not fit. Sizes are in bytes. Names no package, so any client may see it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Shortage {
+pub(crate) struct InsufficientSpace {
     limit: u64,
     pub(super) needed: u64,
-    protected: BTreeMap<Protection, u64>,
+    protected: BTreeMap<EvictionProtection, u64>,
 }
 
 /// The positions of the `candidates` to evict, least recently used first, so that `needed` more
 /// bytes fit within `limit`. Selects nothing unless that is enough.
 pub(super) fn select_evictions(
-    candidates: &[Candidate],
+    candidates: &[EvictionCandidate],
     limit: u64,
     needed: u64,
-) -> Result<Vec<usize>, Shortage> {
+) -> Result<Vec<usize>, InsufficientSpace> {
     let mut total = needed;
     let mut evictable = Vec::new();
-    let mut protected = BTreeMap::<Protection, u64>::new();
+    let mut protected = BTreeMap::<EvictionProtection, u64>::new();
     for (position, candidate) in candidates.iter().enumerate() {
         total += candidate.size;
         match candidate.protection {
@@ -70,10 +70,10 @@ pub(super) fn select_evictions(
         selected.push(position);
     }
 
-    if total <= limit { Ok(selected) } else { Err(Shortage { limit, needed, protected }) }
+    if total <= limit { Ok(selected) } else { Err(InsufficientSpace { limit, needed, protected }) }
 }
 
-impl Protection {
+impl EvictionProtection {
     /// The reason that follows from the catalog alone.
     pub(super) fn from_entry(entry: &Entry) -> Option<Self> {
         if entry.is_published() {
@@ -102,12 +102,12 @@ impl Protection {
     }
 }
 
-impl Shortage {
+impl InsufficientSpace {
     pub(crate) const REMEDY: &'static str =
         "raise `--max-size`, or remove packages with `provender mirror prune`";
 }
 
-impl fmt::Display for Shortage {
+impl fmt::Display for InsufficientSpace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let limit = format_bytes(self.limit);
         if self.needed > self.limit {
@@ -130,18 +130,22 @@ impl fmt::Display for Shortage {
 
 #[cfg(test)]
 mod tests {
-    use provender_mirror::Contents;
+    use provender_mirror::EntryContents;
     use provender_mirror::catalog::Repository;
 
-    use super::Protection::{Added, ChangedUpstream, Denied, InUse, UpstreamDown};
+    use super::EvictionProtection::{Added, ChangedUpstream, Denied, InUse, UpstreamDown};
     use super::*;
 
-    fn pulled(size: u64, second: i64) -> Candidate {
-        Candidate { size, used: Some(Timestamp::from_second(second).unwrap()), protection: None }
+    fn pulled(size: u64, second: i64) -> EvictionCandidate {
+        EvictionCandidate {
+            size,
+            used: Some(Timestamp::from_second(second).unwrap()),
+            protection: None,
+        }
     }
 
-    fn protected(size: u64, reason: Protection) -> Candidate {
-        Candidate { protection: Some(reason), ..pulled(size, 0) }
+    fn protected(size: u64, reason: EvictionProtection) -> EvictionCandidate {
+        EvictionCandidate { protection: Some(reason), ..pulled(size, 0) }
     }
 
     #[test]
@@ -175,7 +179,7 @@ mod tests {
     #[test]
     fn entries_that_cannot_be_pulled_again_are_protected() {
         let entry = |change: fn(&mut Entry)| {
-            let contents = Contents::Repository(Repository::default());
+            let contents = EntryContents::Repository(Repository::default());
             let mut entry = Entry { origin: EntryOrigin::Pulled, ..Entry::new(contents) };
             change(&mut entry);
             entry
@@ -184,7 +188,10 @@ mod tests {
         for (entry, expected) in [
             (entry(|_| {}), None),
             (entry(|entry| entry.status = Status::Pruned { at: Timestamp::MIN }), None),
-            (entry(|entry| entry.origin = EntryOrigin::Published), Some(Protection::Published)),
+            (
+                entry(|entry| entry.origin = EntryOrigin::Published),
+                Some(EvictionProtection::Published),
+            ),
             (entry(|entry| entry.origin = EntryOrigin::Added), Some(Added)),
             (entry(|entry| entry.status = Status::Denied { reason: None }), Some(Denied)),
             (entry(|entry| entry.upstream.withdrawn = Some(Timestamp::MIN)), Some(ChangedUpstream)),
@@ -193,7 +200,7 @@ mod tests {
                 Some(ChangedUpstream),
             ),
         ] {
-            assert_eq!(Protection::from_entry(&entry), expected, "{entry:?}");
+            assert_eq!(EvictionProtection::from_entry(&entry), expected, "{entry:?}");
         }
     }
 }

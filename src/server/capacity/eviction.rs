@@ -11,7 +11,9 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, PackageFile};
 use provender_packages::report::format_bytes;
 
-use crate::capacity::decision::{Candidate, Protection, Shortage, select_evictions};
+use crate::capacity::decision::{
+    EvictionCandidate, EvictionProtection, InsufficientSpace, select_evictions,
+};
 use crate::capacity::{entry_size, read_catalogs};
 use crate::pull_through::confirm_offered;
 use crate::state::ServerState;
@@ -21,7 +23,7 @@ const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The space that a caller needs.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Demand<'a> {
+pub(super) enum SpaceRequest<'a> {
     /// A package that is about to be stored. The caller removes its reservation.
     Package(&'a PackageFile),
     /// A number of bytes to keep free, without a reservation.
@@ -31,17 +33,17 @@ pub(super) enum Demand<'a> {
 /// The entries that have packages. `candidates[i]` describes `entries[i]`, and any remaining
 /// candidates are the reservations of running pulls.
 #[derive(Default)]
-struct Inventory<'c> {
+struct StoredEntries<'c> {
     entries: Vec<(&'c Catalog, &'c Entry)>,
-    candidates: Vec<Candidate>,
+    candidates: Vec<EvictionCandidate>,
 }
 
 /// Evicts entries until `demand` fits. If it cannot fit, returns the shortage, and stores it for the
 /// home page.
 pub(super) async fn make_room(
     state: &Arc<ServerState>,
-    demand: Demand<'_>,
-) -> Result<Option<Shortage>, Diagnostic> {
+    demand: SpaceRequest<'_>,
+) -> Result<Option<InsufficientSpace>, Diagnostic> {
     let capacity = &state.capacity;
     let Some(limit) = capacity.limit else { return Ok(None) };
     let _deciding = capacity.deciding.lock().await;
@@ -50,11 +52,11 @@ pub(super) async fn make_room(
     // package is counted in at least one of the two.
     let mut reserved = capacity.reserved.lock().clone();
     let catalogs = read_catalogs(state).await?;
-    let mut inventory = Inventory::new(state, &catalogs);
+    let mut inventory = StoredEntries::new(state, &catalogs);
 
     for file in inventory.files() {
         // A package that a catalog already lists is counted, so it needs no further space.
-        if matches!(demand, Demand::Package(package) if *package == file) {
+        if matches!(demand, SpaceRequest::Package(package) if *package == file) {
             return Ok(None);
         }
         reserved.remove(&file.path);
@@ -62,22 +64,22 @@ pub(super) async fn make_room(
 
     // The remaining reservations take up space, but cannot be evicted.
     for size in reserved.into_values() {
-        let protection = Some(Protection::InUse);
-        inventory.candidates.push(Candidate { size, used: None, protection });
+        let protection = Some(EvictionProtection::InUse);
+        inventory.candidates.push(EvictionCandidate { size, used: None, protection });
     }
 
     let needed = match demand {
-        Demand::Package(file) => file.size,
-        Demand::Bytes(bytes) => bytes,
+        SpaceRequest::Package(file) => file.size,
+        SpaceRequest::Bytes(bytes) => bytes,
     };
     inventory.set_activity_delay(state);
     let shortage = inventory.evict(state, limit, needed).await?;
 
     if let Some(shortage) = &shortage {
         if capacity.shortage.lock().replace(shortage.clone()).is_none() {
-            tracing::warn!("{shortage}; {}", Shortage::REMEDY);
+            tracing::warn!("{shortage}; {}", InsufficientSpace::REMEDY);
         }
-    } else if let Demand::Package(file) = demand {
+    } else if let SpaceRequest::Package(file) = demand {
         capacity.reserved.lock().insert(file.path.clone(), file.size);
         *capacity.shortage.lock() = None;
     }
@@ -91,9 +93,10 @@ pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
     let Some(limit) = state.capacity.limit else { return Ok(()) };
     let catalogs = read_catalogs(state).await?;
 
-    let candidates = Inventory::new(state, &catalogs).candidates;
-    let fits =
-        |shortage: &mut Shortage| select_evictions(&candidates, limit, shortage.needed).is_ok();
+    let candidates = StoredEntries::new(state, &catalogs).candidates;
+    let fits = |shortage: &mut InsufficientSpace| {
+        select_evictions(&candidates, limit, shortage.needed).is_ok()
+    };
     state.capacity.shortage.lock().take_if(fits);
 
     for catalog in &catalogs {
@@ -105,7 +108,7 @@ pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-impl<'c> Inventory<'c> {
+impl<'c> StoredEntries<'c> {
     fn new(state: &ServerState, catalogs: &'c [Arc<Catalog>]) -> Self {
         let mut inventory = Self::default();
         for catalog in catalogs {
@@ -118,7 +121,7 @@ impl<'c> Inventory<'c> {
                 let used = state.activity.last_use(&catalog.id, entry);
                 let protection = find_protection(state, catalog, entry);
                 inventory.entries.push((catalog.as_ref(), entry));
-                inventory.candidates.push(Candidate { size, used, protection });
+                inventory.candidates.push(EvictionCandidate { size, used, protection });
             }
         }
 
@@ -146,7 +149,7 @@ impl<'c> Inventory<'c> {
         state: &Arc<ServerState>,
         limit: u64,
         needed: u64,
-    ) -> Result<Option<Shortage>, Diagnostic> {
+    ) -> Result<Option<InsufficientSpace>, Diagnostic> {
         loop {
             let position = match select_evictions(&self.candidates, limit, needed) {
                 Ok(selected) if selected.is_empty() => return Ok(None),
@@ -167,16 +170,20 @@ impl<'c> Inventory<'c> {
 }
 
 /// What protects an entry, as far as the server knows without asking its upstream.
-fn find_protection(state: &ServerState, catalog: &Catalog, entry: &Entry) -> Option<Protection> {
-    if let Some(protection) = Protection::from_entry(entry) {
+fn find_protection(
+    state: &ServerState,
+    catalog: &Catalog,
+    entry: &Entry,
+) -> Option<EvictionProtection> {
+    if let Some(protection) = EvictionProtection::from_entry(entry) {
         return Some(protection);
     }
     if state.pull_through.as_ref().is_none_or(|pull| pull.is_upstream_down(catalog)) {
-        return Some(Protection::UpstreamDown);
+        return Some(EvictionProtection::UpstreamDown);
     }
 
     let is_in_use = state.capacity.in_use.contains(&(catalog.id.clone(), entry.id()));
-    is_in_use.then_some(Protection::InUse)
+    is_in_use.then_some(EvictionProtection::InUse)
 }
 
 /// Evicts an entry whose last known use was at `used`. Returns what protects it, if it stays.
@@ -185,7 +192,7 @@ async fn evict_entry(
     catalog: &Catalog,
     entry: &Entry,
     used: Option<Timestamp>,
-) -> Result<Option<Protection>, Diagnostic> {
+) -> Result<Option<EvictionProtection>, Diagnostic> {
     let capacity = &state.capacity;
     let id = entry.id();
 
@@ -196,8 +203,8 @@ async fn evict_entry(
     let protection = |latest: &Entry| {
         let is_used_again = state.activity.last_use(&catalog.id, latest) > used;
         find_protection(state, catalog, latest)
-            .or((!is_offered).then_some(Protection::NotOffered))
-            .or(is_used_again.then_some(Protection::InUse))
+            .or((!is_offered).then_some(EvictionProtection::NotOffered))
+            .or(is_used_again.then_some(EvictionProtection::InUse))
     };
     let may_evict = |latest: &Entry| protection(latest).is_none();
 
@@ -218,7 +225,10 @@ async fn evict_entry(
     }
 
     // An entry that stays must count as protected, or the caller would select it forever.
-    Ok(snapshot.catalog.get(&id).map(|latest| protection(latest).unwrap_or(Protection::InUse)))
+    Ok(snapshot
+        .catalog
+        .get(&id)
+        .map(|latest| protection(latest).unwrap_or(EvictionProtection::InUse)))
 }
 
 async fn discard_copy(state: &ServerState, id: &CatalogId) {

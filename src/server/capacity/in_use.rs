@@ -12,13 +12,13 @@ pub(super) type EntryKey = (CatalogId, EntryId);
 
 /// How many guards each entry has. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(super) struct InUse(Arc<Mutex<HashMap<EntryKey, usize>>>);
+pub(super) struct UseCounts(Arc<Mutex<HashMap<EntryKey, usize>>>);
 
 /// Marks an entry as in use until it is dropped. The default marks nothing.
 #[derive(Debug, Default)]
-pub(crate) struct UseGuard(Option<(InUse, EntryKey)>);
+pub(crate) struct UseGuard(Option<(UseCounts, EntryKey)>);
 
-impl InUse {
+impl UseCounts {
     pub(super) fn insert(&self, key: EntryKey) -> UseGuard {
         *self.0.lock().entry(key.clone()).or_default() += 1;
         UseGuard(Some((self.clone(), key)))

@@ -24,14 +24,14 @@ use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-pub(super) use decision::Shortage;
+pub(super) use decision::InsufficientSpace;
 pub(super) use maintenance::maintain;
 pub(super) use pull::Pull;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
 
-use crate::capacity::in_use::{EntryKey, InUse, UseGuard};
+use crate::capacity::in_use::{EntryKey, UseCounts, UseGuard};
 use crate::state::ServerState;
 
 /// How long a measured size is shown, unless this server changes the mirror.
@@ -44,17 +44,17 @@ const MAX_REFUSED: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
 
 /// The state that coordinates pulls, downloads and evictions.
 #[derive(Debug)]
-pub(super) struct Capacity {
+pub(super) struct StorageCapacity {
     /// In bytes.
     limit: Option<u64>,
-    in_use: InUse,
+    in_use: UseCounts,
     /// The sizes of the packages that running pulls may store.
     reserved: Mutex<HashMap<MirrorPath, u64>>,
     /// Held from measuring to reserving, so that two pulls do not reserve the same space.
     deciding: tokio::sync::Mutex<()>,
     /// Held while files are deleted, so that no pull adopts them.
     deleting: tokio::sync::Mutex<()>,
-    shortage: Mutex<Option<Shortage>>,
+    shortage: Mutex<Option<InsufficientSpace>>,
     /// The sizes of the packages that did not fit, so that a retry fails without a download.
     refused: Mutex<LruCache<EntryKey, u64>>,
     /// The catalogs in which a pull or an eviction has failed.
@@ -62,7 +62,7 @@ pub(super) struct Capacity {
     needs_maintenance: Notify,
     /// The size in bytes, and when it was measured.
     measured: tokio::sync::Mutex<Option<(u64, Instant)>>,
-    last_usage: Mutex<Option<Usage>>,
+    last_usage: Mutex<Option<StorageUsage>>,
     has_changed: AtomicBool,
     evictions: AtomicU64,
     evicted_bytes: AtomicU64,
@@ -70,22 +70,22 @@ pub(super) struct Capacity {
 
 /// The figures for the page and the metrics. Sizes are in bytes.
 #[derive(Debug, Clone)]
-pub(super) struct Usage {
+pub(super) struct StorageUsage {
     pub(super) stored_bytes: u64,
     pub(super) limit: Option<u64>,
     /// The packages that this server has evicted since its start.
     pub(super) evictions: u64,
     pub(super) evicted_bytes: u64,
     /// Why pulls fail, if they do.
-    pub(super) shortage: Option<Shortage>,
+    pub(super) shortage: Option<InsufficientSpace>,
 }
 
-impl Capacity {
+impl StorageCapacity {
     /// `limit` is in bytes.
     pub(super) fn new(limit: Option<u64>) -> Self {
         Self {
             limit,
-            in_use: InUse::default(),
+            in_use: UseCounts::default(),
             reserved: Mutex::default(),
             deciding: tokio::sync::Mutex::default(),
             deleting: tokio::sync::Mutex::default(),
@@ -127,7 +127,7 @@ impl Capacity {
 impl ServerState {
     /// Returns the current usage. If the storage is slow, returns the previous usage, and finishes
     /// measuring in the background.
-    pub(super) async fn recent_usage(self: &Arc<Self>) -> Option<Usage> {
+    pub(super) async fn recent_usage(self: &Arc<Self>) -> Option<StorageUsage> {
         let state = Arc::clone(self);
         let measurement = tokio::spawn(async move {
             let usage = state.usage().await;
@@ -139,7 +139,7 @@ impl ServerState {
     }
 
     /// Measures the mirror. Falls back to the last known size if the mirror cannot be read.
-    pub(super) async fn usage(&self) -> Usage {
+    pub(super) async fn usage(&self) -> StorageUsage {
         let capacity = &self.capacity;
         let mut measured = capacity.measured.lock().await;
 
@@ -155,7 +155,7 @@ impl ServerState {
             }
         }
 
-        Usage {
+        StorageUsage {
             stored_bytes: measured.map_or(0, |(bytes, _)| bytes),
             limit: capacity.limit,
             evictions: capacity.evictions.load(Ordering::Relaxed),

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_mirror::{CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
 
-use crate::capacity::Shortage;
-use crate::capacity::eviction::{Demand, make_room};
+use crate::capacity::InsufficientSpace;
+use crate::capacity::eviction::{SpaceRequest, make_room};
 use crate::capacity::in_use::{EntryKey, UseGuard};
 use crate::error::RequestError;
 use crate::state::ServerState;
@@ -22,7 +22,7 @@ pub(crate) struct Pull {
     state: Arc<ServerState>,
     key: EntryKey,
     reserved: Mutex<Vec<MirrorPath>>,
-    shortage: Mutex<Option<Shortage>>,
+    shortage: Mutex<Option<InsufficientSpace>>,
     _in_use: UseGuard,
 }
 
@@ -45,7 +45,7 @@ impl Pull {
         let known_size = capacity.refused.lock().get(&key).copied();
         if let Some(size) = known_size
             && state.catalog_or_empty(&key.0).await?.get(&key.1).is_none()
-            && let Some(shortage) = Box::pin(make_room(state, Demand::Bytes(size))).await?
+            && let Some(shortage) = Box::pin(make_room(state, SpaceRequest::Bytes(size))).await?
         {
             return Err(no_room(&shortage));
         }
@@ -109,12 +109,12 @@ impl Pull {
 impl Quota for Pull {
     fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>> {
         Box::pin(async move {
-            let Some(shortage) = make_room(&self.state, Demand::Package(file)).await? else {
+            let Some(shortage) = make_room(&self.state, SpaceRequest::Package(file)).await? else {
                 self.reserved.lock().push(file.path.clone());
                 return Ok(());
             };
 
-            let error = ExitCode::Local.error(shortage.to_string()).hint(Shortage::REMEDY);
+            let error = ExitCode::Local.error(shortage.to_string()).hint(InsufficientSpace::REMEDY);
             *self.shortage.lock() = Some(shortage);
             Err(error)
         })
@@ -134,6 +134,6 @@ impl fmt::Debug for Pull {
     }
 }
 
-fn no_room(shortage: &Shortage) -> RequestError {
+fn no_room(shortage: &InsufficientSpace) -> RequestError {
     RequestError::new(StatusCode::INSUFFICIENT_STORAGE, shortage.to_string())
 }

@@ -1,4 +1,4 @@
-//! [`Attention`]: the problems with packages that an operator should know, each with its remedy.
+//! [`OperatorNotices`]: the problems with packages that an operator should know, each with its remedy.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
@@ -37,10 +37,10 @@ pub(crate) struct Notice {
 
 /// The notices of a server. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Attention(Arc<Shared>);
+pub(crate) struct OperatorNotices(Arc<NoticeState>);
 
 #[derive(Debug)]
-struct Shared {
+struct NoticeState {
     /// The pulls that have failed. At the limit, the one that expires first is dropped, so that
     /// many brief failures do not displace a lasting one.
     failures: Mutex<HashMap<(CatalogId, EntryId), Failure>>,
@@ -49,7 +49,7 @@ struct Shared {
     logged: Mutex<LruCache<String, Instant>>,
 }
 
-impl Default for Shared {
+impl Default for NoticeState {
     fn default() -> Self {
         Self {
             failures: Mutex::default(),
@@ -79,7 +79,7 @@ impl Notice {
     }
 }
 
-impl Attention {
+impl OperatorNotices {
     /// The failed pulls, then the changes at origins; the newest first.
     pub(crate) fn all(&self) -> Vec<Notice> {
         let mut changes: Vec<_> = self.0.changes.lock().values().flatten().cloned().collect();
@@ -271,7 +271,7 @@ mod tests {
 
     #[test]
     fn many_brief_failures_do_not_displace_a_lasting_one() {
-        let attention = Attention::default();
+        let attention = OperatorNotices::default();
         let catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
 
         for patch in 0..2 * MAX_FAILURES {

@@ -13,7 +13,7 @@ use prometheus::{
 };
 use serde::Serialize;
 
-use crate::capacity::Usage;
+use crate::capacity::StorageUsage;
 
 /// In seconds: from a cached list to the download of a large provider.
 const DURATION_BUCKETS: [f64; 10] = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0, 30.0, 120.0, 600.0];
@@ -97,7 +97,7 @@ impl Metrics {
     }
 
     /// The response to `/metrics`. Without `usage`, it lacks the metrics of the storage.
-    pub(crate) fn render(&self, usage: Option<&Usage>) -> Response {
+    pub(crate) fn render(&self, usage: Option<&StorageUsage>) -> Response {
         let mut families = self.0.registry.gather();
         if let Some(usage) = usage {
             families.extend(storage_metrics(usage).gather());
@@ -135,7 +135,7 @@ impl Default for Collectors {
     }
 }
 
-fn storage_metrics(usage: &Usage) -> Registry {
+fn storage_metrics(usage: &StorageUsage) -> Registry {
     let registry = Registry::new();
 
     let stored = IntGauge::with_opts(describe("stored_bytes", "Size of the stored packages."));

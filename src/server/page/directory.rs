@@ -1,4 +1,4 @@
-//! [`Directory`]: the names of all catalogs. A search needs nothing else, so a page reads only the
+//! [`CatalogDirectory`]: the names of all catalogs. A search needs nothing else, so a page reads only the
 //! catalogs that it shows.
 
 use std::collections::HashMap;
@@ -17,45 +17,45 @@ pub(super) const MAX_CONCURRENT_READS: usize = 16;
 /// Caches the sources of repositories and archives. A catalog id is the digest of its source, so
 /// cached values never become stale.
 #[derive(Debug, Default)]
-pub(crate) struct Directory {
+pub(crate) struct CatalogDirectory {
     sources: Mutex<HashMap<CatalogId, String>>,
 }
 
 /// A catalog, and its address or source.
 #[derive(Debug)]
-pub(super) struct Named {
+pub(super) struct NamedCatalog {
     pub(super) id: CatalogId,
     pub(super) name: String,
 }
 
-impl Directory {
+impl CatalogDirectory {
     /// The catalogs that match `query`, the best first.
     pub(super) async fn search(
         &self,
         state: &ServerState,
         query: &str,
-    ) -> Result<Vec<Named>, RequestError> {
+    ) -> Result<Vec<NamedCatalog>, RequestError> {
         let ids = stream::iter(state.mirror.backend().catalog_ids().await?);
         let names = ids.map(|id| self.name(state, id)).buffered(MAX_CONCURRENT_READS);
-        let all: Vec<Named> = names.collect().await;
+        let all: Vec<NamedCatalog> = names.collect().await;
 
         let query = query.to_lowercase();
         let mut found: Vec<_> =
             all.into_iter().filter_map(|named| Some((rank(&named.name, &query)?, named))).collect();
         found.sort_by_cached_key(|(rank, named)| {
-            (*rank, Kind::new(&named.id), named.name.to_lowercase())
+            (*rank, CatalogKind::new(&named.id), named.name.to_lowercase())
         });
 
         Ok(found.into_iter().map(|(_, named)| named).collect())
     }
 
-    async fn name(&self, state: &ServerState, id: CatalogId) -> Named {
+    async fn name(&self, state: &ServerState, id: CatalogId) -> NamedCatalog {
         let name = match &id {
             CatalogId::Provider(addr) => addr.to_string(),
             CatalogId::Module(addr) => addr.to_string(),
             CatalogId::Repository(_) | CatalogId::Archive(_) => self.source(state, &id).await,
         };
-        Named { id, name }
+        NamedCatalog { id, name }
     }
 
     /// A catalog that cannot be read is listed under its id.
@@ -84,14 +84,14 @@ fn rank(name: &str, query: &str) -> Option<usize> {
 
 /// What a catalog describes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Kind {
+pub(super) enum CatalogKind {
     Provider,
     Module,
     Repository,
     Archive,
 }
 
-impl Kind {
+impl CatalogKind {
     pub(super) const ALL: [Self; 4] =
         [Self::Provider, Self::Module, Self::Repository, Self::Archive];
 

@@ -11,7 +11,7 @@ use provender_mirror::{Catalog, Status};
 use provender_packages::report::pluralize;
 
 use crate::error::RequestError;
-use crate::page::directory::{Kind, MAX_CONCURRENT_READS, Named};
+use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog};
 use crate::page::query::{parameter, query_link};
 use crate::page::widgets::{self, Pagination, Title};
 use crate::page::{layout, setup, status};
@@ -26,7 +26,7 @@ pub(super) async fn render(
 ) -> Result<Response, RequestError> {
     let query = parameter(request, "q");
     let kind_name = parameter(request, "kind");
-    let kind = Kind::ALL.into_iter().find(|kind| kind.name() == kind_name);
+    let kind = CatalogKind::ALL.into_iter().find(|kind| kind.name() == kind_name);
 
     let mut found = state.directory.search(state, &query).await?;
     let tabs = tabs(&found, &query, kind);
@@ -36,7 +36,7 @@ pub(super) async fn render(
         html! {}
     };
 
-    found.retain(|named| kind.is_none_or(|kind| Kind::new(&named.id) == kind));
+    found.retain(|named| kind.is_none_or(|kind| CatalogKind::new(&named.id) == kind));
     let page = Pagination::new(&found, &parameter(request, "page"));
     let rows: Vec<_> = page.rows.iter().map(|named| row(state, named)).collect();
     let rows: Vec<_> = stream::iter(rows).buffered(MAX_CONCURRENT_READS).collect().await;
@@ -80,26 +80,26 @@ fn introduction(state: &ServerState, url: &BaseUrl) -> Markup {
     }
 }
 
-fn tabs(found: &[Named], query: &str, selected: Option<Kind>) -> Markup {
-    let tab = |kind: Option<Kind>| {
+fn tabs(found: &[NamedCatalog], query: &str, selected: Option<CatalogKind>) -> Markup {
+    let tab = |kind: Option<CatalogKind>| {
         let count = found
             .iter()
-            .filter(|named| kind.is_none_or(|kind| Kind::new(&named.id) == kind))
+            .filter(|named| kind.is_none_or(|kind| CatalogKind::new(&named.id) == kind))
             .count();
         let is_selected = kind == selected;
-        let link = query_link(&[("q", query), ("kind", kind.map_or("", Kind::name))]);
+        let link = query_link(&[("q", query), ("kind", kind.map_or("", CatalogKind::name))]);
 
         html! {
             @if count > 0 || is_selected {
                 a href=(link) aria-current=[is_selected.then_some("page")] {
-                    (kind.map_or("All", Kind::heading)) " " span.count { (count) }
+                    (kind.map_or("All", CatalogKind::heading)) " " span.count { (count) }
                 }
             }
         }
     };
 
     html! {
-        nav.tabs aria-label="Kinds" { (tab(None)) @for kind in Kind::ALL { (tab(Some(kind))) } }
+        nav.tabs aria-label="Kinds" { (tab(None)) @for kind in CatalogKind::ALL { (tab(Some(kind))) } }
     }
 }
 
@@ -116,7 +116,7 @@ fn nothing_found(state: &ServerState, query: &str) -> Markup {
     }
 }
 
-async fn row(state: &ServerState, Named { id, name }: &Named) -> Markup {
+async fn row(state: &ServerState, NamedCatalog { id, name }: &NamedCatalog) -> Markup {
     let title = Title::new(id, name);
     let cached = state.catalogs.get(id).await;
 
@@ -125,7 +125,7 @@ async fn row(state: &ServerState, Named { id, name }: &Named) -> Markup {
             (title.icon())
             div.name {
                 a href={ "-/" (id) } { (title.text()) }
-                p { (Kind::new(id).name()) " · " bdi { (title.host) } }
+                p { (CatalogKind::new(id).name()) " · " bdi { (title.host) } }
             }
             @match cached {
                 Ok(cached) => (summary(state, &cached.catalog)),

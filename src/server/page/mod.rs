@@ -28,7 +28,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, VARY};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 
-pub(super) use directory::Directory;
+pub(super) use directory::CatalogDirectory;
 pub(super) use module::DocumentationCache;
 pub(super) use signed_out::signed_out;
 

@@ -11,23 +11,23 @@ use maud::{Markup, html};
 
 use provender_foundation::address::Platform;
 use provender_mirror::catalog::{Archive, ModuleRelease, Provenance, ProviderRelease};
-use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_packages::report::format_bytes;
 use provender_settings::{Rule, RuleAction, format_utc_minute};
 
 use crate::error::RequestError;
-use crate::page::directory::Kind;
+use crate::page::directory::CatalogKind;
 use crate::page::query::{parameter, query_link};
 use crate::page::widgets::{self, Pagination, Title};
 use crate::page::{layout, module, status, usage};
-use crate::policy::LivePolicy;
+use crate::policy::ReloadablePolicy;
 use crate::protocol::discovery::find_catalog;
 use crate::state::ServerState;
 
 /// A catalog, and the entry that the request selects.
 struct PackagePage<'a> {
     request: &'a Parts,
-    policy: &'a LivePolicy,
+    policy: &'a ReloadablePolicy,
     catalog: &'a Catalog,
     entries: &'a [&'a Entry],
     entry: &'a Entry,
@@ -61,14 +61,14 @@ pub(super) async fn get(
 }
 
 /// Adds the upstream's versions that are known to be blocked, and so were never stored.
-fn with_blocked_versions(catalog: &Catalog, policy: &LivePolicy) -> Catalog {
+fn with_blocked_versions(catalog: &Catalog, policy: &ReloadablePolicy) -> Catalog {
     let mut all = catalog.clone();
     for id in policy.dated_versions(&catalog.id) {
         let status = policy.status(catalog, &id, None);
         let contents = match id {
             _ if status.is_listed() || catalog.get(&id).is_some() => continue,
-            EntryId::Provider(version) => Contents::Provider(ProviderRelease::new(version)),
-            EntryId::Module(version) => Contents::Module(ModuleRelease::new(version)),
+            EntryId::Provider(version) => EntryContents::Provider(ProviderRelease::new(version)),
+            EntryId::Module(version) => EntryContents::Module(ModuleRelease::new(version)),
             EntryId::Source => continue,
         };
         all.insert(Entry { status, ..Entry::new(contents) });
@@ -92,7 +92,7 @@ impl<'a> PackagePage<'a> {
     /// `None` if the catalog lacks the requested version.
     fn new(
         request: &'a Parts,
-        policy: &'a LivePolicy,
+        policy: &'a ReloadablePolicy,
         catalog: &'a Catalog,
         entries: &'a [&'a Entry],
     ) -> Option<Self> {
@@ -104,7 +104,7 @@ impl<'a> PackagePage<'a> {
             .retain(|entry| entry.id().version().is_none_or(|version| is_requested(&version)));
         let entry = widgets::latest(&candidates)?;
 
-        let tags = if let Contents::Repository(repository) = &entry.contents {
+        let tags = if let EntryContents::Repository(repository) = &entry.contents {
             repository.tags()
         } else {
             vec![]
@@ -148,7 +148,7 @@ impl<'a> PackagePage<'a> {
     }
 
     fn heading(&self, title: &Title<'_>) -> Markup {
-        let kind = Kind::new(&self.catalog.id);
+        let kind = CatalogKind::new(&self.catalog.id);
         let list = layout::root_link(self.request) + &query_link(&[("kind", kind.name())]);
 
         html! {
@@ -207,7 +207,7 @@ impl<'a> PackagePage<'a> {
     }
 
     fn platforms(&self) -> Markup {
-        let Contents::Provider(release) = &self.entry.contents else {
+        let EntryContents::Provider(release) = &self.entry.contents else {
             return html! {};
         };
 
@@ -264,7 +264,7 @@ impl<'a> PackagePage<'a> {
                 @if entry.upstream.replaced { " " span.badge.warn { "changed upstream" } }
                 @if let Some(reason) = reason { p.reason { (reason) } }
             }
-            @if let Contents::Provider(release) = &entry.contents {
+            @if let EntryContents::Provider(release) = &entry.contents {
                 @let systems: BTreeSet<_> = release.packages.keys().map(Platform::os).collect();
                 td.wide { @for os in systems { span.chip { (os) } " " } }
             }
@@ -393,7 +393,7 @@ fn provenance_rows(Provenance { date, token, source }: &Provenance) -> Markup {
 /// The details that depend on the kind of an entry.
 fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)> {
     match &entry.contents {
-        Contents::Provider(release) => {
+        EntryContents::Provider(release) => {
             let key =
                 release.checksums.as_ref().and_then(|checksums| catalog.keys.get(&checksums.key?));
             vec![
@@ -402,14 +402,14 @@ fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)
                 ("Protocols", Some(release.protocols.join(", ")).filter(|list| !list.is_empty())),
             ]
         }
-        Contents::Module(ModuleRelease { package: Some(package), .. })
-        | Contents::Archive(Archive { package, .. }) => vec![
+        EntryContents::Module(ModuleRelease { package: Some(package), .. })
+        | EntryContents::Archive(Archive { package, .. }) => vec![
             ("Subdirectory", package.subdir.clone()),
             ("Commit", package.commit.as_ref().map(ToString::to_string)),
             ("SHA-256", Some(package.sha256.to_string())),
         ],
-        Contents::Module(_) => Vec::new(),
-        Contents::Repository(repository) => {
+        EntryContents::Module(_) => Vec::new(),
+        EntryContents::Repository(repository) => {
             let branch = repository.head.as_ref().and_then(|head| head.strip_prefix("refs/heads/"));
             vec![("Default branch", branch.map(str::to_owned))]
         }

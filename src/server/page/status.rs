@@ -11,19 +11,19 @@ use provender_mirror::Catalog;
 use provender_packages::report::format_bytes;
 use provender_settings::format_utc_minute;
 
-use crate::capacity::{Shortage, Usage};
+use crate::capacity::{InsufficientSpace, StorageUsage};
 use crate::monitoring::attention::Notice;
-use crate::page::directory::Named;
+use crate::page::directory::NamedCatalog;
 use crate::page::widgets::prose;
 use crate::pull_through::UpstreamState;
-use crate::reload::{Reloadable, Stale};
+use crate::reload::{Reloadable, StaleValue};
 use crate::state::ServerState;
 
 /// How many problems show before the rest is collapsed.
 const MAX_OPEN_PROBLEMS: usize = 3;
 
 /// Renders the status section of the home page. `stored` lists the catalogs that can be linked to.
-pub(super) async fn overview(state: &Arc<ServerState>, stored: &[Named]) -> Markup {
+pub(super) async fn overview(state: &Arc<ServerState>, stored: &[NamedCatalog]) -> Markup {
     let usage = state.recent_usage().await;
 
     let mut problems = server_problems(state, usage.as_ref());
@@ -65,7 +65,7 @@ pub(super) fn for_package(state: &ServerState, catalog: &Catalog) -> Markup {
     }
 }
 
-fn size_tile(usage: Option<&Usage>) -> Markup {
+fn size_tile(usage: Option<&StorageUsage>) -> Markup {
     html! {
         li.card {
             p { "Stored packages" }
@@ -98,18 +98,18 @@ fn upstream_tile(host: &Hostname, state: UpstreamState) -> Markup {
     }
 }
 
-fn server_problems(state: &ServerState, usage: Option<&Usage>) -> Vec<Markup> {
+fn server_problems(state: &ServerState, usage: Option<&StorageUsage>) -> Vec<Markup> {
     let mut problems = Vec::new();
 
     if let Some(shortage) = usage.and_then(|usage| usage.shortage.as_ref()) {
         let title = html! { "New pulls fail" };
-        problems.push(problem(&title, &shortage.to_string(), Shortage::REMEDY));
+        problems.push(problem(&title, &shortage.to_string(), InsufficientSpace::REMEDY));
     }
 
     let mut stale = state.access.stale();
     stale.extend(state.tls.as_ref().and_then(Reloadable::stale));
     stale.extend(state.policy.stale());
-    for Stale { name, effect } in stale {
+    for StaleValue { name, effect } in stale {
         let detail = match effect {
             Some(effect) => format!("the server has {effect}"),
             None => format!("the server still uses the old {name}"),

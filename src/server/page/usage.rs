@@ -1,7 +1,7 @@
 //! The HCL snippet that users copy into their configuration to use a package.
 
 use provender_foundation::address::{Tool, escape_component};
-use provender_mirror::{Catalog, CatalogId, Contents, Entry};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents};
 
 /// HCL for `entry`. `tag` selects a tag of a repository.
 pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> String {
@@ -22,12 +22,12 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
             without_default_host(&name)
         ),
         (CatalogId::Module(addr), _) => registry_block(addr.name(), &name, &version),
-        (_, Contents::Repository(repository)) => {
+        (_, EntryContents::Repository(repository)) => {
             let url = repository.urls.first().cloned().unwrap_or_else(|| format!("https://{name}"));
             let query = tag.map(|tag| format!("?ref={}", escape_component(tag.as_bytes())));
             source_block(&name, &format!("git::{url}{}", query.unwrap_or_default()))
         }
-        (_, Contents::Provider(_) | Contents::Module(_) | Contents::Archive(_)) => {
+        (_, EntryContents::Provider(_) | EntryContents::Module(_) | EntryContents::Archive(_)) => {
             source_block(&name, &name)
         }
     }

@@ -3,12 +3,12 @@
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_packages::report::{format_bytes, pluralize};
 use provender_protocols::signature::Verdict;
 use provender_settings::format_utc_minute;
 
-use crate::page::directory::Kind;
+use crate::page::directory::CatalogKind;
 use crate::page::query::query_link;
 
 /// How many rows of a long list a page has.
@@ -17,7 +17,7 @@ const PAGE_LEN: usize = 50;
 /// An address or a source, split for a heading.
 #[derive(Debug)]
 pub(super) struct Title<'a> {
-    kind: Kind,
+    kind: CatalogKind,
     pub(super) host: &'a str,
     /// Ends with `/`, unless it is empty.
     owner: &'a str,
@@ -26,7 +26,7 @@ pub(super) struct Title<'a> {
 
 impl<'a> Title<'a> {
     pub(super) fn new(id: &CatalogId, text: &'a str) -> Self {
-        let kind = Kind::new(id);
+        let kind = CatalogKind::new(id);
         let text = text.split_once("://").map_or(text, |(_, rest)| rest);
         let (host, path) =
             text.split_once('/').filter(|(_, path)| !path.is_empty()).unwrap_or(("", text));
@@ -51,7 +51,7 @@ pub(super) fn newest_first(catalog: &Catalog) -> Vec<&Entry> {
     let mut entries: Vec<_> = catalog.entries().rev().collect();
     if matches!(catalog.id, CatalogId::Module(_)) {
         entries.sort_by(|a, b| match (&a.contents, &b.contents) {
-            (Contents::Module(a), Contents::Module(b)) => b.version.total_cmp(&a.version),
+            (EntryContents::Module(a), EntryContents::Module(b)) => b.version.total_cmp(&a.version),
             _ => std::cmp::Ordering::Equal,
         });
     }
@@ -93,7 +93,7 @@ pub(super) fn status_badge(status: &Status) -> Markup {
 
 /// How a provider was verified when it arrived. Nothing for other entries.
 pub(super) fn verdict_badge(entry: &Entry) -> Markup {
-    let Contents::Provider(release) = &entry.contents else {
+    let EntryContents::Provider(release) = &entry.contents else {
         return html! {};
     };
 

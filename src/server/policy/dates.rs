@@ -1,7 +1,7 @@
 //! The release dates of upstream versions, for the minimum age.
 //!
 //! One date takes up to four requests, a list can have 500 versions, and the tools wait 10 s. So a
-//! list assumes that a version is older than the higher ones of its [`Series`]. A request for one
+//! list assumes that a version is older than the higher ones of its [`VersionSeries`]. A request for one
 //! version assumes nothing.
 
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use provender_mirror::policy::age_limit;
 use provender_mirror::{Catalog, CatalogId, EntryId, Status};
 
 use crate::error::RequestError;
-use crate::policy::LivePolicy;
+use crate::policy::ReloadablePolicy;
 
 /// How many series are searched at once.
 const MAX_CONCURRENT_SERIES: usize = 8;
@@ -26,13 +26,13 @@ const MAX_BATCH_LEN: usize = 8;
 /// Versions that are released in ascending order: the patches of one minor version, or else the
 /// minor versions of one major version. Older lines get patches, too.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Series {
+struct VersionSeries {
     is_release: bool,
     major: u64,
     minor: Option<u64>,
 }
 
-impl LivePolicy {
+impl ReloadablePolicy {
     /// Requests the dates that decide which of the upstream `versions` are held back. Dates that
     /// are still unknown at `deadline` are left for the next call.
     pub(crate) async fn fetch_release_dates<F>(
@@ -162,7 +162,7 @@ impl LivePolicy {
 
 /// Groups `versions` by series. The series, and the versions in each, are in descending order.
 fn into_series(versions: impl Iterator<Item = EntryId>) -> impl Iterator<Item = Vec<EntryId>> {
-    let mut all: BTreeMap<Series, Vec<([u64; 3], EntryId)>> = BTreeMap::new();
+    let mut all: BTreeMap<VersionSeries, Vec<([u64; 3], EntryId)>> = BTreeMap::new();
     for id in versions {
         let (numbers, is_prerelease) = match &id {
             EntryId::Provider(version) => {
@@ -176,7 +176,7 @@ fn into_series(versions: impl Iterator<Item = EntryId>) -> impl Iterator<Item = 
 
         let [major, minor, patch] = numbers;
         let minor = (patch > 0).then_some(minor);
-        let series = Series { is_release: !is_prerelease, major, minor };
+        let series = VersionSeries { is_release: !is_prerelease, major, minor };
         all.entry(series).or_default().push((numbers, id));
     }
 

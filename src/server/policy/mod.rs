@@ -1,4 +1,4 @@
-//! [`LivePolicy`]: the status that a version has now, under rules that can change at any time.
+//! [`ReloadablePolicy`]: the status that a version has now, under rules that can change at any time.
 //!
 //! The rules can only block or deprecate versions, and are never written to the mirror. So a denial that is
 //! stored in the mirror stays, while a denial in the project file ends when its block is removed.
@@ -26,17 +26,17 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 
 use crate::policy::rules::provider_release;
-use crate::reload::{Reloadable, Stale};
+use crate::reload::{Reloadable, StaleValue};
 
 /// How many dates are cached. They take about 20 MiB.
 const MAX_DATES: NonZeroUsize = NonZeroUsize::new(50_000).unwrap();
 
 /// The current rules of a server. Clones share them.
 #[derive(Debug, Clone)]
-pub(crate) struct LivePolicy(Arc<Shared>);
+pub(crate) struct ReloadablePolicy(Arc<PolicyState>);
 
 #[derive(Debug)]
-struct Shared {
+struct PolicyState {
     rules: Reloadable<Rules>,
     /// The release dates of upstream versions. A value is `None` if the origin reports no date.
     dates: Mutex<LruCache<(CatalogId, EntryId), Option<Timestamp>>>,
@@ -46,19 +46,19 @@ struct Shared {
 
 /// A catalog with the statuses that the rules give it. It must not be written to the mirror.
 #[derive(Debug)]
-pub(super) struct PolicyView {
+pub(super) struct CatalogWithPolicy {
     pub(super) catalog: Arc<Catalog>,
     generation: u64,
     /// When the next version that is held back becomes old enough.
     expires: Option<Timestamp>,
 }
 
-impl LivePolicy {
+impl ReloadablePolicy {
     /// Fails if one of the files is invalid.
     pub(crate) fn load(files: PolicyFiles) -> Result<Self, Diagnostic> {
         let rules = Reloadable::load("rules", files.paths(), move || files.read())?;
         let dates = Mutex::new(LruCache::sparse(MAX_DATES));
-        let shared = Shared { rules, dates, generation: AtomicU64::default() };
+        let shared = PolicyState { rules, dates, generation: AtomicU64::default() };
 
         Ok(Self(Arc::new(shared)))
     }
@@ -74,7 +74,7 @@ impl LivePolicy {
     }
 
     /// See [`Reloadable::stale`].
-    pub(super) fn stale(&self) -> Option<Stale> {
+    pub(super) fn stale(&self) -> Option<StaleValue> {
         self.0.rules.stale()
     }
 
@@ -100,7 +100,7 @@ impl LivePolicy {
     }
 
     /// Applies the current rules to a stored catalog, and returns the catalog that clients see.
-    pub(super) fn apply(&self, stored: &Arc<Catalog>) -> PolicyView {
+    pub(super) fn apply(&self, stored: &Arc<Catalog>) -> CatalogWithPolicy {
         let generation = self.0.generation.load(Ordering::Acquire);
         let rules = self.current();
         let now = Timestamp::now();
@@ -126,11 +126,15 @@ impl LivePolicy {
             Status::HeldBack { until } => until,
             Status::Listed | Status::Denied { .. } | Status::Pruned { .. } => None,
         };
-        PolicyView { expires: catalog.entries().filter_map(until).min(), catalog, generation }
+        CatalogWithPolicy {
+            expires: catalog.entries().filter_map(until).min(),
+            catalog,
+            generation,
+        }
     }
 
     /// Whether [`Self::apply`] would still give `view`.
-    pub(super) fn is_current(&self, view: &PolicyView) -> bool {
+    pub(super) fn is_current(&self, view: &CatalogWithPolicy) -> bool {
         view.generation == self.0.generation.load(Ordering::Acquire)
             && view.expires.is_none_or(|expires| Timestamp::now() < expires)
     }

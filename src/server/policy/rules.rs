@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::policy::{age_limit, find_deprecation, find_rule, is_old_enough};
 use provender_mirror::trust::TrustPolicy;
-use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_settings::{ReleaseRules, RuleAction};
 
 /// A snapshot of the project file's rules and of the key lists.
@@ -78,7 +78,7 @@ impl Rules {
 }
 
 pub(super) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
-    let Contents::Provider(release) = &entry.contents else { return None };
+    let EntryContents::Provider(release) = &entry.contents else { return None };
     Some(release)
 }
 

@@ -11,7 +11,7 @@ use axum::response::{IntoResponse, Response};
 use url::Url;
 
 use provender_mirror::modules::archive_id;
-use provender_mirror::{CatalogId, Contents, EntryId};
+use provender_mirror::{CatalogId, EntryContents, EntryId};
 
 use crate::error::RequestError;
 use crate::protocol::download::send_package;
@@ -55,7 +55,7 @@ pub(crate) async fn is_from_requested_host(
     let catalog = state.catalog_or_empty(id).await?;
 
     let contents = catalog.get(&EntryId::Source).map(|entry| &entry.contents);
-    let Some(Contents::Archive(archive)) = contents else { return Ok(false) };
+    let Some(EntryContents::Archive(archive)) = contents else { return Ok(false) };
 
     // A source may force its getter, as in `https::https://…`.
     let source = archive.source.trim_start_matches("https::").trim_start_matches("http::");

@@ -12,7 +12,7 @@ use futures_util::{StreamExt as _, stream};
 
 use provender_foundation::address::Hostname;
 use provender_foundation::version::ModuleVersion;
-use provender_mirror::{Catalog, CatalogId, Contents, index};
+use provender_mirror::{Catalog, CatalogId, EntryContents, index};
 use provender_protocols::registry::{ListingEntry, ListingPage, PageMeta};
 
 use crate::error::RequestError;
@@ -166,7 +166,7 @@ fn describe(catalog: &Catalog) -> Option<ListingEntry> {
 
 fn newest_module_version(catalog: &Catalog) -> Option<&ModuleVersion> {
     let versions = catalog.entries().filter_map(|entry| {
-        let Contents::Module(release) = &entry.contents else { return None };
+        let EntryContents::Module(release) = &entry.contents else { return None };
         (entry.status.is_listed() && release.package.is_some()).then_some(&release.version)
     });
 

@@ -14,7 +14,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_mirror::index::listed_module_version;
 use provender_mirror::layout::module_archive;
 use provender_mirror::modules::stored_package;
-use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 
 use crate::catalogs::DocumentKey;
 use crate::error::RequestError;
@@ -105,7 +105,7 @@ pub(crate) fn module_versions(
     state: &ServerState,
 ) -> Option<Bytes> {
     let stored = catalog.entries().filter_map(|entry| {
-        let Contents::Module(release) = &entry.contents else { return None };
+        let EntryContents::Module(release) = &entry.contents else { return None };
         let is_known = release.package.is_some() || !entry.status.is_listed();
         is_known.then(|| (&release.version, entry.status.clone()))
     });

@@ -10,7 +10,7 @@ use provender_foundation::version::Version;
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::find_package;
-use provender_mirror::{Catalog, CatalogId, Contents, EntryId, index};
+use provender_mirror::{Catalog, CatalogId, EntryContents, EntryId, index};
 use provender_protocols::registry::PackageResponse;
 
 use crate::catalogs::{CachedCatalog, DocumentKey};
@@ -143,7 +143,7 @@ pub(crate) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Rep
     let id = EntryId::Provider(route.version.clone());
     let release = match (catalog.get(&id), catalog.evicted(&id)) {
         // The client has read the metadata just before the eviction.
-        (None, Some(Contents::Provider(evicted))) => evicted,
+        (None, Some(EntryContents::Provider(evicted))) => evicted,
         _ => listed_release(catalog, &route.version)?,
     };
     let checksums = release.checksums.as_ref().ok_or_else(RequestError::not_found)?;
@@ -156,7 +156,7 @@ fn listed_release<'c>(
     version: &Version,
 ) -> Result<&'c ProviderRelease, RequestError> {
     let entry = listed_entry(catalog, &EntryId::Provider(version.clone()))?;
-    let Contents::Provider(release) = &entry.contents else {
+    let EntryContents::Provider(release) = &entry.contents else {
         return Err(RequestError::not_found());
     };
 

@@ -15,9 +15,9 @@ const MAX_WAIT: Duration = Duration::from_secs(2);
 
 /// The providers that were compared recently.
 #[derive(Debug)]
-pub(crate) struct Adoptions(ResponseCache<ProviderAddr, ()>);
+pub(crate) struct RecentAdoptionChecks(ResponseCache<ProviderAddr, ()>);
 
-impl Adoptions {
+impl RecentAdoptionChecks {
     pub(super) fn new() -> Self {
         Self(ResponseCache::new(INTERVAL))
     }

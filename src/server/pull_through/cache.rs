@@ -10,7 +10,7 @@ use lru::LruCache;
 use parking_lot::Mutex;
 
 use crate::error::RequestError;
-use crate::pull_through::tasks::{SharedTasks, Wait};
+use crate::pull_through::tasks::{SharedTasks, UpstreamWait};
 
 const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
 const MAX_REQUESTS: usize = 64;
@@ -55,7 +55,7 @@ where
             return Ok(value);
         }
 
-        let response = self.refresh(key.clone(), Wait::Full, fetch).await;
+        let response = self.refresh(key.clone(), UpstreamWait::Full, fetch).await;
         response.or_else(|error| self.last(&key).ok_or(error))
     }
 
@@ -82,7 +82,7 @@ where
     pub(super) async fn refresh(
         &self,
         key: K,
-        wait: Wait,
+        wait: UpstreamWait,
         fetch: Fetch<V>,
     ) -> Result<Arc<V>, RequestError> {
         let entries = Arc::clone(&self.entries);
@@ -126,8 +126,8 @@ mod tests {
         let cache = ResponseCache::<usize, usize>::new(Duration::ZERO);
         let poll_once = |wait| cache.refresh(0, wait, Box::pin(future::pending())).now_or_never();
 
-        assert!(poll_once(Wait::Brief).is_none());
-        assert!(poll_once(Wait::Full).is_none());
-        assert!(matches!(poll_once(Wait::Brief), Some(Err(_))));
+        assert!(poll_once(UpstreamWait::Brief).is_none());
+        assert!(poll_once(UpstreamWait::Full).is_none());
+        assert!(matches!(poll_once(UpstreamWait::Brief), Some(Err(_))));
     }
 }

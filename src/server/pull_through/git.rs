@@ -20,8 +20,8 @@ use crate::capacity::Pull;
 use crate::error::RequestError;
 use crate::protocol::git::parse_repository;
 use crate::pull_through::health::RequestKind;
-use crate::pull_through::monitor::Monitor;
-use crate::pull_through::tasks::{SharedTasks, Wait, wait_for};
+use crate::pull_through::monitor::UpstreamMonitor;
+use crate::pull_through::tasks::{SharedTasks, UpstreamWait, wait_for};
 use crate::pull_through::{PullThrough, upstream_error, upstream_not_found, upstream_timeout};
 use crate::state::ServerState;
 
@@ -110,7 +110,7 @@ pub(super) async fn update(
     let is_stored = status.is_some_and(Status::is_listed);
 
     let host = parse_host(address).ok_or_else(RequestError::not_found)?;
-    let monitor = Monitor::new(state, &host, &catalog);
+    let monitor = UpstreamMonitor::new(state, &host, &catalog);
     if !is_stored || reference.is_some() && !state.has_commit(&catalog, &source).await? {
         return finish(join_fetch(&monitor, source)?).await.map(|()| true);
     }
@@ -124,10 +124,10 @@ pub(super) async fn update(
 }
 
 /// Updates a stored repository. Once the origin has listed its refs, the fetch may take any time.
-async fn refresh(monitor: &Monitor, source: GitSource) -> Result<(), RequestError> {
+async fn refresh(monitor: &UpstreamMonitor, source: GitSource) -> Result<(), RequestError> {
     let id = &monitor.catalog.id;
     let is_down = monitor.health().expects_failure(&monitor.host, id);
-    let wait = if is_down { Wait::Brief } else { Wait::Full };
+    let wait = if is_down { UpstreamWait::Brief } else { UpstreamWait::Full };
     let timeout = monitor.pull().git.fetches.timeout(&(id.clone(), None), wait)?;
 
     let mut fetch = join_fetch(monitor, source)?;
@@ -153,7 +153,7 @@ pub(super) async fn check_origin(state: &Arc<ServerState>, catalog: &Arc<Catalog
         return false;
     };
 
-    let monitor = Monitor::new(state, &host, catalog);
+    let monitor = UpstreamMonitor::new(state, &host, catalog);
     Box::pin(list_refs(&monitor, &source)).await.is_ok_and(|refs| refs.is_some())
 }
 
@@ -188,7 +188,7 @@ fn upstream_source(
     Some(GitSource { specified_by: SpecifiedBy::ThirdParty, ..GitSource::parse(&url).ok()? })
 }
 
-fn join_fetch(monitor: &Monitor, source: GitSource) -> Result<Fetch, RequestError> {
+fn join_fetch(monitor: &UpstreamMonitor, source: GitSource) -> Result<Fetch, RequestError> {
     let key = (monitor.catalog.id.clone(), source.commit());
     let fetches = &monitor.pull().git.fetches;
 
@@ -207,7 +207,7 @@ async fn finish(mut fetch: Fetch) -> Result<(), RequestError> {
 }
 
 async fn fetch(
-    monitor: &Monitor,
+    monitor: &UpstreamMonitor,
     source: &GitSource,
     progress: &watch::Sender<Option<FetchState>>,
 ) -> Result<(), RequestError> {
@@ -229,7 +229,10 @@ async fn fetch(
 
 /// Lists the origin's refs, and records moved tags or a withdrawn repository in the catalog.
 /// Returns `None` if the repository is missing or private.
-async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Option<Arc<Refs>>, Diagnostic> {
+async fn list_refs(
+    monitor: &UpstreamMonitor,
+    source: &GitSource,
+) -> Result<Option<Arc<Refs>>, Diagnostic> {
     let git = monitor.pull().origins(&monitor.host).modules.getter.git;
     let request = Box::pin(async {
         match tokio::time::timeout(REFS_TIMEOUT, git.list_refs(source)).await {

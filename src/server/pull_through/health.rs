@@ -1,4 +1,4 @@
-//! [`Health`]: which upstreams respond, as this server has seen them.
+//! [`UpstreamHealth`]: which upstreams respond, as this server has seen them.
 //!
 //! One package can fail on a host that works. So requests for other packages stop waiting for a
 //! host only after a timeout, or after a second package has failed.
@@ -42,7 +42,7 @@ pub(super) enum HostFailure {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Health {
+pub(crate) struct UpstreamHealth {
     /// The current outage of each upstream, or `None` if it is up. Only allowed hosts are recorded.
     hosts: Mutex<BTreeMap<Hostname, Option<Outage>>>,
     /// When each kind of request last failed. Only stored packages are recorded.
@@ -67,7 +67,7 @@ impl RequestKind {
     }
 }
 
-impl Health {
+impl UpstreamHealth {
     pub(crate) fn state(&self, host: &Hostname) -> UpstreamState {
         match self.hosts.lock().get(host) {
             None => UpstreamState::Unknown,
@@ -151,7 +151,7 @@ impl Health {
 #[cfg(test)]
 mod tests {
     use provender_mirror::catalog::ProviderRelease;
-    use provender_mirror::{Contents, Entry};
+    use provender_mirror::{Entry, EntryContents};
 
     use super::*;
 
@@ -161,7 +161,7 @@ mod tests {
             Catalog::new(format!("providers/example.com/acme/{name}").parse().unwrap());
         if name.starts_with("stored") {
             let release = ProviderRelease::new("1.0.0".parse().unwrap());
-            catalog.insert(Entry::new(Contents::Provider(release)));
+            catalog.insert(Entry::new(EntryContents::Provider(release)));
         }
         catalog
     }
@@ -177,7 +177,7 @@ mod tests {
             ("stored1 stored2", HostFailure::Error, true),
             ("stored1", HostFailure::Timeout, true),
         ] {
-            let health = Health::default();
+            let health = UpstreamHealth::default();
             for name in names.split(' ') {
                 health.record_down(&host, &catalog(name), failure);
             }

@@ -39,7 +39,7 @@ use axum::http::StatusCode;
 pub(super) use health::UpstreamState;
 pub(super) use lost::pull_again;
 pub(super) use monitor::confirm_offered;
-pub(crate) use origins::{OriginFactory, Origins};
+pub(crate) use origins::{OriginClients, OriginFactory};
 pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 
@@ -50,10 +50,10 @@ use provender_packages::module::ModuleResolver;
 
 use crate::error::RequestError;
 use crate::monitoring::metrics::Metrics;
-use crate::pull_through::adoptions::Adoptions;
+use crate::pull_through::adoptions::RecentAdoptionChecks;
 use crate::pull_through::checksums::IssuedChecksums;
 use crate::pull_through::git::GitUpstream;
-use crate::pull_through::health::{Health, RequestKind};
+use crate::pull_through::health::{RequestKind, UpstreamHealth};
 use crate::pull_through::modules::ModuleUpstream;
 use crate::pull_through::providers::ProviderUpstream;
 use crate::settings::is_public_registry;
@@ -75,9 +75,9 @@ pub(crate) struct PullThroughOptions {
 #[derive(Debug)]
 pub(super) struct PullThrough {
     pub(super) upstreams: Upstreams,
-    pub(super) health: Health,
+    pub(super) health: UpstreamHealth,
     pub(super) checksums: IssuedChecksums,
-    pub(super) adoptions: Adoptions,
+    pub(super) adoptions: RecentAdoptionChecks,
     origins: OriginFactory,
     open_origins: Option<OriginFactory>,
     providers: ProviderUpstream,
@@ -92,9 +92,9 @@ impl PullThrough {
             upstreams,
             origins,
             open_origins,
-            health: Health::default(),
+            health: UpstreamHealth::default(),
             checksums: IssuedChecksums::new(),
-            adoptions: Adoptions::new(),
+            adoptions: RecentAdoptionChecks::new(),
             providers: ProviderUpstream::new(ttl),
             modules: ModuleUpstream::new(ttl),
             git: GitUpstream::new(),
@@ -103,7 +103,7 @@ impl PullThrough {
 
     /// Creates new clients for the packages of `host`, which have no cached responses. Who has
     /// asked does not matter, since everybody can get an open package once it is stored.
-    fn origins(&self, host: &Hostname) -> Origins {
+    fn origins(&self, host: &Hostname) -> OriginClients {
         self.origin_factory(host).create()
     }
 

@@ -19,7 +19,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_mirror::layout::module_archive;
 use provender_mirror::modules::{mirror_release, release_subdir, stored_package};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId};
-use provender_packages::module::{ModuleFetchError, ModuleResolver};
+use provender_packages::module::{ModuleDownloadError, ModuleResolver};
 
 use crate::capacity::Pull;
 use crate::error::RequestError;
@@ -28,7 +28,7 @@ use crate::protocol::modules::{UpstreamVersions, module_versions, send_version, 
 use crate::protocol::reply::Reply;
 use crate::protocol::urls::Urls;
 use crate::pull_through::cache::ResponseCache;
-use crate::pull_through::monitor::Monitor;
+use crate::pull_through::monitor::UpstreamMonitor;
 use crate::pull_through::tasks::SharedTasks;
 use crate::pull_through::version_lists::{OUTAGE_WARNING, VersionLists};
 use crate::pull_through::{PullThrough, packages, upstream_error, upstream_timeout};
@@ -170,8 +170,8 @@ impl<'m> UpstreamModule<'m> {
         self.upstream.module_origins(self.addr)
     }
 
-    fn monitor(&self) -> Monitor {
-        Monitor::new(self.state, self.addr.hostname(), &self.catalog)
+    fn monitor(&self) -> UpstreamMonitor {
+        UpstreamMonitor::new(self.state, self.addr.hostname(), &self.catalog)
     }
 
     /// The versions of the registry and of the mirror.
@@ -203,7 +203,7 @@ impl<'m> UpstreamModule<'m> {
             let origins = self.origins();
             let addr = self.addr.clone();
             let request = async move {
-                let registry = origins.registry.ok_or(ModuleFetchError::Offline)?;
+                let registry = origins.registry.ok_or(ModuleDownloadError::Offline)?;
                 let listed = registry.available_versions(&addr).await?;
                 let versions = listed.versions.iter().map(|version| {
                     let version = version.normalized();

@@ -1,4 +1,4 @@
-//! [`Monitor`]: records what the requests for one package show about its upstream.
+//! [`UpstreamMonitor`]: records what the requests for one package show about its upstream.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use provender_mirror::{Catalog, CatalogId, EntryId};
 
 use crate::error::RequestError;
 use crate::monitoring::attention::{Notice, replace_remedy, subject};
-use crate::pull_through::health::{Health, HostFailure, RequestKind};
+use crate::pull_through::health::{HostFailure, RequestKind, UpstreamHealth};
 use crate::pull_through::modules::UpstreamModule;
 use crate::pull_through::providers::Provider;
 use crate::pull_through::{PullThrough, git, upstream_error};
@@ -34,14 +34,14 @@ const OPEN_PACKAGE_HINT: &str = "`--allow-host` and `--upstream` do not apply to
 /// Observes the upstream requests for one package. It owns its data, so that a task can keep it
 /// after the client's request has ended.
 #[derive(Clone)]
-pub(super) struct Monitor {
+pub(super) struct UpstreamMonitor {
     pub(super) state: Arc<ServerState>,
     pub(super) host: Hostname,
     /// The catalog from before the request. Empty if the mirror lacks the package.
     pub(super) catalog: Arc<Catalog>,
 }
 
-impl Monitor {
+impl UpstreamMonitor {
     pub(super) fn new(state: &Arc<ServerState>, host: &Hostname, catalog: &Arc<Catalog>) -> Self {
         Self { state: Arc::clone(state), host: host.clone(), catalog: Arc::clone(catalog) }
     }
@@ -50,7 +50,7 @@ impl Monitor {
         self.state.pull_through.as_ref().expect("only a pull-through server has upstreams")
     }
 
-    pub(super) fn health(&self) -> &Health {
+    pub(super) fn health(&self) -> &UpstreamHealth {
         &self.pull().health
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{FetchRules, PackageSources, RunContext, SentCredentials};
-use provender_packages::module::{ModuleFetcher, ModuleResolver};
+use provender_packages::module::{ModuleDownloader, ModuleResolver};
 use provender_packages::provider::{OriginPolicy, OriginSource};
 use provender_protocols::http::RetryPolicy;
 use provender_protocols::registry::{
@@ -13,7 +13,7 @@ use provender_protocols::registry::{
 };
 use provender_settings::InstallationMethodKind;
 
-use crate::pull_through::{OriginFactory, Origins, Upstreams};
+use crate::pull_through::{OriginClients, OriginFactory, Upstreams};
 
 /// Reads the CLI configuration once. Upstreams may be on a private network, and the locations
 /// that they name may not (promise 6).
@@ -67,11 +67,11 @@ fn build_factory(
         let providers = ProviderRegistryClient::new(http.clone(), Arc::clone(&discovery), retry);
         let modules = ModuleResolver {
             registry: Some(ModuleRegistryClient::new(http.clone(), Arc::clone(&discovery), retry)),
-            getter: ModuleFetcher { oci: Some(remote.registry(&http)), ..getter.clone() },
+            getter: ModuleDownloader { oci: Some(remote.registry(&http)), ..getter.clone() },
             ..ModuleResolver::offline(tool)
         };
 
-        Origins {
+        OriginClients {
             source: Box::new(OriginSource::new(providers, policy.clone())),
             modules,
             discovery,

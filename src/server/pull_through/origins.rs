@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use provender_foundation::address::Tool;
 use provender_packages::module::ModuleResolver;
-use provender_packages::provider::{PackageSizes, PackageSource, ProviderFetcher, SignaturePolicy};
+use provender_packages::provider::{
+    PackageSizes, PackageSource, ProviderDownloader, SignaturePolicy,
+};
 use provender_packages::report::Reporter;
 use provender_protocols::http::{Client, RetryPolicy};
 use provender_protocols::registry::DiscoveryClient;
@@ -15,7 +17,7 @@ use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 /// Clients for origins. They apply no release rules, and use a login only on a host that
 /// `--allow-host` names (promise 6).
 #[derive(Debug)]
-pub(crate) struct Origins {
+pub(crate) struct OriginClients {
     pub(crate) source: Box<dyn PackageSource>,
     pub(crate) modules: ModuleResolver,
     pub(crate) discovery: Arc<DiscoveryClient>,
@@ -26,16 +28,16 @@ pub(crate) struct Origins {
     pub(crate) enforcement: GpgEnforcement,
 }
 
-/// Creates [`Origins`] that share one connection pool.
+/// Creates [`OriginClients`] that share one connection pool.
 #[derive(Clone)]
 pub(crate) struct OriginFactory {
-    create: Arc<dyn Fn() -> Origins + Send + Sync>,
+    create: Arc<dyn Fn() -> OriginClients + Send + Sync>,
 }
 
-impl Origins {
+impl OriginClients {
     /// Creates a fetcher without the package cache, which may hold packages that clients must not get.
-    pub(super) fn fetcher<'r>(&'r self, reporter: &'r dyn Reporter) -> ProviderFetcher<'r> {
-        ProviderFetcher {
+    pub(super) fn fetcher<'r>(&'r self, reporter: &'r dyn Reporter) -> ProviderDownloader<'r> {
+        ProviderDownloader {
             http: &self.http,
             retry: self.package_retry,
             signatures: SignaturePolicy::SourceDefault,
@@ -49,11 +51,11 @@ impl Origins {
 }
 
 impl OriginFactory {
-    pub(crate) fn new(create: impl Fn() -> Origins + Send + Sync + 'static) -> Self {
+    pub(crate) fn new(create: impl Fn() -> OriginClients + Send + Sync + 'static) -> Self {
         Self { create: Arc::new(create) }
     }
 
-    pub(super) fn create(&self) -> Origins {
+    pub(super) fn create(&self) -> OriginClients {
         (self.create)()
     }
 }

@@ -25,7 +25,7 @@ use provender_foundation::task::run_blocking;
 use provender_mirror::EntryId;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{ProviderMirror, ProviderOptions, find_package};
-use provender_packages::report::{PackageOutcome, Reporter, Stage};
+use provender_packages::report::{PackageOutcome, PackageStage, Reporter};
 use provender_protocols::http::MAX_BUFFERED_BYTES;
 
 use crate::capacity::Pull;
@@ -313,7 +313,7 @@ impl Reporter for ProgressSender {
 
     fn on_plan(&self, _: usize) {}
 
-    fn on_stage(&self, _: &PackageId, _: Stage) {}
+    fn on_stage(&self, _: &PackageId, _: PackageStage) {}
 
     fn on_finish(&self, _: &PackageOutcome) {}
 

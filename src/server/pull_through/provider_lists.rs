@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::catalog::ProviderRelease;
-use provender_mirror::{Catalog, Contents, Entry, EntryId, Status, index};
+use provender_mirror::{Catalog, Entry, EntryContents, EntryId, Status, index};
 use provender_protocols::registry::{
     AvailableVersion, AvailableVersions, Deprecation, ListedVersion, MirrorIndex, VersionsResponse,
 };
@@ -35,14 +35,14 @@ pub(super) struct RecentLists(Mutex<HashMap<(ProviderAddr, ProviderList), Recent
 
 #[derive(Debug)]
 struct RecentList {
-    inputs: Inputs,
+    inputs: ListInputs,
     expires: Instant,
     body: Bytes,
 }
 
 /// What a list depends on, apart from the time and the dates of versions.
 #[derive(Debug)]
-struct Inputs {
+struct ListInputs {
     upstream: Arc<AvailableVersions>,
     catalog: Arc<Catalog>,
     rules: Arc<Rules>,
@@ -61,7 +61,7 @@ impl RecentLists {
             upstream => upstream?,
         };
 
-        let inputs = Inputs {
+        let inputs = ListInputs {
             upstream,
             catalog: Arc::clone(&provider.catalog),
             rules: provider.state.policy.current(),
@@ -90,7 +90,7 @@ impl RecentLists {
 }
 
 impl RecentList {
-    fn is_valid_for(&self, inputs: &Inputs) -> bool {
+    fn is_valid_for(&self, inputs: &ListInputs) -> bool {
         Arc::ptr_eq(&self.inputs.upstream, &inputs.upstream)
             && Arc::ptr_eq(&self.inputs.catalog, &inputs.catalog)
             && Arc::ptr_eq(&self.inputs.rules, &inputs.rules)
@@ -178,7 +178,7 @@ fn apply_rules<'v>(
     for offered in supported_versions(upstream) {
         let id = EntryId::Provider(offered.version.clone());
         let placeholder =
-            || Entry::new(Contents::Provider(ProviderRelease::new(offered.version.clone())));
+            || Entry::new(EntryContents::Provider(ProviderRelease::new(offered.version.clone())));
 
         match policy.status(&provider.catalog, &id, None) {
             Status::Listed | Status::Pruned { .. } => allowed.push(offered),

@@ -16,7 +16,7 @@ use provender_mirror::index::FileUrls as _;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{find_package, preview_package};
 use provender_mirror::trust::TrustError;
-use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId, index};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, index};
 use provender_packages::provider::{ExpectedChecksums, PackageMeta};
 use provender_protocols::registry::{
     ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument,
@@ -29,7 +29,7 @@ use crate::protocol::urls::Urls;
 use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::checksums::{find_checksums, has_digest};
 use crate::pull_through::health::RequestKind;
-use crate::pull_through::monitor::Monitor;
+use crate::pull_through::monitor::UpstreamMonitor;
 use crate::pull_through::packages::{self, Progress};
 use crate::pull_through::provider_lists::RecentLists;
 use crate::pull_through::tasks::SharedTasks;
@@ -208,8 +208,8 @@ impl<'a> Provider<'a> {
         })
     }
 
-    pub(super) fn monitor(&self) -> Monitor {
-        Monitor::new(self.state, self.addr.hostname(), &self.catalog)
+    pub(super) fn monitor(&self) -> UpstreamMonitor {
+        UpstreamMonitor::new(self.state, self.addr.hostname(), &self.catalog)
     }
 
     /// Responds from the upstream's metadata, without downloading a package.
@@ -417,7 +417,7 @@ impl<'a> Provider<'a> {
         let mut document = VersionDocument { archives: ids.iter().filter_map(listed).collect() };
 
         let entry = self.catalog.get(&EntryId::Provider(version.clone()));
-        if let Some(Contents::Provider(release)) = entry.map(|entry| &entry.contents) {
+        if let Some(EntryContents::Provider(release)) = entry.map(|entry| &entry.contents) {
             document.archives.extend(index::archives(self.addr, release, urls).archives);
         }
 
@@ -437,7 +437,7 @@ impl<'a> Provider<'a> {
 }
 
 async fn fetch_meta(
-    monitor: Monitor,
+    monitor: UpstreamMonitor,
     id: PackageId,
     kind: RequestKind,
 ) -> Result<PackageMeta, RequestError> {
@@ -462,7 +462,7 @@ async fn fetch_meta(
 /// Whether the SHA256SUMS of `meta` has another digest for a stored package of its version.
 fn is_replaced(catalog: &Catalog, meta: &PackageMeta) -> bool {
     let entry = catalog.get(&EntryId::Provider(meta.id.version.clone()));
-    let Some(Contents::Provider(release)) = entry.map(|entry| &entry.contents) else {
+    let Some(EntryContents::Provider(release)) = entry.map(|entry| &entry.contents) else {
         return false;
     };
     let Some(sums) = meta.shasums() else { return false };

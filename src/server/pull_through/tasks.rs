@@ -21,7 +21,7 @@ const BRIEF_WAIT: Duration = Duration::from_millis(500);
 
 /// How long a client waits for a request to an upstream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Wait {
+pub(super) enum UpstreamWait {
     Full,
     /// For an upstream that is down. Only the client that starts the request waits, and just long
     /// enough for a recovered upstream to respond.
@@ -38,7 +38,7 @@ pub(crate) struct SharedTasks<K, V> {
 }
 
 /// Removes a task's key when it ends, even by a panic.
-struct Registration<K: Eq + Hash, V> {
+struct TaskGuard<K: Eq + Hash, V> {
     tasks: Tasks<K, V>,
     key: K,
 }
@@ -66,7 +66,7 @@ where
     pub(super) async fn run_within(
         &self,
         key: K,
-        wait: Wait,
+        wait: UpstreamWait,
         work: impl Future<Output = V> + Send + 'static,
     ) -> Result<V, RequestError> {
         let timeout = self.timeout(&key, wait)?;
@@ -78,11 +78,11 @@ where
     /// How long a client waits for the task `key`.
     ///
     /// Fails with status 504 if it does not wait.
-    pub(super) fn timeout(&self, key: &K, wait: Wait) -> Result<Duration, RequestError> {
+    pub(super) fn timeout(&self, key: &K, wait: UpstreamWait) -> Result<Duration, RequestError> {
         match wait {
-            Wait::Full => Ok(FULL_WAIT),
-            Wait::Brief if self.tasks.lock().contains_key(key) => Err(upstream_timeout()),
-            Wait::Brief => Ok(BRIEF_WAIT),
+            UpstreamWait::Full => Ok(FULL_WAIT),
+            UpstreamWait::Brief if self.tasks.lock().contains_key(key) => Err(upstream_timeout()),
+            UpstreamWait::Brief => Ok(BRIEF_WAIT),
         }
     }
 
@@ -109,7 +109,7 @@ where
         tasks.insert(key.clone(), receiver.clone());
         drop(tasks);
 
-        let registration = Registration { tasks: Arc::clone(&self.tasks), key };
+        let registration = TaskGuard { tasks: Arc::clone(&self.tasks), key };
         let work = Box::pin(work(sender.clone()));
         let permits = Arc::clone(&self.permits);
         tokio::spawn(async move {
@@ -140,7 +140,7 @@ pub(super) async fn wait_for<V: Clone>(
     })
 }
 
-impl<K: Eq + Hash, V> Drop for Registration<K, V> {
+impl<K: Eq + Hash, V> Drop for TaskGuard<K, V> {
     fn drop(&mut self) {
         self.tasks.lock().remove(&self.key);
     }

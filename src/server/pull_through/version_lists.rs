@@ -13,15 +13,15 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_mirror::catalog::ModuleRelease;
 use provender_mirror::modules::release_identity;
-use provender_mirror::{Catalog, CatalogId, Contents, Entry, EntryId};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
 use provender_protocols::registry::{AvailableVersions, ServiceId};
 
 use crate::error::RequestError;
 use crate::protocol::modules::UpstreamVersions;
 use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::health::RequestKind;
-use crate::pull_through::monitor::Monitor;
-use crate::pull_through::tasks::Wait;
+use crate::pull_through::monitor::UpstreamMonitor;
+use crate::pull_through::tasks::UpstreamWait;
 use crate::pull_through::upstream_error;
 
 /// The warning in a list that lacks the versions of the upstream.
@@ -78,7 +78,7 @@ impl<V: VersionList> VersionLists<V> {
     /// quickly while the upstream is down.
     pub(super) async fn get(
         &self,
-        monitor: Monitor,
+        monitor: UpstreamMonitor,
         required: Option<EntryId>,
         request: impl FnOnce() -> Request<V>,
     ) -> Result<Arc<V>, RequestError> {
@@ -99,7 +99,7 @@ impl<V: VersionList> VersionLists<V> {
         }
 
         let is_brief = can_fall_back && health.expects_failure(&monitor.host, id);
-        let wait = if is_brief { Wait::Brief } else { Wait::Full };
+        let wait = if is_brief { UpstreamWait::Brief } else { UpstreamWait::Full };
         self.cache.refresh(id.clone(), wait, Box::pin(fetch(monitor.clone(), request()))).await
     }
 }
@@ -113,7 +113,10 @@ fn is_stored(catalog: &Catalog, entry: &Entry) -> bool {
     entry.status.is_listed() && !entry.files(&catalog.id).is_empty()
 }
 
-async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<V, RequestError> {
+async fn fetch<V: VersionList>(
+    monitor: UpstreamMonitor,
+    request: Request<V>,
+) -> Result<V, RequestError> {
     let catalog = &monitor.catalog;
     let checked = async {
         let list = monitor.watch_host(list_or_empty(&monitor, request)).await?;
@@ -135,7 +138,7 @@ async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<
 /// The list is empty if the registry has withdrawn all versions of a stored package. A registry
 /// that responds to everything with 404 has withdrawn nothing, so that is an error.
 async fn list_or_empty<V: VersionList>(
-    monitor: &Monitor,
+    monitor: &UpstreamMonitor,
     request: Request<V>,
 ) -> Result<V, Diagnostic> {
     match request.await {
@@ -152,12 +155,15 @@ async fn list_or_empty<V: VersionList>(
 /// Whether a provider came without a registry's SHA256SUMS, as a private build does.
 fn is_unpublished(catalog: &Catalog, entry: &EntryId) -> bool {
     let contents = catalog.get(entry).map(|entry| &entry.contents);
-    matches!(contents, Some(Contents::Provider(release)) if release.checksums.is_none())
+    matches!(contents, Some(EntryContents::Provider(release)) if release.checksums.is_none())
 }
 
 /// Fails if the host that serves the files, usually not the registry, is down. One failed download
 /// may just be a broken version, so this requests a version that was downloaded before.
-async fn check_downloads<V: VersionList>(monitor: &Monitor, list: &V) -> Result<(), Diagnostic> {
+async fn check_downloads<V: VersionList>(
+    monitor: &UpstreamMonitor,
+    list: &V,
+) -> Result<(), Diagnostic> {
     let catalog = &monitor.catalog;
     let sample =
         catalog.entries().rfind(|entry| is_stored(catalog, entry) && list.offers(&entry.id()));
@@ -174,17 +180,17 @@ async fn check_downloads<V: VersionList>(monitor: &Monitor, list: &V) -> Result<
 }
 
 /// Requests the SHA256SUMS of a stored provider, or the package of a stored module.
-async fn request_files(monitor: &Monitor, entry: &Entry) -> Result<(), Diagnostic> {
+async fn request_files(monitor: &UpstreamMonitor, entry: &Entry) -> Result<(), Diagnostic> {
     let source = (&monitor.catalog.id, &entry.contents);
 
-    if let (CatalogId::Provider(addr), Contents::Provider(release)) = source
+    if let (CatalogId::Provider(addr), EntryContents::Provider(release)) = source
         && let Some(platform) = release.packages.keys().next().cloned()
     {
         let id = PackageId { addr: addr.clone(), version: release.version.clone(), platform };
         monitor.pull().origins(addr.hostname()).source.package_meta(&id).await?;
     }
 
-    if let (CatalogId::Module(addr), Contents::Module(release)) = source
+    if let (CatalogId::Module(addr), EntryContents::Module(release)) = source
         && let ModuleRelease { version, package: Some(package), .. } = release
     {
         let origins = monitor.pull().module_origins(addr);

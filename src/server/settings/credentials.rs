@@ -7,7 +7,7 @@ use provender_foundation::address::Hostname;
 use provender_foundation::secret::Secret;
 use provender_protocols::registry::mirror_host;
 
-use crate::access::{Access, Identity};
+use crate::access::{AccessControl, Identity};
 use crate::settings::{BaseUrl, ClientSettings, HostKind};
 
 const HEADER: &str = "\n# Your token for the mirror. Keep this file private.\n";
@@ -21,7 +21,7 @@ impl ClientSettings {
     pub(super) fn cli_credentials(
         &self,
         url: &BaseUrl,
-        access: &Access,
+        access: &AccessControl,
         identity: &Identity<'_>,
     ) -> String {
         let own_host = mirror_host(url.as_url());

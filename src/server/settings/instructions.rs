@@ -2,7 +2,7 @@
 
 use provender_settings::CliConfig;
 
-use crate::access::Access;
+use crate::access::AccessControl;
 use crate::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 
 const GIT_CONFIG_FILE: &str = "~/.terraform.d/provender.gitconfig";
@@ -29,7 +29,7 @@ pub(crate) struct SetupStep {
 }
 
 impl<'u> ClientSetup<'u> {
-    pub(crate) fn new(url: &'u BaseUrl, access: &Access) -> Self {
+    pub(crate) fn new(url: &'u BaseUrl, access: &AccessControl) -> Self {
         Self { url, requires_token: access.requires_token(), has_sign_in: access.sign_in.is_some() }
     }
 

@@ -27,7 +27,7 @@ pub use web_server::{SettingsKind, SettingsReport, SettingsRequest, mirror_setti
 use provender_foundation::address::{Hostname, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::catalog::{ModuleRelease, ProviderRelease};
-use provender_mirror::{Catalog, CatalogId, Contents, Mirror, MirrorPath, index};
+use provender_mirror::{Catalog, CatalogId, EntryContents, Mirror, MirrorPath, index};
 
 use crate::settings::git_config::GitRules;
 
@@ -92,13 +92,13 @@ impl ClientSettings {
     fn add(&mut self, catalog: &Catalog) {
         for entry in catalog.entries() {
             match (&catalog.id, &entry.contents) {
-                (CatalogId::Provider(addr), Contents::Provider(release)) => {
+                (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
                     self.add_registry(addr.hostname(), catalog);
                     if entry.status.is_listed() && !is_signed(release) {
                         self.unsigned.insert(addr.clone());
                     }
                 }
-                (CatalogId::Module(addr), Contents::Module(ModuleRelease { package, .. })) => {
+                (CatalogId::Module(addr), EntryContents::Module(ModuleRelease { package, .. })) => {
                     self.add_registry(addr.hostname(), catalog);
                     if let Some(package) =
                         package.as_ref().filter(|package| package.subdir.is_some())
@@ -108,8 +108,13 @@ impl ClientSettings {
                         self.locations.extend(files.map(|file| (file.path, location.clone())));
                     }
                 }
-                (_, Contents::Repository(repository)) => self.git.add_repository(repository),
-                (_, Contents::Provider(_) | Contents::Module(_) | Contents::Archive(_)) => {}
+                (_, EntryContents::Repository(repository)) => self.git.add_repository(repository),
+                (
+                    _,
+                    EntryContents::Provider(_)
+                    | EntryContents::Module(_)
+                    | EntryContents::Archive(_),
+                ) => {}
             }
         }
     }

@@ -38,7 +38,7 @@ pub(super) struct Listener {
 
 /// The content of the code that a tool gets.
 #[derive(Serialize, Deserialize)]
-struct Code {
+struct AuthorizationCode {
     callback: String,
     challenge: String,
     port: u16,
@@ -102,7 +102,7 @@ pub(super) fn redirect_with_code(
     listener: &Listener,
     result: Result<String, SignInError>,
 ) -> Response {
-    let code = Code {
+    let code = AuthorizationCode {
         callback: login.callback.clone(),
         challenge: login.challenge.clone(),
         port: listener.port,
@@ -151,10 +151,11 @@ async fn redeem<'a>(
 ) -> Result<User<'a>, SignInError> {
     let field = |name: &str| form_field(form, name).unwrap_or_default();
 
-    let Ok(code) = sign_in.keys.verify::<Code>(TokenPurpose::Code, &field("code")) else {
+    let Ok(code) = sign_in.keys.verify::<AuthorizationCode>(TokenPurpose::Code, &field("code"))
+    else {
         return Err(SignInError("the code is invalid or has expired; log in again".to_owned()));
     };
-    let Code { callback, challenge, port, result } = code.content;
+    let AuthorizationCode { callback, challenge, port, result } = code.content;
 
     let verifier = PkceVerifier::parse(&field("code_verifier"))
         .map_err(|error| SignInError(error.to_string()))?;

@@ -14,7 +14,7 @@ use provender_settings::environment::{
     PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_SIGNING_SECRET,
 };
 
-use crate::access::{AccessSources, LiveAccess, TokenFile, TokenLine};
+use crate::access::{AccessSources, ReloadableAccess, TokenFile, TokenLine};
 use crate::reload::{Fallback, Reloadable};
 use crate::sign_in::{Issuer, SignInOptions};
 
@@ -48,7 +48,7 @@ struct SecretSource {
 pub(super) fn load_access(
     context: &RunContext<'_>,
     request: AccessRequest,
-) -> Result<LiveAccess, Diagnostic> {
+) -> Result<ReloadableAccess, Diagnostic> {
     let source = |file, name| SecretSource {
         file,
         variable: Secret::new(context.environment.get(name).unwrap_or_default()),
@@ -65,7 +65,12 @@ pub(super) fn load_access(
     };
 
     let opens_public_packages = request.opens_public_packages;
-    Ok(LiveAccess::new(AccessSources { tokens, signing_secret, sign_in, opens_public_packages }))
+    Ok(ReloadableAccess::new(AccessSources {
+        tokens,
+        signing_secret,
+        sign_in,
+        opens_public_packages,
+    }))
 }
 
 /// After a change, only the valid lines of the file count, so that a typo keeps no revoked token.

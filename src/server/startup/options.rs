@@ -11,10 +11,10 @@ use provender_protocols::git::GitClient;
 use provender_protocols::signature::SignerFiles;
 use provender_settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
 
-use crate::activity::{Activity, ActivityMode};
+use crate::activity::{ActivityMode, ActivityRecorder};
 use crate::connection::tls::TlsFiles;
 use crate::options::ServerOptions;
-use crate::policy::{LivePolicy, PolicyFiles};
+use crate::policy::{PolicyFiles, ReloadablePolicy};
 use crate::pull_through::origin_factory::{open_origin_factory, origin_factory};
 use crate::pull_through::{PullThroughOptions, Upstreams};
 use crate::startup::access::load_access;
@@ -49,7 +49,7 @@ pub(super) async fn resolve_options(
     let options = ServerOptions {
         access,
         host_check,
-        activity: Activity::new(mirror.clone(), mode),
+        activity: ActivityRecorder::new(mirror.clone(), mode),
         policy: load_policy(context, request.keys.as_deref())?,
         pull_through,
         publishing,
@@ -122,7 +122,10 @@ fn pull_through_options(
     })
 }
 
-fn load_policy(context: &RunContext<'_>, keys: Option<&Path>) -> Result<LivePolicy, Diagnostic> {
+fn load_policy(
+    context: &RunContext<'_>,
+    keys: Option<&Path>,
+) -> Result<ReloadablePolicy, Diagnostic> {
     let mut project_files: Vec<_> =
         context.project.files().iter().map(|file| file.path.clone()).collect();
     let has_project_file = !project_files.is_empty();
@@ -131,7 +134,7 @@ fn load_policy(context: &RunContext<'_>, keys: Option<&Path>) -> Result<LivePoli
     }
 
     let trust = TrustPolicy::load(context, context.tool, &SignerFiles::default())?;
-    LivePolicy::load(PolicyFiles {
+    ReloadablePolicy::load(PolicyFiles {
         project_files,
         has_project_file,
         home: home_dir(context.environment),

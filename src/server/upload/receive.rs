@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures_util::StreamExt as _;
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 
-use provender_foundation::fs::{DiskError, RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_mirror::publish::wire::UploadHeader;
 use provender_mirror::publish::{Release, ReleaseId};
@@ -97,7 +97,7 @@ impl BodyReader {
     }
 
     /// Writes the next `size` bytes to a new file.
-    async fn copy_to(&mut self, path: &RootedPath, size: u64) -> Result<(), RequestError> {
+    async fn copy_to(&mut self, path: &ConfinedPath, size: u64) -> Result<(), RequestError> {
         let write_error = |cause| cannot_store(DiskError::wrap("write", path.unchecked())(cause));
         let file = tokio::fs::File::from_std(path.create_new().map_err(cannot_store)?);
         let mut file = BufWriter::with_capacity(BUFFER_LEN, file);

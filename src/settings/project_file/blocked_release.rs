@@ -8,7 +8,7 @@ use jiff::tz::Offset;
 
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, short_repository};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, Fact, ReasonKind, Suggestion, hint,
+    Classification, Classify, Diagnostic, ExitCode, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::secret::redact_url;
 use provender_foundation::version::{ModuleVersion, Version};
@@ -196,7 +196,8 @@ impl Classify for BlockedRelease {
             }
         };
 
-        let fact = Fact::new(format!("`{addr}`"), format!("is {}", self.reason)).version(version);
+        let fact =
+            ReasonDetail::new(format!("`{addr}`"), format!("is {}", self.reason)).version(version);
         let is_shared = matches!(self.reason, BlockReason::Denied { .. }) && needed.is_none();
         let reason = is_shared.then(|| ReasonKind::Denied.with([fact]));
 

@@ -9,7 +9,7 @@
 //! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the
 //!   size of the file is limited.
 //! - *A `tool` that makes other rules apply*: it is trusted no more than other tool hints in the
-//!   repository (`ChosenBy::ProjectFile`).
+//!   repository (`ToolChoiceOrigin::ProjectFile`).
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};

@@ -27,4 +27,4 @@ pub use loaded::LoadedProjectFile;
 pub use nested::ProjectSettings;
 pub use release_pattern::KnownProviders;
 pub use release_rules::{ReleaseRules, Rule, RuleAction};
-pub use uncertain_source::UncertainSource;
+pub use uncertain_source::PartlyKnownSource;

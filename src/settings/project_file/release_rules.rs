@@ -10,7 +10,7 @@ use crate::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
 use crate::project_file::direct::DirectSources;
 use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
-use crate::project_file::uncertain_source::UncertainSource;
+use crate::project_file::uncertain_source::PartlyKnownSource;
 
 /// Each rule is compared with all providers, and an untrusted file can have many rules.
 const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;
@@ -203,7 +203,7 @@ impl ReleaseRules {
             return Err(reason.source_error(package));
         }
 
-        self.check_uncertain(UncertainSource::Url(package)).map_err(|error| {
+        self.check_uncertain(PartlyKnownSource::Url(package)).map_err(|error| {
             error
                 .context("the URL of the source is ambiguous")
                 .hint("write it without `\\`, `..`, control characters and invalid escapes")

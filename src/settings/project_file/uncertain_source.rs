@@ -10,7 +10,7 @@ use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
 
 /// What is known about a module that cannot be named exactly.
 #[derive(Debug, Clone, Copy)]
-pub enum UncertainSource<'s> {
+pub enum PartlyKnownSource<'s> {
     /// It may be any module.
     Unknown,
     /// A repository or an archive whose URL programs may read in different ways.
@@ -23,7 +23,7 @@ impl ReleaseRules {
     /// Applies the rules to every module that `source` may stand for.
     ///
     /// Fails if one of them may be denied. The caller adds how to name the source.
-    pub fn check_uncertain(&self, source: UncertainSource<'_>) -> Result<(), Diagnostic> {
+    pub fn check_uncertain(&self, source: PartlyKnownSource<'_>) -> Result<(), Diagnostic> {
         let decides = |rule: &&Rule| match rule.action {
             RuleAction::Deny => source.may_match(rule),
             RuleAction::Allow => source.must_match(rule),
@@ -43,7 +43,7 @@ impl ReleaseRules {
     }
 }
 
-impl UncertainSource<'_> {
+impl PartlyKnownSource<'_> {
     fn may_match(self, rule: &Rule) -> bool {
         match (self, &rule.releases) {
             (_, ReleasePattern::Provider(..)) | (Self::Url(_), ReleasePattern::Module(..)) => false,

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use provender_foundation::archive::{ArchiveError, hash_directory, hash_zip, inspect, unpack};
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -37,7 +37,7 @@ fn zip(case: &Value) -> Result<(), String> {
     hash_is(hash_zip(&path), h1)?;
 
     let directory = tempfile::tempdir().unwrap();
-    let unpacked = unpack(&path, &RootedPath::new(directory.path()), "demo");
+    let unpacked = unpack(&path, &ConfinedPath::new(directory.path()), "demo");
     let inspected = inspect(&path, "demo");
     check_eq(
         &inspected.as_ref().map_err(ToString::to_string),

@@ -11,11 +11,11 @@ use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{ChangedFiles, ModuleResolver};
 use provender_packages::provider::{
-    LockMode, PackageSizes, PackageSource, ProviderFetcher, SignaturePolicy,
+    LockMode, PackageSizes, PackageSource, ProviderDownloader, SignaturePolicy,
 };
 use provender_packages::report::{SilentReporter, Summary, WriteMode};
 use provender_project::{
-    DependencyScope, InstallRequest, LockUpdate, RootContext, UnusedEntries, install_roots,
+    ConfiguredRoot, DependencyScope, InstallRequest, LockUpdate, UnusedEntries, install_roots,
 };
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
@@ -82,7 +82,7 @@ pub(super) fn install(
         write(".terraform.lock.hcl", lock);
     }
 
-    let fetcher = ProviderFetcher {
+    let fetcher = ProviderDownloader {
         http,
         retry: fast_retry(),
         signatures: SignaturePolicy::SourceDefault,
@@ -116,13 +116,13 @@ pub(super) async fn install_root(
     module: RootModule,
     source: &dyn PackageSource,
     modules: &ModuleResolver,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     platform: &str,
     scope: DependencyScope,
 ) -> Result<Summary, Diagnostic> {
     let overridden = BTreeMap::new();
     let plugin_cache = None;
-    let root = RootContext {
+    let root = ConfiguredRoot {
         name: None,
         module,
         source,

@@ -9,8 +9,10 @@ use std::sync::Arc;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
 use provender_foundation::archive::ModuleLimits;
-use provender_packages::module::{ModuleFetcher, ModuleResolver};
-use provender_packages::provider::{OfflineSource, PackageSizes, ProviderFetcher, SignaturePolicy};
+use provender_packages::module::{ModuleDownloader, ModuleResolver};
+use provender_packages::provider::{
+    OfflineSource, PackageSizes, ProviderDownloader, SignaturePolicy,
+};
 use provender_packages::report::{Action, SilentReporter, Summary};
 use provender_project::DependencyScope;
 use provender_protocols::git::GitClient;
@@ -191,8 +193,8 @@ fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResol
 }
 
 /// A getter that tries once.
-pub(super) fn getter(http: &Client, tool: Tool) -> ModuleFetcher {
-    ModuleFetcher {
+pub(super) fn getter(http: &Client, tool: Tool) -> ModuleDownloader {
+    ModuleDownloader {
         http: Some(http.clone()),
         oci: None,
         retry: RetryPolicy::none(),
@@ -210,7 +212,7 @@ pub(super) async fn install(
     http: &Client,
     tool: Tool,
 ) -> Result<Summary, String> {
-    let fetcher = ProviderFetcher {
+    let fetcher = ProviderDownloader {
         http,
         retry: RetryPolicy::none(),
         signatures: SignaturePolicy::SourceDefault,

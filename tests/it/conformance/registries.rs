@@ -14,7 +14,7 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{
-    OriginPolicy, OriginSource, PackageSizes, ProviderFetcher, SignaturePolicy,
+    OriginPolicy, OriginSource, PackageSizes, ProviderDownloader, SignaturePolicy,
 };
 use provender_packages::report::{SilentReporter, Summary};
 use provender_project::DependencyScope;
@@ -145,7 +145,7 @@ async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, D
     };
     let source = OriginSource::new(clients.registry(), rules);
 
-    let fetcher = ProviderFetcher {
+    let fetcher = ProviderDownloader {
         http: &clients.http,
         retry: clients.retry,
         signatures: SignaturePolicy::SourceDefault,

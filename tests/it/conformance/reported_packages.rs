@@ -7,7 +7,7 @@ use std::time::SystemTime;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_packages::provider::verify::{
-    AuthenticationError, FetchedPackage, PackageExpectation, RegistryExpectation, ReportedEntry,
+    AuthenticationError, PackageExpectation, RegistryExpectation, ReportedEntry, UnverifiedPackage,
     authenticate,
 };
 use provender_protocols::signature::{SigningPolicy, VerifiedChecksums};
@@ -31,7 +31,7 @@ fn reported_packages_are_compared_as_by_the_tool() {
 fn compare(case: &Value) -> Result<(), String> {
     let digest: Sha256Digest = text(case, "shasum").parse().unwrap();
     let platform = text(case, "platform");
-    let package = FetchedPackage {
+    let package = UnverifiedPackage {
         id: PackageId {
             addr: ProviderAddr::parse_canonical("registry.example.com/acme/demo").unwrap(),
             version: "1.0.0".parse().unwrap(),

@@ -121,7 +121,7 @@ pub(super) fn texts(case: &Value, key: &str) -> Vec<String> {
 /// Writes an executable file. `install` copies a plugin without that bit instead of linking to it.
 pub(super) fn write_plugin(path: &std::path::Path) {
     std::fs::write(path, "x").expect("it can be written");
-    let path = provender_foundation::fs::RootedPath::new(path.parent().expect("it has a parent"))
+    let path = provender_foundation::fs::ConfinedPath::new(path.parent().expect("it has a parent"))
         .join_descendant(path);
     provender_foundation::fs::make_executable(&path).expect("its mode can be set");
 }

@@ -8,7 +8,9 @@ use clap::builder::NonEmptyStringValueParser;
 
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::version::{LatestVersions, Prereleases};
-use provender_mirror::{AddRequest, LockFileRule, Targets, UpdateReport, destination_from_paths};
+use provender_mirror::{
+    AddRequest, LockFileRule, MirrorTargets, UpdateReport, destination_from_paths,
+};
 use provender_packages::context::{Recursion, SourceArg};
 use provender_packages::provider::VersionLimit;
 
@@ -85,7 +87,7 @@ impl AddArgs {
 
     pub(super) async fn run(&self, session: &Session<'_>) -> Result<UpdateReport, Diagnostic> {
         let addresses = self.addresses();
-        let targets = Targets { addresses: &addresses, ..self.targets.targets() };
+        let targets = MirrorTargets { addresses: &addresses, ..self.targets.targets() };
         self.check_limit(&targets)?;
         self.check_paths(session)?;
 
@@ -127,7 +129,7 @@ impl AddArgs {
     }
 
     /// Rejects `--latest` and `--all-versions` if lock files decide every version.
-    fn check_limit(&self, targets: &Targets<'_>) -> Result<(), Diagnostic> {
+    fn check_limit(&self, targets: &MirrorTargets<'_>) -> Result<(), Diagnostic> {
         let has_constraints = targets.has_roots() || !targets.addresses.is_empty();
         if targets.is_empty() || has_constraints || self.limit() == VersionLimit::Default {
             return Ok(());
@@ -141,7 +143,7 @@ impl AddArgs {
 
     /// With several values, `--root` and `--lock` may have swallowed an address.
     fn check_paths(&self, session: &Session<'_>) -> Result<(), Diagnostic> {
-        let Targets { roots, lock_files, .. } = self.targets.targets();
+        let MirrorTargets { roots, lock_files, .. } = self.targets.targets();
         if roots.len() + lock_files.len() < 2 {
             return Ok(());
         }

@@ -6,18 +6,18 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
 use provender_foundation::address::DirPattern;
-use provender_mirror::providers::PresentCheck;
+use provender_mirror::providers::ExistingPackageCheck;
 use provender_mirror::trust::NewKeyPolicy;
-use provender_mirror::{Destination, Overwrite, Targets, UpdateMode};
+use provender_mirror::{Destination, MirrorTargets, Overwrite, UpdateMode};
 use provender_packages::context::Recursion;
 use provender_packages::provider::SignaturePolicy;
 
 use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
-use crate::run_arguments::OwnArguments;
+use crate::run_arguments::CommandArguments;
 use crate::session::CommandOptions;
 
 // What `mirror` stores, `mirror verify` requires and `mirror prune` keeps.
-// Unlike `RootArgs`, these select nothing by default, so there is no `--no-recursive`.
+// Unlike `RootModuleArgs`, these select nothing by default, so there is no `--no-recursive`.
 #[derive(Debug, Args)]
 pub(super) struct TargetArgs {
     /// Mirror what the project file and all root modules require
@@ -54,8 +54,8 @@ pub(super) struct TargetArgs {
 }
 
 impl TargetArgs {
-    pub(super) fn targets(&self) -> Targets<'_> {
-        Targets {
+    pub(super) fn targets(&self) -> MirrorTargets<'_> {
+        MirrorTargets {
             addresses: &[],
             roots: &self.root,
             is_recursive: self.recursive,
@@ -67,7 +67,7 @@ impl TargetArgs {
 
     pub(super) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: OwnArguments::for_mirror(&self.root),
+            own: CommandArguments::for_mirror(&self.root),
             variables: &self.variables.variables,
             allowed_env: &self.variables.allowed_env,
             recursion: Recursion::on_if(self.recursive),
@@ -135,7 +135,7 @@ impl DestinationArgs {
             new_keys,
             keys_file: self.keys.as_deref(),
             overwrite: overwrite(self.replace),
-            check: PresentCheck::Size,
+            check: ExistingPackageCheck::Size,
             mode: update_mode(self.preview),
         }
     }

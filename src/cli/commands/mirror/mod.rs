@@ -19,7 +19,7 @@ pub(crate) use address::mirror_address_hint;
 
 use provender_foundation::diagnostic::Diagnostic;
 
-use crate::args::{Group, shared_options};
+use crate::args::{SharedArgGroup, shared_options};
 use crate::help::HelpAttributes as _;
 use crate::output::AnyReport;
 use crate::session::{CommandOptions, Session};
@@ -39,7 +39,7 @@ enum MirrorCommand {
     /// List the providers and modules in a mirror
     ///
     /// Reads only the catalogs. Use `mirror verify` to check the packages.
-    #[command(args = shared_options(&[Group::Tls]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["json"])]
     #[command(example = "mirror list DIR")]
     List(list::ListArgs),
@@ -51,7 +51,7 @@ enum MirrorCommand {
     /// With `--lock`, `--root` or `--recursive`, checks instead that the mirror has what `mirror`
     /// would store: each provider for each platform, and each module, with the locked hashes. This
     /// also works for the https URL of a network mirror.
-    #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Cache, Group::Filenames, Group::Hosts]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Cache, SharedArgGroup::Filenames, SharedArgGroup::Hosts]))]
     #[command(short_help_adds = &["lock", "json"])]
     #[command(example = "mirror verify DIR")]
     Verify(verify::VerifyArgs),
@@ -66,7 +66,7 @@ enum MirrorCommand {
     ///
     /// A removed version is no longer listed, but its files stay for two weeks. Until then, mirroring
     /// it again needs no download. Published versions always stay.
-    #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs]))]
     #[command(short_help_adds = &["lock", "check", "json"])]
     #[command(example = "mirror prune DIR --recursive")]
     Prune(prune::PruneArgs),
@@ -74,34 +74,34 @@ enum MirrorCommand {
     ///
     /// Use it after a leaked secret, or for malware. The number of a published version cannot be
     /// used again, and a denied package stays denied. Other mirrors keep their copies.
-    #[command(args = shared_options(&[Group::Tls]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror delete tf.example.com/acme/vpc/aws@1.4.0 --mirror DIR")]
     Delete(delete::DeleteArgs),
     /// Copy everything from one mirror to another
     ///
     /// Verifies each package on the way, and removes nothing from the destination.
-    #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Cache, Group::Filenames]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Cache, SharedArgGroup::Filenames]))]
     #[command(short_help_adds = &["check", "json"])]
     #[command(example = "mirror copy --from DIR --to s3://bucket/mirror")]
     Copy(copy::CopyArgs),
     /// Write a mirror into one file, to cross an air gap
-    #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror export update.tar --since receipt.json")]
     Export(export::ExportArgs),
     /// Verify an exported file, and add its contents to a mirror
-    #[command(args = shared_options(&[Group::Tls, Group::Jobs, Group::Filenames]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Filenames]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror import update.tar --mirror DIR")]
     Import(import::ImportArgs),
     /// Write a list of what a mirror has, for `export --since`
-    #[command(args = shared_options(&[Group::Tls, Group::Jobs]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs]))]
     #[command(short_help_adds = &["mirror"])]
     #[command(example = "mirror receipt receipt.json")]
     Receipt(receipt::ReceiptArgs),
     /// Print the settings for clients of a mirror on a web server
-    #[command(args = shared_options(&[Group::Tls]))]
+    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["mirror", "tool"])]
     #[command(example = "mirror settings https://mirror.example.com/")]
     Settings(settings::SettingsArgs),

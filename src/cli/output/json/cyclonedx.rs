@@ -14,7 +14,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
-use provender_project::{Inventory, InventoryReport, UsedProvider};
+use provender_project::{InventoryReport, PackageInventory, UsedProvider};
 
 use crate::output::{Printer, Report};
 
@@ -86,7 +86,7 @@ struct Property {
 
 impl Sbom {
     /// The document for these root modules. A root module without a name is itself the subject.
-    fn new(inventories: &[Inventory]) -> Self {
+    fn new(inventories: &[PackageInventory]) -> Self {
         let mut sbom = Self::default();
         for inventory in inventories {
             sbom.add_root(inventory);
@@ -94,7 +94,7 @@ impl Sbom {
         sbom
     }
 
-    fn add_root(&mut self, inventory: &Inventory) {
+    fn add_root(&mut self, inventory: &PackageInventory) {
         let name = inventory.name.as_deref();
         let root = name.map_or_else(|| SUBJECT.to_owned(), |name| format!("root:{name}"));
         self.dependencies.entry(root.clone()).or_default();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::Location;
 use provender_foundation::version::VersionSortKey;
-use provender_project::{DependencyEdge, RootTree};
+use provender_project::{DependencyEdge, DependencyTree};
 
 use crate::output::abbreviation::{abbreviate, format_list, is_verbose, shorten_sources};
 use crate::output::lines::Lines;
@@ -13,30 +13,30 @@ use crate::output::text::tree::{Node, draw, package_label};
 
 /// What the root modules of a group have in common: everything but files and lines.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Shape {
+struct TreeShape {
     order: (SourceSortKey, VersionSortKey),
     heading: String,
     /// For each requirement of the package: itself, and then the calls up to the root module.
-    paths: Vec<Vec<Step>>,
+    paths: Vec<Vec<RequirementStep>>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Step {
+struct RequirementStep {
     requirement: String,
     /// The newest version, if the requirement rules it out.
     excluded: Option<String>,
 }
 
 #[derive(Default)]
-struct Group {
+struct RootModuleGroup {
     roots: Vec<String>,
     /// The files and lines of each step, keyed by the index of the path and of the step in it.
     locations: BTreeMap<(usize, usize), BTreeSet<String>>,
 }
 
 /// Each version of the target, with up to `depth` levels of the modules that require it.
-pub(crate) fn inverted_tree_lines(trees: &[RootTree], depth: usize) -> Lines {
-    let mut groups: BTreeMap<Shape, Group> = BTreeMap::new();
+pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lines {
+    let mut groups: BTreeMap<TreeShape, RootModuleGroup> = BTreeMap::new();
     for tree in trees {
         let mut by_package: BTreeMap<String, Vec<&DependencyEdge>> = BTreeMap::new();
         for target in tree.dependencies.iter().filter(|dependency| dependency.is_target) {
@@ -45,7 +45,7 @@ pub(crate) fn inverted_tree_lines(trees: &[RootTree], depth: usize) -> Lines {
 
         for targets in by_package.values() {
             let paths = paths_to_root(tree, targets, depth);
-            groups.entry(Shape::new(tree, targets, &paths)).or_default().add(tree, &paths);
+            groups.entry(TreeShape::new(tree, targets, &paths)).or_default().add(tree, &paths);
         }
     }
 
@@ -54,7 +54,7 @@ pub(crate) fn inverted_tree_lines(trees: &[RootTree], depth: usize) -> Lines {
 
 /// Each of `targets`, followed by the calls that lead to it.
 fn paths_to_root<'t>(
-    tree: &'t RootTree,
+    tree: &'t DependencyTree,
     targets: &[&'t DependencyEdge],
     depth: usize,
 ) -> Vec<Vec<&'t DependencyEdge>> {
@@ -72,12 +72,16 @@ fn paths_to_root<'t>(
     paths
 }
 
-impl Shape {
+impl TreeShape {
     /// `targets` are the requirements of one version. It must not be empty.
-    fn new(tree: &RootTree, targets: &[&DependencyEdge], paths: &[Vec<&DependencyEdge>]) -> Self {
+    fn new(
+        tree: &DependencyTree,
+        targets: &[&DependencyEdge],
+        paths: &[Vec<&DependencyEdge>],
+    ) -> Self {
         let first = targets[0];
         let version = VersionSortKey::new(first.version.as_deref().unwrap_or_default());
-        let step = |dependency: &&DependencyEdge| Step::new(tree, dependency);
+        let step = |dependency: &&DependencyEdge| RequirementStep::new(tree, dependency);
 
         Self {
             order: (SourceSortKey::new(&first.address), version),
@@ -87,8 +91,8 @@ impl Shape {
     }
 }
 
-impl Step {
-    fn new(tree: &RootTree, dependency: &DependencyEdge) -> Self {
+impl RequirementStep {
+    fn new(tree: &DependencyTree, dependency: &DependencyEdge) -> Self {
         let requirement =
             tree.graph.describe_requirement(&dependency.required_by, &dependency.constraints);
         let excluded = dependency.newer.as_ref().filter(|newer| newer.is_excluded);
@@ -115,8 +119,8 @@ impl Step {
     }
 }
 
-impl Group {
-    fn add(&mut self, tree: &RootTree, paths: &[Vec<&DependencyEdge>]) {
+impl RootModuleGroup {
+    fn add(&mut self, tree: &DependencyTree, paths: &[Vec<&DependencyEdge>]) {
         self.roots.extend(tree.name.clone());
 
         for (index, path) in paths.iter().enumerate() {
@@ -127,7 +131,7 @@ impl Group {
         }
     }
 
-    fn to_node(&self, shape: &Shape) -> Node {
+    fn to_node(&self, shape: &TreeShape) -> Node {
         let mut children = Vec::new();
         for (index, path) in shape.paths.iter().enumerate() {
             let mut below = Vec::new();

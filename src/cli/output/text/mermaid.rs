@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_project::RootTree;
+use provender_project::DependencyTree;
 
 use crate::output::lines::Lines;
 use crate::output::text::tree::{package_label, root_label};
 
 /// The brackets around the label of each kind of node.
-type Shape = (&'static str, &'static str);
+type NodeShape = (&'static str, &'static str);
 
-const ROOT: Shape = ("[[", "]]");
-const MODULE: Shape = ("[", "]");
-const PROVIDER: Shape = ("([", "])");
+const ROOT: NodeShape = ("[[", "]]");
+const MODULE: NodeShape = ("[", "]");
+const PROVIDER: NodeShape = ("([", "])");
 
 #[derive(Default)]
 struct Flowchart {
@@ -23,7 +23,7 @@ struct Flowchart {
 }
 
 /// One flowchart for all root modules, which share their packages.
-pub(crate) fn mermaid_lines(trees: &[RootTree]) -> Lines {
+pub(crate) fn mermaid_lines(trees: &[DependencyTree]) -> Lines {
     let mut chart = Flowchart::default();
     let mut edges = BTreeSet::new();
     for tree in trees {
@@ -55,7 +55,7 @@ pub(crate) fn mermaid_lines(trees: &[RootTree]) -> Lines {
 
 impl Flowchart {
     /// The number of a node, which is declared when it is first used.
-    fn node(&mut self, caller: Option<usize>, label: &str, (open, close): Shape) -> usize {
+    fn node(&mut self, caller: Option<usize>, label: &str, (open, close): NodeShape) -> usize {
         let next = self.nodes.len();
         *self.nodes.entry((caller, label.to_owned())).or_insert_with(|| {
             self.lines.push(format!("  n{next}{open}\"{}\"{close}", escape(label)));

@@ -2,7 +2,7 @@
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{Action, Summary, WriteMode};
-use provender_project::{InstallReport, LockDifference, LockReport, RootsSummary};
+use provender_project::{InstallReport, LockDifference, LockReport, RunSummary};
 
 use crate::output::reasons::{fact_lines, in_roots};
 use crate::output::text::summary::SummaryFormat;
@@ -22,7 +22,7 @@ impl Report for Summary {
     }
 }
 
-impl Report for RootsSummary {
+impl Report for RunSummary {
     fn print_text(&self, _: &Printer) {}
 
     fn print_summary(&self, printer: &Printer) {
@@ -106,13 +106,13 @@ impl Report for LockReport {
     }
 }
 
-fn has_outdated_locks(roots: &RootsSummary) -> bool {
+fn has_outdated_locks(roots: &RunSummary) -> bool {
     roots.summaries().flat_map(Summary::errors).any(Diagnostic::is_outdated_lock)
 }
 
 /// Whether a summary would add nothing: a preview has failed, or outdated lock files have kept a run
 /// from changing anything.
-fn is_explained_by_errors(roots: &RootsSummary, write_mode: WriteMode) -> bool {
+fn is_explained_by_errors(roots: &RunSummary, write_mode: WriteMode) -> bool {
     let has_changed = |root: &Summary| {
         let installed = root.count(Action::Installed) + root.count_modules(Action::Installed);
         installed > 0 || !root.written_lock_files.is_empty()

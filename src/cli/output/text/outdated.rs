@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::pluralize;
-use provender_project::{Candidates, HeldBack, Obstacle, OutdatedReport, Release};
+use provender_project::{
+    HeldBackRelease, OutdatedReport, Release, UpgradeBlocker, UpgradeCandidates,
+};
 
 use crate::output::abbreviation::is_verbose;
 use crate::output::lines::Lines;
@@ -59,7 +61,7 @@ impl OutdatedTable {
         text
     }
 
-    fn shows(&self, row: &Candidates) -> bool {
+    fn shows(&self, row: &UpgradeCandidates) -> bool {
         let is_prerelease =
             row.current.as_ref().is_some_and(|release| release.version.is_prerelease());
 
@@ -71,8 +73,8 @@ impl OutdatedTable {
             || (is_prerelease && row.newer_prerelease > row.current)
     }
 
-    fn table(&self, rows: &[&Candidates]) -> Lines {
-        let mut groups: BTreeMap<_, Vec<&Candidates>> = BTreeMap::new();
+    fn table(&self, rows: &[&UpgradeCandidates]) -> Lines {
+        let mut groups: BTreeMap<_, Vec<&UpgradeCandidates>> = BTreeMap::new();
         for row in rows {
             let versions = [&row.current, &row.allowed, &row.compatible];
             let key = (row.package.to_string(), versions, newest_cell(row));
@@ -103,11 +105,11 @@ impl OutdatedTable {
 }
 
 /// Whether `upgrade` or `lock --upgrade` selects another version.
-fn is_outdated(row: &Candidates) -> bool {
+fn is_outdated(row: &UpgradeCandidates) -> bool {
     row.can_upgrade() || row.is_behind
 }
 
-fn newest_cell(row: &Candidates) -> String {
+fn newest_cell(row: &UpgradeCandidates) -> String {
     match (&row.newest, &row.newer_prerelease) {
         (Some(newest), Some(prerelease)) => format!("{newest}, {prerelease} (prerelease)"),
         (Some(newest), None) => newest.to_string(),
@@ -117,20 +119,20 @@ fn newest_cell(row: &Candidates) -> String {
     }
 }
 
-fn calls_cell(rows: &[&Candidates]) -> String {
+fn calls_cell(rows: &[&UpgradeCandidates]) -> String {
     let keys: BTreeSet<_> = rows.iter().filter_map(|row| row.id.key()).collect();
     format_list(&keys.into_iter().map(ToString::to_string).collect::<Vec<_>>())
 }
 
 /// The number of root modules, or with `-v`, their names.
-fn roots_cell(rows: &[&Candidates]) -> String {
+fn roots_cell(rows: &[&UpgradeCandidates]) -> String {
     let roots: BTreeSet<String> = rows.iter().filter_map(|row| row.root.clone()).collect();
     if is_verbose() { format_roots(&Vec::from_iter(roots)) } else { roots.len().to_string() }
 }
 
 /// A sentence for each current release that is deprecated.
-fn deprecation_lines(rows: &[Candidates]) -> Vec<String> {
-    let sentence = |row: &Candidates| {
+fn deprecation_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
+    let sentence = |row: &UpgradeCandidates| {
         let (current, reason) = row.current.as_ref().zip(row.deprecation.as_ref())?;
         Some(format!("`{}` {current} is deprecated: {reason}", row.package))
     };
@@ -140,10 +142,12 @@ fn deprecation_lines(rows: &[Candidates]) -> Vec<String> {
 
 /// A sentence for each release that is held back, and each reason. Releases that are too new are
 /// left out, because a warning has already named them.
-pub(super) fn held_back_lines(rows: &[Candidates]) -> Vec<String> {
+pub(super) fn held_back_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
     let mut grouped: BTreeMap<_, BTreeMap<&String, BTreeSet<String>>> = BTreeMap::new();
     for row in rows {
-        if let Some(HeldBack { release, obstacle: Obstacle::Other(reason) }) = &row.held_back {
+        if let Some(HeldBackRelease { release, obstacle: UpgradeBlocker::Other(reason) }) =
+            &row.held_back
+        {
             let reasons = grouped.entry((row.package.to_string(), release)).or_default();
             reasons.entry(reason).or_default().extend(row.root.clone());
         }
@@ -175,18 +179,18 @@ pub(super) fn held_back_lines(rows: &[Candidates]) -> Vec<String> {
 
 /// Counts packages, however many root modules and calls use them. The packages that can be
 /// upgraded within the constraints are those that fail `--check`.
-fn summary_lines(rows: &[Candidates]) -> Vec<String> {
-    let count = |rows: &[&Candidates], is_counted: fn(&Candidates) -> bool| {
+fn summary_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
+    let count = |rows: &[&UpgradeCandidates], is_counted: fn(&UpgradeCandidates) -> bool| {
         let counted = rows.iter().filter(|row| is_counted(row));
         counted.map(|row| row.package.to_string()).collect::<BTreeSet<_>>().len()
     };
-    let part = |rows: &[&Candidates], noun| {
+    let part = |rows: &[&UpgradeCandidates], noun| {
         let total = pluralize(count(rows, |_| true), noun);
         format!("{} of {total}", count(rows, is_outdated))
     };
 
     let checked: Vec<_> = rows.iter().filter(|row| row.unchecked.is_none()).collect();
-    let (modules, providers): (Vec<&Candidates>, Vec<&Candidates>) =
+    let (modules, providers): (Vec<&UpgradeCandidates>, Vec<&UpgradeCandidates>) =
         checked.iter().partition(|row| row.id.key().is_some());
 
     let mut parts = Vec::new();
@@ -203,7 +207,7 @@ fn summary_lines(rows: &[Candidates]) -> Vec<String> {
     };
     let mut lines = vec![format!("{} can be upgraded{allowed}", parts.join(" and "))];
 
-    match count(&checked, Candidates::has_new_major) {
+    match count(&checked, UpgradeCandidates::has_new_major) {
         0 => {}
         1 => lines.push("1 has a version that needs `--major`".to_owned()),
         majors => lines.push(format!("{majors} have versions that need `--major`")),
@@ -212,7 +216,7 @@ fn summary_lines(rows: &[Candidates]) -> Vec<String> {
 }
 
 /// Counts the module calls that are not compared with anything, by reason.
-pub(super) fn unchecked_lines(rows: &[Candidates], unknown_sources: usize) -> Vec<String> {
+pub(super) fn unchecked_lines(rows: &[UpgradeCandidates], unknown_sources: usize) -> Vec<String> {
     let mut counts = BTreeMap::from([("the source cannot be computed", unknown_sources)]);
     for reason in rows.iter().filter_map(|row| row.unchecked) {
         *counts.entry(reason).or_default() += 1;

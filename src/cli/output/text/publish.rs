@@ -4,7 +4,8 @@ use futures_util::future::BoxFuture;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::publish::{
-    DeleteReport, FormerKey, MoveReport, MovedMatches, MovedPackage, PublishAction, PublishReport,
+    DeleteReport, MigratedMatches, MigratedPackage, MigrationReport, PublishAction, PublishReport,
+    SourceRegistryKey,
 };
 use provender_packages::report::{format_bytes, pluralize};
 
@@ -37,7 +38,7 @@ impl Report for PublishReport {
     }
 }
 
-impl Report for MoveReport {
+impl Report for MigrationReport {
     fn print_text(&self, printer: &Printer) {
         match self {
             Self::Package(moved) => printer.summary(key_lines(&moved.keys)),
@@ -70,7 +71,7 @@ impl Report for MoveReport {
     }
 }
 
-fn package_line(moved: &MovedPackage) -> String {
+fn package_line(moved: &MigratedPackage) -> String {
     let subject = format!("`{}`", moved.address);
     let mut parts = version_counts(std::slice::from_ref(moved), &subject, moved.dry_run);
 
@@ -80,7 +81,7 @@ fn package_line(moved: &MovedPackage) -> String {
     parts.join("; ")
 }
 
-fn match_lines(moved: &MovedMatches) -> Lines {
+fn match_lines(moved: &MigratedMatches) -> Lines {
     let subject = pluralize(moved.packages.len(), "package");
     let mut parts = version_counts(&moved.packages, &subject, moved.dry_run);
     if !moved.failed.is_empty() {
@@ -94,9 +95,9 @@ fn match_lines(moved: &MovedMatches) -> Lines {
 }
 
 /// Says how many versions of `packages` are new, and how many are not.
-fn version_counts(packages: &[MovedPackage], subject: &str, dry_run: bool) -> Vec<String> {
+fn version_counts(packages: &[MigratedPackage], subject: &str, dry_run: bool) -> Vec<String> {
     let all: usize = packages.iter().map(|moved| moved.versions.len()).sum();
-    let new: usize = packages.iter().map(MovedPackage::count_new).sum();
+    let new: usize = packages.iter().map(MigratedPackage::count_new).sum();
     let verb = if dry_run { "would publish" } else { "published" };
 
     let mut parts = vec![format!("{verb} {} of {subject}", pluralize(new, "version"))];
@@ -107,13 +108,16 @@ fn version_counts(packages: &[MovedPackage], subject: &str, dry_run: bool) -> Ve
 }
 
 /// Shows the keys that have signed the releases of a former registry, and asks.
-pub(crate) fn confirm_keys(printer: &Printer, keys: &[FormerKey]) -> BoxFuture<'static, bool> {
+pub(crate) fn confirm_keys(
+    printer: &Printer,
+    keys: &[SourceRegistryKey],
+) -> BoxFuture<'static, bool> {
     printer.prompt_details(&key_lines(keys));
 
     confirm(printer, "Accept these keys, also for later versions? [y/N]".to_owned())
 }
 
-fn key_lines(keys: &[FormerKey]) -> Lines {
+fn key_lines(keys: &[SourceRegistryKey]) -> Lines {
     keys.iter().map(|key| format!("signed by {key}")).collect()
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use provender_foundation::version::VersionSortKey;
 use provender_mirror::{
-    Excuse, ExcusedPackages, MatchCount, PackageName, Remainder, direct_summary,
+    MatchCount, OmissionGroup, OmissionReason, OmittedPackages, PackageName, direct_summary,
 };
 
 use crate::output::abbreviation::format_long_list;
@@ -13,7 +13,7 @@ use crate::output::hints::hint_text;
 use crate::output::lines::Lines;
 
 /// One line for each excuse. Packages without one are among the errors of the report.
-pub(crate) fn remainder_lines(remainder: &Remainder) -> Lines {
+pub(crate) fn remainder_lines(remainder: &OmittedPackages) -> Lines {
     remainder.excused().map(|excused| line(&excused)).collect()
 }
 
@@ -23,9 +23,9 @@ pub(crate) fn skipped_match_lines(MatchCount { total, skipped }: MatchCount) -> 
     (skipped > 0).then(|| format!("skipped {skipped} of {total} {noun}")).into_iter().collect()
 }
 
-fn line(excused: &ExcusedPackages<'_>) -> String {
-    let ExcusedPackages { excuse, packages, hint } = excused;
-    if *excuse == Excuse::Direct {
+fn line(excused: &OmissionGroup<'_>) -> String {
+    let OmissionGroup { excuse, packages, hint } = excused;
+    if *excuse == OmissionReason::Direct {
         return direct_summary(packages.len());
     }
 
@@ -74,24 +74,28 @@ fn versions_and_platforms(names: &[&PackageName]) -> String {
 }
 
 /// Completes "version 1.2.3 is …".
-fn predicate(excuse: Excuse, pronoun: &str, detail: Option<&str>) -> String {
+fn predicate(excuse: OmissionReason, pronoun: &str, detail: Option<&str>) -> String {
     let detail = |prefix| detail.map(|detail| format!("{prefix}{detail}")).unwrap_or_default();
 
     match excuse {
-        Excuse::Denied => format!("denied{}", detail(": ")),
-        Excuse::HeldBack => format!("held back{}, because {pronoun} too new", detail(" ")),
-        Excuse::Pruned => "pruned".to_owned(),
-        Excuse::Deleted => "deleted".to_owned(),
-        Excuse::Filtered | Excuse::Direct => "filtered out by the options".to_owned(),
-        Excuse::Unrunnable => "built for a protocol that neither tool can run".to_owned(),
-        Excuse::Unpublished => "not published".to_owned(),
-        Excuse::Blocked => "blocked by the registry".to_owned(),
-        Excuse::BuiltIn => "built into the tools".to_owned(),
-        Excuse::Unknown => "listed, but unknown to the registry".to_owned(),
-        Excuse::NoRelease => "without a matching release".to_owned(),
-        Excuse::External => "external: listed, but stored outside the mirror".to_owned(),
-        Excuse::NotExported => format!("waiting for an earlier export{}", detail(" with ")),
-        Excuse::Superseded => "older in the source, so the newer branches stay".to_owned(),
-        Excuse::Local => "on a local disk and not mirrored; clients need the same path".to_owned(),
+        OmissionReason::Denied => format!("denied{}", detail(": ")),
+        OmissionReason::HeldBack => format!("held back{}, because {pronoun} too new", detail(" ")),
+        OmissionReason::Pruned => "pruned".to_owned(),
+        OmissionReason::Deleted => "deleted".to_owned(),
+        OmissionReason::Filtered | OmissionReason::Direct => {
+            "filtered out by the options".to_owned()
+        }
+        OmissionReason::Unrunnable => "built for a protocol that neither tool can run".to_owned(),
+        OmissionReason::Unpublished => "not published".to_owned(),
+        OmissionReason::Blocked => "blocked by the registry".to_owned(),
+        OmissionReason::BuiltIn => "built into the tools".to_owned(),
+        OmissionReason::Unknown => "listed, but unknown to the registry".to_owned(),
+        OmissionReason::NoRelease => "without a matching release".to_owned(),
+        OmissionReason::External => "external: listed, but stored outside the mirror".to_owned(),
+        OmissionReason::NotExported => format!("waiting for an earlier export{}", detail(" with ")),
+        OmissionReason::Superseded => "older in the source, so the newer branches stay".to_owned(),
+        OmissionReason::Local => {
+            "on a local disk and not mirrored; clients need the same path".to_owned()
+        }
     }
 }

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use provender_foundation::address::PackageId;
-use provender_mirror::{PackageName, Remainder};
+use provender_mirror::{OmittedPackages, PackageName};
 use provender_packages::report::{
     Action, PolicyDecision, PolicyOutcome, Summary, format_bytes, pluralize,
 };
-use provender_project::RootsSummary;
+use provender_project::RunSummary;
 
 use crate::output::abbreviation::unversioned_source;
 use crate::output::changes::ModulePackageKey;
@@ -49,7 +49,7 @@ impl SummaryFormat {
     }
 
     /// The summary of a run over root modules. With `-v`, a line for each root module precedes it.
-    pub(crate) fn roots_lines(self, tree: &RootsSummary, verbosity: Verbosity) -> Lines {
+    pub(crate) fn roots_lines(self, tree: &RunSummary, verbosity: Verbosity) -> Lines {
         if let Some(only) = tree.only() {
             return self.lines(only);
         }
@@ -195,7 +195,7 @@ pub(super) fn module_count(summaries: &[&Summary], action: Action) -> usize {
 }
 
 /// The summary of a change to a mirror: its new statuses, what it leaves out, and the counts.
-pub(crate) fn update_lines(summary: &Summary, remainder: &Remainder) -> Lines {
+pub(crate) fn update_lines(summary: &Summary, remainder: &OmittedPackages) -> Lines {
     let mut lines = policy_lines(summary, remainder);
     lines.extend(remainder_lines(remainder));
 
@@ -209,7 +209,7 @@ pub(crate) fn update_lines(summary: &Summary, remainder: &Remainder) -> Lines {
 
 /// One line for the versions of each address that got a status for one reason, unless `remainder`
 /// names them.
-fn policy_lines(summary: &Summary, remainder: &Remainder) -> Lines {
+fn policy_lines(summary: &Summary, remainder: &OmittedPackages) -> Lines {
     let is_named = |outcome: &PolicyOutcome| {
         let version = Some(outcome.version.clone());
         matches!(outcome.decision, PolicyDecision::Denied | PolicyDecision::HeldBack)

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_packages::report::git_revision;
-use provender_project::{DependencyEdge, RootTree};
+use provender_project::{DependencyEdge, DependencyTree};
 
 use crate::output::abbreviation::{abbreviate, unversioned_source};
 use crate::output::lines::{Lines, sanitize_line};
@@ -30,7 +30,7 @@ impl Node {
 type DependenciesByModule<'t> = BTreeMap<&'t str, &'t [DependencyEdge]>;
 
 /// Each root module with what it requires.
-pub(super) fn tree_lines(trees: &[RootTree]) -> Lines {
+pub(super) fn tree_lines(trees: &[DependencyTree]) -> Lines {
     draw(trees.iter().map(|tree| {
         let groups = tree.dependencies.chunk_by(|a, b| a.required_by == b.required_by);
         let by_module = groups.map(|group| (group[0].required_by.as_str(), group)).collect();
@@ -60,7 +60,7 @@ fn dependency_nodes(by_module: &DependenciesByModule<'_>, key: &str) -> Vec<Node
     by_module.get(key).into_iter().copied().flatten().map(node).collect()
 }
 
-pub(super) fn root_label(tree: &RootTree) -> &str {
+pub(super) fn root_label(tree: &DependencyTree) -> &str {
     tree.name.as_deref().unwrap_or(".")
 }
 
@@ -76,7 +76,7 @@ pub(super) fn package_label(dependency: &DependencyEdge) -> String {
 
 /// The trees, with blank lines between them.
 pub(super) fn draw(roots: impl Iterator<Item = Node>) -> Lines {
-    let mut drawing = Drawing { width: stdout_width(), ..Drawing::default() };
+    let mut drawing = TreeRenderer { width: stdout_width(), ..TreeRenderer::default() };
     for root in roots {
         if !drawing.lines.is_empty() {
             drawing.lines.push(String::new());
@@ -93,13 +93,13 @@ pub(super) fn draw(roots: impl Iterator<Item = Node>) -> Lines {
 }
 
 #[derive(Default)]
-struct Drawing {
+struct TreeRenderer {
     lines: Vec<String>,
     width: Option<usize>,
     has_folded: bool,
 }
 
-impl Drawing {
+impl TreeRenderer {
     /// Adds a label after `branch`. If it wraps, its further lines start with `below`.
     fn add_label(&mut self, label: &str, branch: &str, below: &str) {
         let width = self.width.map(|width| width.saturating_sub(length(branch)));

@@ -8,7 +8,8 @@ use jiff::Timestamp;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{WriteMode, pluralize};
 use provender_project::{
-    Candidates, ChangeDetails, EditedFile, Goal, UpgradeReport, VersionChange, VersionChanges,
+    ChangeDetails, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport, VersionChange,
+    VersionChanges,
 };
 
 use crate::output::abbreviation::{format_long_list, is_verbose};
@@ -74,10 +75,10 @@ fn print_obstacles(report: &UpgradeReport, printer: &Printer) {
 }
 
 /// The newest releases that the run has left out because it stays within major versions.
-fn new_major_versions(rows: &[Candidates]) -> Vec<String> {
+fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
     let releases: BTreeSet<_> = rows
         .iter()
-        .filter(|row| row.goal == Goal::Compatible && row.has_new_major())
+        .filter(|row| row.goal == UpgradeGoal::Compatible && row.has_new_major())
         .filter_map(|row| Some(format!("`{}` {}", row.package, row.newest.as_ref()?)))
         .collect();
 

@@ -55,7 +55,7 @@ fn format_values(
             continue;
         }
 
-        let (verb, rest) = Verb::parse(part).ok_or(UNSUPPORTED_FORMAT)?;
+        let (verb, rest) = FormatVerb::parse(part).ok_or(UNSUPPORTED_FORMAT)?;
         let value = values.next().ok_or(UNSUPPORTED_FORMAT)?;
         arguments.limit.charge(verb.width + value.size().bytes)?;
         text.push_str(&verb.pad(&verb.format(value)?)?);
@@ -74,7 +74,7 @@ const UNSUPPORTED_FORMAT: EvalError = EvalError::Unsupported("this format string
 const MAX_WIDTH: usize = 1000;
 
 /// Verbs such as `%-5s`, `%05d` and `%.2f`, which are enough for names and paths.
-struct Verb {
+struct FormatVerb {
     letter: char,
     is_left_aligned: bool,
     is_zero_padded: bool,
@@ -82,7 +82,7 @@ struct Verb {
     decimals: Option<usize>,
 }
 
-impl Verb {
+impl FormatVerb {
     /// The verb at the start of a text, and the text after it.
     fn parse(text: &str) -> Option<(Self, &str)> {
         let end = text.find(|c: char| !c.is_ascii_digit() && c != '-' && c != '.')?;

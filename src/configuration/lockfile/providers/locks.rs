@@ -38,7 +38,7 @@ pub struct Locks {
     /// One entry for each `provider` block, by its label.
     pub providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     /// Text that is not interpreted, and is written back as it was read.
-    pub other_blocks: OtherBlocks,
+    pub other_blocks: UnknownLockBlocks,
 }
 
 /// The text of blocks that only other releases of the tools understand, e.g. `module`.
@@ -46,7 +46,7 @@ pub struct Locks {
 /// They stay before or after the providers, so that two programs that both write the file
 /// do not move them. Each block has a blank line before it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct OtherBlocks {
+pub struct UnknownLockBlocks {
     /// The blocks before the first provider.
     pub(crate) before: String,
     /// The blocks after the first provider.
@@ -56,7 +56,7 @@ pub struct OtherBlocks {
     pub(crate) nested: BTreeMap<ProviderAddr, (Version, String)>,
 }
 
-impl OtherBlocks {
+impl UnknownLockBlocks {
     /// The providers whose entries have parts that are not understood.
     pub fn extended_providers(&self) -> impl Iterator<Item = &ProviderAddr> {
         self.nested.keys()

@@ -23,7 +23,7 @@ mod subdir;
 pub(crate) use call_key::identifier_length;
 pub use call_key::{CallKey, is_identifier};
 pub use getter::Getter;
-pub use origin::Origin;
+pub use origin::SourceAuthor;
 pub use package_dir::{OutsidePackageError, PackageDir};
 pub use pattern::ModulePattern;
 pub use registry::ModuleAddr;

@@ -260,7 +260,7 @@ fn read_error(path: &Path) -> impl Fn(io::Error) -> DirectoryHashError {
 mod tests {
     use super::*;
     use crate::archive::h1::hash_directory;
-    use crate::fs::{CopyOptions, RootedPath, copy_tree};
+    use crate::fs::{ConfinedPath, CopyOptions, copy_tree};
     use std::fs;
     use std::os::unix::fs::symlink;
 
@@ -327,7 +327,7 @@ mod tests {
         symlink("/nowhere", first.path().join("broken")).unwrap();
         let second = tempfile::tempdir().unwrap();
 
-        copy_tree(first.path(), &RootedPath::new(second.path()), CopyOptions::VISIBLE).unwrap();
+        copy_tree(first.path(), &ConfinedPath::new(second.path()), CopyOptions::VISIBLE).unwrap();
         assert!(hash(&first).matches_copy(&hash(&second)));
     }
 

@@ -19,7 +19,7 @@ use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 use crate::address::contains_git_dir;
 use crate::archive::module::limits::ModuleLimits;
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{DiskError, RootedPath, SafePath, open_file};
+use crate::fs::{ConfinedPath, DiskError, SafePath, open_file};
 
 /// Starts the file that replaces a link. It is part of locked hashes, and keeps a link from having
 /// the hash of an ordinary file whose text is the link's target (promise 4).
@@ -99,7 +99,7 @@ impl PackedFiles {
     }
 
     /// Creates the directory `dest`, and copies the files into it. Blocks.
-    pub fn copy_to(&self, dest: &RootedPath) -> Result<(), DiskError> {
+    pub fn copy_to(&self, dest: &ConfinedPath) -> Result<(), DiskError> {
         crate::fs::create_dir_all(dest)?;
         let dest = dest.checked()?;
 
@@ -377,7 +377,7 @@ mod tests {
     fn unpack_zip(archive: &Path) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
         let limits = ModuleLimits::default();
-        unpack_module(archive, ModuleFormat::Zip, &RootedPath::new(dir.path()), limits).unwrap();
+        unpack_module(archive, ModuleFormat::Zip, &ConfinedPath::new(dir.path()), limits).unwrap();
         dir
     }
 

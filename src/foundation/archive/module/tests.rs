@@ -6,7 +6,7 @@ use crate::archive::module::error::ModuleArchiveError;
 use crate::archive::module::format::ModuleFormat;
 use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::unpack::unpack_module;
-use crate::fs::RootedPath;
+use crate::fs::ConfinedPath;
 
 /// A tar archive of entries `(name, kind, mode, content)`.
 fn build_tar(entries: &[(&str, tar::EntryType, u32, &[u8])]) -> Vec<u8> {
@@ -48,7 +48,7 @@ fn unpack_bytes(
 
     let dest = dir.path().join("out");
     std::fs::create_dir(&dest).unwrap();
-    unpack_module(&archive, format, &RootedPath::new(&dest), small_limits())?;
+    unpack_module(&archive, format, &ConfinedPath::new(&dest), small_limits())?;
     Ok(dir)
 }
 

@@ -31,7 +31,7 @@ use crate::archive::module::format::ModuleFormat;
 use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::writer::ModuleWriter;
 use crate::archive::module::{tar, zip};
-use crate::fs::RootedPath;
+use crate::fs::ConfinedPath;
 
 /// Held while an xz stream is read, because each stream may need up to 128 MiB of memory.
 static XZ_LOCK: Mutex<()> = Mutex::new(());
@@ -44,7 +44,7 @@ static XZ_LOCK: Mutex<()> = Mutex::new(());
 pub fn unpack_module(
     path: &Path,
     format: ModuleFormat,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
     limits: ModuleLimits,
 ) -> Result<(), ModuleArchiveError> {
     let mut writer = ModuleWriter::new(dest, limits)?;

@@ -10,7 +10,7 @@ use crate::archive::module::error::ModuleArchiveError;
 use crate::archive::module::files::GIT_DIR_NAME;
 use crate::archive::module::limits::ModuleLimits;
 use crate::archive::zip_reader::display_name;
-use crate::fs::{RootedPath, SafePath, UnsafePathReason, create_new_file};
+use crate::fs::{ConfinedPath, SafePath, UnsafePathReason, create_new_file};
 
 const ANY_EXECUTE: u32 = 0o111;
 
@@ -28,7 +28,7 @@ impl<'d> ModuleWriter<'d> {
     /// symlinks is enough.
     ///
     /// Fails if `dest` or one of its parents below the root is a symlink.
-    pub fn new(dest: &'d RootedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
+    pub fn new(dest: &'d ConfinedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
         let dest = dest.checked().map_err(|error| write_error(&error.path)(error.source))?;
         Ok(Self { dest, limits, entries: 0, bytes: 0, files: 0 })
     }

@@ -9,7 +9,7 @@ use crate::fs::atomic::move_into_place::{move_entries, sync_dir};
 use crate::fs::atomic::retry::rename;
 use crate::fs::error::DiskError;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::tree::directory::TempDir;
 
 /// Whether `dir` is empty or missing.
@@ -30,9 +30,9 @@ pub fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
 /// Fails if the directory or one of its parents cannot be created.
 pub fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
     if dir.is_dir() {
-        return TempDir::create_beside(&RootedPath::new(dir).join("staged"));
+        return TempDir::create_beside(&ConfinedPath::new(dir).join("staged"));
     }
-    TempDir::create_beside(&RootedPath::from_file(dir))
+    TempDir::create_beside(&ConfinedPath::from_file(dir))
 }
 
 /// Moves everything in `from`, a directory in `staged`, to `dir`. If `dir` is missing, it appears
@@ -40,14 +40,14 @@ pub fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
 ///
 /// Fails if a move or the sync fails, e.g. because `dir` already has one of the names. Entries that
 /// were moved before stay in `dir`.
-pub fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Result<(), DiskError> {
+pub fn fill_dir(staged: &TempDir, from: &ConfinedPath, dir: &Path) -> Result<(), DiskError> {
     if !staged.path().unchecked().starts_with(dir) {
         // Unlike `move_into_place`, this never replaces what somebody has created in the meantime.
         rename(from.checked()?, dir).map_err(DiskError::wrap("move to", dir))?;
         return sync_dir(parent_or_current_dir(dir));
     }
 
-    move_entries(from, &RootedPath::new(dir))?;
+    move_entries(from, &ConfinedPath::new(dir))?;
     sync_dir(dir)
 }
 

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::fs::atomic::move_into_place::{Durability, move_into_place};
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::tree::directory::TempDir;
 
 /// Creates the symbolic link `link` to the directory `target`, and replaces what is there.
@@ -12,7 +12,7 @@ use crate::fs::tree::directory::TempDir;
 ///
 /// Fails if a parent below the root is a symlink, or the link cannot be created or moved into
 /// place.
-pub fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError> {
+pub fn link_dir(target: &Path, link: &ConfinedPath) -> Result<(), DiskError> {
     // If the process is killed, the link in our temporary directory is found and removed later.
     let staging = TempDir::create_beside(link)?;
     let staged = staging.path().join("link");
@@ -33,7 +33,7 @@ mod tests {
     fn link_dir_replaces_a_directory_or_link_without_leftovers() {
         let root = tempfile::tempdir().unwrap();
         let [old, new, link] =
-            ["old", "new", "in/link"].map(|name| RootedPath::new(root.path()).join(name));
+            ["old", "new", "in/link"].map(|name| ConfinedPath::new(root.path()).join(name));
         for dir in [&old, &new, &link] {
             fs::create_dir_all(dir.unchecked()).unwrap();
             fs::write(dir.join("file").unchecked(), "theirs").unwrap();
@@ -43,7 +43,9 @@ mod tests {
             link_dir(target.unchecked(), &link).unwrap();
             assert_eq!(fs::read_link(link.unchecked()).unwrap(), target.unchecked());
             assert_eq!(
-                fs::read_dir(RootedPath::new(root.path()).join("in").unchecked()).unwrap().count(),
+                fs::read_dir(ConfinedPath::new(root.path()).join("in").unchecked())
+                    .unwrap()
+                    .count(),
                 1
             );
         }
@@ -54,7 +56,7 @@ mod tests {
     #[test]
     fn failed_link_keeps_the_existing_directory() {
         let root = tempfile::tempdir().unwrap();
-        let link = RootedPath::new(root.path()).join("link");
+        let link = ConfinedPath::new(root.path()).join("link");
         fs::create_dir(link.unchecked()).unwrap();
 
         // No system accepts a NUL byte in a path.

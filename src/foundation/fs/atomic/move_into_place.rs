@@ -8,7 +8,7 @@ use crate::diagnostic::UserDisplay;
 use crate::fs::atomic::retry::{rename, retry_while_blocked};
 use crate::fs::error::DiskError;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::directory::{TempDir, remove_all};
 
@@ -34,8 +34,8 @@ pub enum Durability {
 /// Fails if a parent below either root is a symlink, the paths are on different file systems,
 /// `from` is a file and `to` a directory, or the system refuses a rename, a removal or the sync.
 pub fn move_into_place(
-    from: &RootedPath,
-    to: &RootedPath,
+    from: &ConfinedPath,
+    to: &ConfinedPath,
     durability: Durability,
 ) -> Result<(), DiskError> {
     // The path of a root may contain symlinks.
@@ -66,7 +66,7 @@ pub fn move_into_place(
 ///
 /// Fails if `to` already has one of the names, either path has a symlink below its root, or an
 /// entry cannot be moved. Entries that were moved before stay in `to`.
-pub fn move_entries(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
+pub fn move_entries(from: &ConfinedPath, to: &ConfinedPath) -> Result<(), DiskError> {
     let dir = to.checked()?;
     let read_error = || DiskError::wrap("read the directory", from.unchecked());
 
@@ -96,7 +96,7 @@ pub(crate) fn sync_dir(dir: &Path) -> Result<(), DiskError> {
 const INCOMPLETE_MARKER: &str = ".provender-incomplete";
 
 /// Replaces a directory in a layer of a container image, which overlayfs can remove but not rename.
-fn remove_and_rename(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+fn remove_and_rename(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
     let staging = TempDir::create_beside(to)?;
     // Creating the temporary directory has checked for links.
     let to = to.unchecked();
@@ -125,7 +125,7 @@ pub fn is_incomplete(dir: &Path) -> bool {
     dir.join(INCOMPLETE_MARKER).exists()
 }
 
-fn replace(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+fn replace(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
     if system::swap(from, to.unchecked()).map_err(DiskError::wrap("replace", to.unchecked()))? {
         remove_all(from)
     } else {
@@ -149,7 +149,7 @@ fn rename_if_absent(from: &Path, to: &Path) -> Result<bool, DiskError> {
     renamed.map_err(DiskError::wrap("move to", to))
 }
 
-fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+fn rename_in_two_steps(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
     let backup = TempDir::create_beside(to)?;
     // Creating the temporary directory has checked for links.
     let to = to.unchecked();
@@ -177,7 +177,7 @@ fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
 mod tests {
     use super::*;
 
-    type Replace = fn(&RootedPath, &RootedPath) -> Result<(), DiskError>;
+    type Replace = fn(&ConfinedPath, &ConfinedPath) -> Result<(), DiskError>;
 
     const REPLACEMENTS: [Replace; 3] = [
         |from, to| move_into_place(from, to, Durability::Synced),
@@ -185,7 +185,7 @@ mod tests {
         |from, to| remove_and_rename(from.unchecked(), to),
     ];
 
-    fn create_dir_with_file(path: &RootedPath, file: &str) {
+    fn create_dir_with_file(path: &ConfinedPath, file: &str) {
         let path = path.unchecked();
         fs::create_dir_all(path).unwrap();
         fs::write(path.join(file), "").unwrap();
@@ -205,8 +205,8 @@ mod tests {
     fn replaces_a_whole_directory() {
         for replace in REPLACEMENTS {
             let root = tempfile::tempdir().unwrap();
-            let from = RootedPath::new(root.path()).join("from");
-            let target = RootedPath::new(root.path()).join("target");
+            let from = ConfinedPath::new(root.path()).join("from");
+            let target = ConfinedPath::new(root.path()).join("target");
             create_dir_with_file(&target, "old");
             create_dir_with_file(&from, "new");
 
@@ -227,12 +227,12 @@ mod tests {
         let barrier = std::sync::Barrier::new(4);
         let rename_many = &|thread: usize| {
             let rename = |round: usize| {
-                let from = RootedPath::new(root.path()).join(format!("from-{thread}"));
+                let from = ConfinedPath::new(root.path()).join(format!("from-{thread}"));
                 create_dir_with_file(&from, "new");
                 barrier.wait();
                 move_into_place(
                     &from,
-                    &RootedPath::new(root.path()).join(format!("to-{round}")),
+                    &ConfinedPath::new(root.path()).join(format!("to-{round}")),
                     Durability::Synced,
                 )
                 .err()
@@ -252,14 +252,14 @@ mod tests {
     #[test]
     fn failed_replacement_leaves_the_old_directory() {
         let root = tempfile::tempdir().unwrap();
-        let target = RootedPath::new(root.path()).join("target");
+        let target = ConfinedPath::new(root.path()).join("target");
         create_dir_with_file(&target, "old");
 
-        rename_in_two_steps(RootedPath::new(root.path()).join("none").unchecked(), &target)
+        rename_in_two_steps(ConfinedPath::new(root.path()).join("none").unchecked(), &target)
             .unwrap_err();
         assert!(target.join("old").unchecked().is_file());
 
-        move_into_place(&RootedPath::new(root.path()).join("none"), &target, Durability::Synced)
+        move_into_place(&ConfinedPath::new(root.path()).join("none"), &target, Durability::Synced)
             .unwrap_err();
         assert!(target.join("old").unchecked().is_file());
     }
@@ -269,13 +269,13 @@ mod tests {
     fn replacing_a_symlink_keeps_its_target() {
         for replace in REPLACEMENTS {
             let root = tempfile::tempdir().unwrap();
-            let link = RootedPath::new(root.path()).join("link");
-            let outside = RootedPath::new(root.path()).join("outside");
+            let link = ConfinedPath::new(root.path()).join("link");
+            let outside = ConfinedPath::new(root.path()).join("outside");
             create_dir_with_file(&outside, "theirs");
-            create_dir_with_file(&RootedPath::new(root.path()).join("from"), "new");
+            create_dir_with_file(&ConfinedPath::new(root.path()).join("from"), "new");
             std::os::unix::fs::symlink(outside.unchecked(), link.unchecked()).unwrap();
 
-            replace(&RootedPath::new(root.path()).join("from"), &link).unwrap();
+            replace(&ConfinedPath::new(root.path()).join("from"), &link).unwrap();
 
             assert!(
                 link.unchecked().symlink_metadata().unwrap().is_dir()

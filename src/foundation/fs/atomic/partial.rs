@@ -15,7 +15,7 @@ use crate::fs::atomic::temp::TempFile;
 use crate::fs::atomic::temp_name::{PART_SUFFIX, TEMP_PREFIX};
 use crate::fs::error::DiskError;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::hash::Sha256Digest;
 
@@ -36,7 +36,7 @@ impl TempFile {
     /// is small or [`discard`](TempFile::discard) was called.
     ///
     /// Fails if a parent below the root is a symlink, or the file cannot be opened or created.
-    pub fn resume_beside(target: &RootedPath, digest: Sha256Digest) -> Result<Self, DiskError> {
+    pub fn resume_beside(target: &ConfinedPath, digest: Sha256Digest) -> Result<Self, DiskError> {
         match Self::try_resume_beside(target, digest)? {
             Some(file) => Ok(file),
             None => Self::create_beside(target),
@@ -48,7 +48,7 @@ impl TempFile {
     ///
     /// Fails if [`Self::resume_beside`] would.
     pub fn try_resume_beside(
-        target: &RootedPath,
+        target: &ConfinedPath,
         digest: Sha256Digest,
     ) -> Result<Option<Self>, DiskError> {
         target.create_parents()?;
@@ -138,7 +138,7 @@ mod tests {
     const DIGEST: Sha256Digest = Sha256Digest([7; 32]);
 
     fn open_partial(root: &tempfile::TempDir) -> TempFile {
-        TempFile::resume_beside(&RootedPath::new(root.path()).join("target"), DIGEST).unwrap()
+        TempFile::resume_beside(&ConfinedPath::new(root.path()).join("target"), DIGEST).unwrap()
     }
 
     fn count_entries(root: &tempfile::TempDir) -> usize {
@@ -157,10 +157,10 @@ mod tests {
         assert_eq!(fs::read(resumed.path()).unwrap(), large);
 
         resumed
-            .persist(&RootedPath::new(root.path()).join("target"), crate::fs::Durability::Synced)
+            .persist(&ConfinedPath::new(root.path()).join("target"), crate::fs::Durability::Synced)
             .unwrap();
         assert_eq!(
-            fs::read(RootedPath::new(root.path()).join("target").unchecked()).unwrap(),
+            fs::read(ConfinedPath::new(root.path()).join("target").unchecked()).unwrap(),
             large
         );
         assert_eq!(count_entries(&root), 1);
@@ -205,7 +205,7 @@ mod tests {
     #[test]
     fn partial_file_may_be_removed_concurrently() {
         let root = tempfile::tempdir().unwrap();
-        let target = RootedPath::new(root.path()).join("target");
+        let target = ConfinedPath::new(root.path()).join("target");
 
         let claim =
             || (0..2000).for_each(|_| drop(TempFile::try_resume_beside(&target, DIGEST).unwrap()));
@@ -218,7 +218,7 @@ mod tests {
     fn symlink_named_like_a_partial_file_is_not_followed() {
         let root = tempfile::tempdir().unwrap();
         let path = open_partial(&root).path().to_owned();
-        let other = RootedPath::new(root.path()).join("other");
+        let other = ConfinedPath::new(root.path()).join("other");
         fs::write(other.unchecked(), "precious").unwrap();
         std::os::unix::fs::symlink(other.unchecked(), &path).unwrap();
 

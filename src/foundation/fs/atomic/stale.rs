@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::fs::atomic::temp_name::{PART_SUFFIX, TEMP_PREFIX, TEMP_SUFFIX};
 use crate::fs::error::DiskError;
 use crate::fs::lock::file::FileLock;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::directory::{TempDir, remove_dir_all};
 use crate::fs::tree::list::file_names;
@@ -24,7 +24,7 @@ impl TempDir {
     ///
     /// Fails if `dir` or the new directory cannot be created. A failed cleanup is only logged.
     pub fn create_scratch_in(dir: &Path) -> Result<Self, DiskError> {
-        let dir = RootedPath::new(dir);
+        let dir = ConfinedPath::new(dir);
         if let Err(error) = remove_stale_temps(&dir) {
             tracing::info!("{error}");
         }
@@ -41,7 +41,7 @@ impl TempDir {
 /// continue them. Leftovers that cannot be removed are only logged.
 ///
 /// Fails if a parent below the root is a symlink, or `dir` is missing or cannot be listed.
-pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
+pub fn remove_stale_temps(dir: &ConfinedPath) -> Result<usize, DiskError> {
     dir.check_no_symlink_parents()?;
 
     let mut removed = 0;
@@ -68,7 +68,7 @@ pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
 ///
 /// Fails if a parent below the root is a symlink, or a directory cannot be listed. A missing `dir`
 /// is not an error.
-pub fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Result<(), DiskError> {
+pub fn remove_stale_temps_below(dir: &ConfinedPath, levels: usize) -> Result<(), DiskError> {
     if levels == 0 || !dir.unchecked().symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) {
         return Ok(());
     }
@@ -151,7 +151,7 @@ mod tests {
         backdate(&paths[0], PARTIAL_MAX_AGE / 2);
         backdate(&paths[1], 2 * PARTIAL_MAX_AGE);
 
-        assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 1);
+        assert_eq!(remove_stale_temps(&ConfinedPath::new(root.path())).unwrap(), 1);
         assert!(paths[0].exists() && !paths[1].exists());
     }
 
@@ -166,7 +166,7 @@ mod tests {
         fs::create_dir_all(path(".provender-dir.tmp/inner")).unwrap();
         fs::create_dir(path("below")).unwrap();
         fs::write(path("below/.provender-left.tmp"), "").unwrap();
-        let dir = RootedPath::new(root.path());
+        let dir = ConfinedPath::new(root.path());
 
         // Windows cannot lock a directory, so a new one counts as in use.
         assert_eq!(remove_stale_temps(&dir).unwrap(), if cfg!(windows) { 1 } else { 2 });
@@ -181,10 +181,10 @@ mod tests {
     #[test]
     fn leaves_temporaries_that_are_in_use() {
         let root = tempfile::tempdir().unwrap();
-        let file = TempFile::create_beside(&RootedPath::new(root.path()).join("file")).unwrap();
-        let dir = TempDir::create_beside(&RootedPath::new(root.path()).join("dir")).unwrap();
+        let file = TempFile::create_beside(&ConfinedPath::new(root.path()).join("file")).unwrap();
+        let dir = TempDir::create_beside(&ConfinedPath::new(root.path()).join("dir")).unwrap();
 
-        assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
+        assert_eq!(remove_stale_temps(&ConfinedPath::new(root.path())).unwrap(), 0);
         assert!(file.path().exists() && dir.path().unchecked().exists());
     }
 
@@ -192,14 +192,14 @@ mod tests {
     #[test]
     fn leaves_a_link_with_the_name_of_a_temporary() {
         let root = tempfile::tempdir().unwrap();
-        let link = RootedPath::new(root.path()).join(".provender-link.tmp");
+        let link = ConfinedPath::new(root.path()).join(".provender-link.tmp");
         std::os::unix::fs::symlink(
-            RootedPath::new(root.path()).join("none").unchecked(),
+            ConfinedPath::new(root.path()).join("none").unchecked(),
             link.unchecked(),
         )
         .unwrap();
 
-        assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
+        assert_eq!(remove_stale_temps(&ConfinedPath::new(root.path())).unwrap(), 0);
     }
 
     #[cfg(target_os = "linux")]
@@ -208,12 +208,12 @@ mod tests {
         use rustix::fs::{CWD, FileType, Mode, Timespec, Timestamps, mknodat, utimensat};
 
         let root = tempfile::tempdir().unwrap();
-        let pipe = RootedPath::new(root.path()).join(".provender-pipe.tmp");
+        let pipe = ConfinedPath::new(root.path()).join(".provender-pipe.tmp");
         mknodat(CWD, pipe.unchecked(), FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
         let past = Timespec { tv_sec: 0, tv_nsec: 0 };
         let times = Timestamps { last_access: past, last_modification: past };
         utimensat(CWD, pipe.unchecked(), &times, rustix::fs::AtFlags::empty()).unwrap();
 
-        assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
+        assert_eq!(remove_stale_temps(&ConfinedPath::new(root.path())).unwrap(), 0);
     }
 }

@@ -13,7 +13,7 @@ use crate::fs::atomic::temp_name::temp_builder;
 use crate::fs::error::DiskError;
 use crate::fs::lock::file::InUseMarker;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::fs::system::types::ReadableBy;
 use crate::fs::tree::directory::TempDir;
@@ -36,7 +36,7 @@ impl TempFile {
     /// parents.
     ///
     /// Fails if a parent below the root is a symlink, or a parent or the file cannot be created.
-    pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_beside(target: &ConfinedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
 
         let file = Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::All)?;
@@ -48,7 +48,7 @@ impl TempFile {
     /// place.
     ///
     /// Fails if [`Self::create_beside`] would.
-    pub fn create_hidden_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_hidden_beside(target: &ConfinedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
 
         let dir = target.parent_dir();
@@ -60,7 +60,7 @@ impl TempFile {
     /// Creates an empty file next to `target` that only its owner can read (mode 0600).
     ///
     /// Fails if a parent below the root is a symlink, or the directory is missing or not writable.
-    pub fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_private_beside(target: &ConfinedPath) -> Result<Self, DiskError> {
         target.check_no_symlink_parents()?;
         Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::Owner)
     }
@@ -124,12 +124,12 @@ impl TempFile {
     ///
     /// Fails if the file cannot be synced or moved; the target is then unchanged. Syncing the
     /// directory can also fail, after the move.
-    pub fn persist(self, target: &RootedPath, durability: Durability) -> Result<(), DiskError> {
+    pub fn persist(self, target: &ConfinedPath, durability: Durability) -> Result<(), DiskError> {
         if durability == Durability::Synced {
             self.sync(target)?;
         }
 
-        move_into_place(&RootedPath::from_file(self.path()), target, durability)?;
+        move_into_place(&ConfinedPath::from_file(self.path()), target, durability)?;
         self.keep();
         Ok(())
     }
@@ -139,7 +139,7 @@ impl TempFile {
     /// links.
     ///
     /// Fails if [`Self::persist`] would.
-    pub fn persist_new(mut self, target: &RootedPath) -> Result<bool, DiskError> {
+    pub fn persist_new(mut self, target: &ConfinedPath) -> Result<bool, DiskError> {
         let path = target.unchecked();
         target.check_no_symlink_parents()?;
         self.sync(target)?;
@@ -160,7 +160,7 @@ impl TempFile {
         Ok(true)
     }
 
-    pub(crate) fn sync(&self, target: &RootedPath) -> Result<(), DiskError> {
+    pub(crate) fn sync(&self, target: &ConfinedPath) -> Result<(), DiskError> {
         sync_file(self.file()).map_err(DiskError::wrap("write", target.unchecked()))
     }
 
@@ -191,7 +191,7 @@ mod tests {
     #[test]
     fn persist_replaces_the_target_and_leaves_nothing_else() {
         let root = tempfile::tempdir().unwrap();
-        let target = RootedPath::new(root.path()).join("target");
+        let target = ConfinedPath::new(root.path()).join("target");
         std::fs::write(target.unchecked(), "old").unwrap();
 
         let mut temp = TempFile::create_beside(&target).unwrap();
@@ -221,14 +221,14 @@ mod tests {
     #[test]
     fn drop_removes_the_file() {
         let root = tempfile::tempdir().unwrap();
-        drop(TempFile::create_beside(&RootedPath::new(root.path()).join("target")).unwrap());
+        drop(TempFile::create_beside(&ConfinedPath::new(root.path()).join("target")).unwrap());
         assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 0);
     }
 
     #[test]
     fn names_the_missing_directory() {
         let root = tempfile::tempdir().unwrap();
-        let target = RootedPath::new(root.path()).join("none/target");
+        let target = ConfinedPath::new(root.path()).join("none/target");
         let error = TempFile::create_private_beside(&target).unwrap_err();
         assert_eq!(error.path, root.path().join("none"));
     }
@@ -236,7 +236,7 @@ mod tests {
     #[test]
     fn only_files_with_exact_names_are_temp_files() {
         let root = tempfile::tempdir().unwrap();
-        let target = RootedPath::new(root.path()).join("target");
+        let target = ConfinedPath::new(root.path()).join("target");
         assert!(is_temp_file(TempFile::create_beside(&target).unwrap().path()));
 
         for (name, is_temp) in [

@@ -8,7 +8,7 @@ use crate::fs::atomic::move_into_place::{Durability, sync_dir};
 use crate::fs::atomic::temp::TempFile;
 use crate::fs::error::DiskError;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 
 /// Replaces the file at `path` with one that contains `bytes`. An existing file keeps its mode, and
@@ -20,7 +20,7 @@ use crate::fs::system;
 /// Fails if a parent below the root is a symlink, or the new file cannot be written or renamed; the
 /// old file is then unchanged. Syncing the directory can also fail, after the rename.
 pub fn write_atomically(
-    path: &RootedPath,
+    path: &ConfinedPath,
     bytes: &[u8],
     durability: Durability,
 ) -> Result<(), DiskError> {
@@ -32,7 +32,7 @@ pub fn write_atomically(
 ///
 /// Fails if [`write_atomically`] would for one of the files. None is replaced until all are
 /// written, but a failed rename does not undo the earlier ones.
-pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
+pub fn write_all_atomically(files: &[(ConfinedPath, &[u8])]) -> Result<(), DiskError> {
     let written = files.iter().map(|(path, bytes)| Ok((write_beside(path, bytes)?, path)));
     let written: Vec<_> = written.collect::<Result<_, DiskError>>()?;
 
@@ -44,7 +44,7 @@ pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskErr
     dirs.into_iter().try_for_each(sync_dir)
 }
 
-fn write_beside(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskError> {
+fn write_beside(path: &ConfinedPath, bytes: &[u8]) -> Result<TempFile, DiskError> {
     let mut temp = TempFile::create_beside(path)?;
     if let Some(old) = existing_file(path) {
         system::copy_mode(&old, temp.file());
@@ -56,7 +56,7 @@ fn write_beside(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskError> 
 }
 
 /// The metadata of the regular file at `path`. Does not follow a symlink.
-fn existing_file(path: &RootedPath) -> Option<Metadata> {
+fn existing_file(path: &ConfinedPath) -> Option<Metadata> {
     path.unchecked().symlink_metadata().ok().filter(Metadata::is_file)
 }
 
@@ -65,7 +65,7 @@ fn existing_file(path: &RootedPath) -> Option<Metadata> {
 ///
 /// Fails if [`write_atomically`] would, or the directory is missing.
 pub fn write_atomically_private(
-    path: &RootedPath,
+    path: &ConfinedPath,
     bytes: &[u8],
     durability: Durability,
 ) -> Result<(), DiskError> {
@@ -85,7 +85,7 @@ mod tests {
     #[test]
     fn replaces_old_content() {
         let root = tempfile::tempdir().unwrap();
-        let path = RootedPath::new(root.path()).join("file");
+        let path = ConfinedPath::new(root.path()).join("file");
         write_atomically(&path, b"a longer old text", Durability::Synced).unwrap();
 
         write_atomically(&path, b"new", Durability::Synced).unwrap();
@@ -98,7 +98,7 @@ mod tests {
         use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 
         let root = tempfile::tempdir().unwrap();
-        let path = RootedPath::new(root.path()).join("file");
+        let path = ConfinedPath::new(root.path()).join("file");
         let attributes = || {
             let metadata = path.unchecked().metadata().unwrap();
             (metadata.uid(), metadata.gid(), metadata.mode() & 0o777)
@@ -124,18 +124,18 @@ mod tests {
 
         let root = tempfile::tempdir().unwrap();
         let mode = |path: &std::path::Path| path.metadata().unwrap().permissions().mode() & 0o777;
-        let public = RootedPath::new(root.path()).join("public");
-        let private = RootedPath::new(root.path()).join("private");
+        let public = ConfinedPath::new(root.path()).join("public");
+        let private = ConfinedPath::new(root.path()).join("private");
         // The umask of the machine applies, so compare with a file that the standard library
         // creates.
-        std::fs::write(RootedPath::new(root.path()).join("usual").unchecked(), "").unwrap();
+        std::fs::write(ConfinedPath::new(root.path()).join("usual").unchecked(), "").unwrap();
 
         write_atomically(&public, b"", Durability::Synced).unwrap();
         write_atomically_private(&private, b"", Durability::Synced).unwrap();
 
         assert_eq!(
             mode(public.unchecked()),
-            mode(RootedPath::new(root.path()).join("usual").unchecked()) & 0o644
+            mode(ConfinedPath::new(root.path()).join("usual").unchecked()) & 0o644
         );
         assert_eq!(mode(private.unchecked()), 0o600);
     }
@@ -144,8 +144,8 @@ mod tests {
     #[test]
     fn replaces_a_link_instead_of_following_it() {
         let root = tempfile::tempdir().unwrap();
-        let link = RootedPath::new(root.path()).join("link");
-        let other = RootedPath::new(root.path()).join("other");
+        let link = ConfinedPath::new(root.path()).join("link");
+        let other = ConfinedPath::new(root.path()).join("other");
         std::fs::write(other.unchecked(), "theirs").unwrap();
         std::os::unix::fs::symlink(other.unchecked(), link.unchecked()).unwrap();
 

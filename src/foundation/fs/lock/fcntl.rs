@@ -14,7 +14,7 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::fs::error::DiskError;
 use crate::fs::lock::file::{interpret_try_lock, open_lock_file};
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 
 /// The files that this process has locked or is about to lock.
@@ -36,7 +36,7 @@ impl FcntlLock {
     ///
     /// Fails if the file cannot be opened or created, or the system reports another error while
     /// locking it.
-    pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
+    pub fn try_exclusive(path: &ConfinedPath) -> Result<Option<Self>, DiskError> {
         let Some(claim) = PathClaim::try_new(path.unchecked()) else {
             return Ok(None);
         };
@@ -82,10 +82,10 @@ mod tests {
     #[test]
     fn second_lock_is_refused_until_the_first_is_dropped() {
         let root = tempfile::tempdir().unwrap();
-        let path = RootedPath::new(root.path()).join("lock");
+        let path = ConfinedPath::new(root.path()).join("lock");
 
         let lock = FcntlLock::try_exclusive(&path).unwrap().unwrap();
-        let alias = RootedPath::new(root.path()).join(".").join("lock");
+        let alias = ConfinedPath::new(root.path()).join(".").join("lock");
         assert!(FcntlLock::try_exclusive(&alias).unwrap().is_none());
 
         drop(lock);
@@ -96,7 +96,7 @@ mod tests {
     #[test]
     fn file_that_cannot_be_opened_is_reported_and_not_claimed() {
         let root = tempfile::tempdir().unwrap();
-        let path = RootedPath::new(root.path()).join("none/lock");
+        let path = ConfinedPath::new(root.path()).join("none/lock");
         for _ in 0..2 {
             assert_eq!(FcntlLock::try_exclusive(&path).unwrap_err().path, *path.unchecked());
         }
@@ -108,7 +108,7 @@ mod tests {
         use std::os::unix::fs::MetadataExt;
 
         let root = tempfile::tempdir().unwrap();
-        let path = RootedPath::new(root.path()).join("lock");
+        let path = ConfinedPath::new(root.path()).join("lock");
         let inode = || path.unchecked().metadata().unwrap().ino();
         let kinds = |inode: u64| -> Vec<String> {
             let locks = std::fs::read_to_string("/proc/locks").unwrap();

@@ -7,7 +7,7 @@ use std::{io, thread};
 
 use crate::diagnostic::UserDisplay;
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::task::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 
@@ -29,14 +29,14 @@ impl FileLock {
     ///
     /// Fails if `path` has a symlink below its root, the file cannot be opened or locked, or the
     /// wait is cancelled (`ErrorKind::Interrupted`).
-    pub fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
+    pub fn exclusive(path: &ConfinedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
         Self::acquire(open_lock_file(path)?, File::try_lock, path, on_wait)
     }
 
     /// Like [`FileLock::exclusive`], but other processes can hold a shared lock at the same time.
     ///
     /// Fails if [`FileLock::exclusive`] would.
-    pub fn shared(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
+    pub fn shared(path: &ConfinedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
         Self::acquire(open_lock_file(path)?, File::try_lock_shared, path, on_wait)
     }
 
@@ -46,7 +46,7 @@ impl FileLock {
     /// Fails if `path` has a symlink below its root, an existing file cannot be opened or locked,
     /// or the wait is cancelled.
     pub fn exclusive_read_only(
-        path: &RootedPath,
+        path: &ConfinedPath,
         on_wait: impl FnOnce(),
     ) -> Result<Self, DiskError> {
         match File::open(path.checked()?) {
@@ -59,7 +59,7 @@ impl FileLock {
     fn acquire(
         file: File,
         try_lock: fn(&File) -> Result<(), TryLockError>,
-        path: &RootedPath,
+        path: &ConfinedPath,
         on_wait: impl FnOnce(),
     ) -> Result<Self, DiskError> {
         let mut on_wait = Some(on_wait);
@@ -85,7 +85,7 @@ impl FileLock {
     /// Like [`FileLock::exclusive`], but returns `None` instead of waiting.
     ///
     /// Fails if `path` has a symlink below its root, or the file cannot be opened or locked.
-    pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
+    pub fn try_exclusive(path: &ConfinedPath) -> Result<Option<Self>, DiskError> {
         let file = open_lock_file(path)?;
         Ok(interpret_try_lock(file.try_lock(), path.unchecked())?
             .map(|is_locked| Self { _file: is_locked.then_some(file) }))
@@ -131,7 +131,7 @@ pub fn cancel_lock_waits() {
 static IS_CANCELLED: AtomicBool = AtomicBool::new(false);
 
 /// Opens a lock file and creates it if it is missing. Does not follow links.
-pub(crate) fn open_lock_file(path: &RootedPath) -> Result<File, DiskError> {
+pub(crate) fn open_lock_file(path: &ConfinedPath) -> Result<File, DiskError> {
     path.check_no_symlink_parents()?;
 
     let mut options = OpenOptions::new();
@@ -174,7 +174,7 @@ mod tests {
     #[test]
     fn second_lock_is_refused_until_the_first_is_dropped() {
         let root = tempfile::tempdir().unwrap();
-        let path = RootedPath::new(root.path()).join("lock");
+        let path = ConfinedPath::new(root.path()).join("lock");
 
         let lock = FileLock::exclusive(&path, || panic!("nobody else holds it")).unwrap();
         assert!(FileLock::try_exclusive(&path).unwrap().is_none());
@@ -186,7 +186,7 @@ mod tests {
     #[test]
     fn waiting_is_announced_and_ends_with_the_other_lock() {
         let root = tempfile::tempdir().unwrap();
-        let path = RootedPath::new(root.path()).join("lock");
+        let path = ConfinedPath::new(root.path()).join("lock");
         let lock = FileLock::exclusive(&path, || ()).unwrap();
         let (sender, receiver) = mpsc::channel();
 

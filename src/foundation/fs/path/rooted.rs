@@ -3,7 +3,7 @@
 //! Repositories and mirrors may be untrusted, including the links in them: `.terraform/modules` may
 //! point to `~/.config`, and `archives/HOST` in a mirror to `~/.ssh`. Checking the text of a path
 //! is not enough, because links are on the disk. Everything that creates, replaces, deletes or
-//! locks files therefore takes a [`RootedPath`]. It knows which part the user specified, and
+//! locks files therefore takes a [`ConfinedPath`]. It knows which part the user specified, and
 //! refuses links and `..` after that part.
 
 use std::ffi::OsStr;
@@ -21,20 +21,20 @@ use crate::fs::system;
 ///
 /// It does not convert to a [`Path`] implicitly, so that no call skips the check by accident.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RootedPath {
+pub struct ConfinedPath {
     root: PathBuf,
     path: PathBuf,
     /// See [`Self::inheriting_access`].
     inherits_access: bool,
 }
 
-impl UserDisplay for RootedPath {
+impl UserDisplay for ConfinedPath {
     fn user_display(&self) -> UserPath<'_> {
         self.path.user_display()
     }
 }
 
-impl RootedPath {
+impl ConfinedPath {
     /// Creates a path from a directory that the user specified or this program owns.
     pub fn new(root: impl Into<PathBuf>) -> Self {
         let root = root.into();
@@ -280,7 +280,7 @@ mod tests {
     #[test]
     fn parent_directories_are_created_but_not_the_file() {
         let dir = tempfile::tempdir().unwrap();
-        let root = RootedPath::new(dir.path().join("root/."));
+        let root = ConfinedPath::new(dir.path().join("root/."));
         let file = root.join("a/b/file");
         file.check_no_symlink_parents().unwrap();
 
@@ -295,7 +295,7 @@ mod tests {
     #[test]
     fn paths_that_escape_the_root_are_refused() {
         let dir = tempfile::tempdir().unwrap();
-        let root = RootedPath::new(dir.path().join("root"));
+        let root = ConfinedPath::new(dir.path().join("root"));
         for relative in ["..", "../x", "a/../../x", "a/.."] {
             assert!(root.join(relative).check_no_symlink_parents().is_err(), "{relative}");
             assert!(root.join(relative).create_parents().is_err(), "{relative}");
@@ -313,7 +313,7 @@ mod tests {
         let outside = tempfile::tempdir().unwrap();
         symlink(outside.path(), dir.path().join("link")).unwrap();
         symlink("nowhere", dir.path().join("broken")).unwrap();
-        let root = RootedPath::new(dir.path());
+        let root = ConfinedPath::new(dir.path());
 
         for relative in ["link/file", "link/sub/file", "broken/file"] {
             let path = root.join(relative);
@@ -336,8 +336,8 @@ mod tests {
         // The link itself may be replaced, and links in the root's own path are the user's.
         root.join("link").check_no_symlink_parents().unwrap();
         // Links above a root are the user's own.
-        RootedPath::new(root.unchecked().join("link/below")).check_no_symlink_parents().unwrap();
-        RootedPath::new(dir.path().join("link")).join("a/b").create_all().unwrap();
+        ConfinedPath::new(root.unchecked().join("link/below")).check_no_symlink_parents().unwrap();
+        ConfinedPath::new(dir.path().join("link")).join("a/b").create_all().unwrap();
         assert!(outside.path().join("a/b").is_dir());
     }
 }

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 
 /// Whether the file at `path` has an executable bit. Follows links. Always true on systems without
@@ -19,7 +19,7 @@ pub fn is_executable(path: &Path) -> Result<bool, DiskError> {
 /// Makes the file at `path` executable for everyone who can read it.
 ///
 /// Fails if the path has a symlink below its root, or the mode cannot be changed.
-pub fn make_executable(path: &RootedPath) -> Result<(), DiskError> {
+pub fn make_executable(path: &ConfinedPath) -> Result<(), DiskError> {
     let path = path.checked()?;
     system::make_executable(path).map_err(DiskError::wrap("set the executable bit of", path))
 }
@@ -47,7 +47,7 @@ mod tests {
     #[test]
     fn executable_bits_follow_read_bits() {
         let root = tempfile::tempdir().unwrap();
-        let file = RootedPath::new(root.path()).join("plugin");
+        let file = ConfinedPath::new(root.path()).join("plugin");
         fs::write(file.unchecked(), "").unwrap();
 
         for (before, after) in [(0o644, 0o755), (0o600, 0o700), (0o640, 0o750)] {

@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::fs::atomic::move_into_place::sync_file;
 use crate::fs::atomic::temp::TempFile;
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 
 /// A disk counts as full if it cannot take this many bytes.
@@ -19,7 +19,7 @@ pub fn is_disk_full(dir: &Path) -> bool {
 }
 
 fn write_probe(dir: &Path) -> Result<(), DiskError> {
-    let mut probe = TempFile::create_beside(&RootedPath::new(dir).join("probe"))?;
+    let mut probe = TempFile::create_beside(&ConfinedPath::new(dir).join("probe"))?;
 
     let written = io::copy(&mut io::repeat(1).take(PROBE_LEN), &mut probe);
     written.and_then(|_| sync_file(probe.file())).map_err(DiskError::wrap("write to", dir))

@@ -2,7 +2,7 @@
 
 /// The numbers that identify a file and its state; 0 where the system has none.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Identity {
+pub(crate) struct FileIdentity {
     /// The number of the file on its file system.
     pub(crate) inode: u64,
     pub(crate) mode: u32,

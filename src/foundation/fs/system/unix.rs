@@ -10,7 +10,7 @@ use std::os::unix::fs::{
 };
 use std::path::{Path, PathBuf};
 
-use crate::fs::system::types::{Identity, ReadableBy};
+use crate::fs::system::types::{FileIdentity, ReadableBy};
 
 /// Sets the permissions of an existing file, without the special bits.
 pub(crate) fn change_mode(path: &Path, mode: u32) -> io::Result<()> {
@@ -140,9 +140,9 @@ pub(crate) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
 }
 
 /// The inode, the mode and the time of the last change.
-pub(crate) fn identity(metadata: &Metadata) -> Identity {
+pub(crate) fn identity(metadata: &Metadata) -> FileIdentity {
     let seconds = metadata.ctime().saturating_mul(1_000_000_000);
-    Identity {
+    FileIdentity {
         inode: metadata.ino(),
         mode: metadata.mode(),
         changed_ns: if metadata.nlink() > 1 {

@@ -18,7 +18,7 @@ use std::io;
 use std::os::windows::fs::{FileExt, MetadataExt, OpenOptionsExt, symlink_file};
 use std::path::{Component, Path, PathBuf, Prefix};
 
-use crate::fs::system::types::{Identity, ReadableBy};
+use crate::fs::system::types::{FileIdentity, ReadableBy};
 
 const FILE_SHARE_READ: u32 = 1;
 const FILE_SHARE_DELETE: u32 = 4;
@@ -133,8 +133,8 @@ pub(crate) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
 
 /// The standard library has no stable file index. The time of creation, in steps of 100 ns, tells
 /// files apart instead.
-pub(crate) fn identity(metadata: &Metadata) -> Identity {
-    Identity { inode: metadata.creation_time(), mode: 0, changed_ns: 0 }
+pub(crate) fn identity(metadata: &Metadata) -> FileIdentity {
+    FileIdentity { inode: metadata.creation_time(), mode: 0, changed_ns: 0 }
 }
 
 /// The standard library has no stable link count.

@@ -9,7 +9,7 @@ use crate::fs::copy::copy_file;
 use crate::fs::error::{
     DiskError, SymlinkInPathError, not_regular_file_error, unsupported_file_type_error,
 };
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::digest::{TreeDigest, TreeHasher};
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
@@ -41,13 +41,13 @@ impl fmt::Display for CopyMethod {
 pub struct CopyOptions {
     /// The methods to try, in this order. A method that fails is not tried for later files.
     methods: &'static [CopyMethod],
-    symlinks: Symlinks,
+    symlinks: SymlinkPolicy,
     /// Whether names that start with a dot are left out.
     skip_hidden: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Symlinks {
+enum SymlinkPolicy {
     Refuse,
     /// Links stay links, and directories keep their modes.
     Preserve,
@@ -58,31 +58,33 @@ enum Symlinks {
 impl CopyOptions {
     /// Independent files, which share blocks if the file system supports it. Refuses symlinks.
     pub const REFLINKED: Self =
-        Self::new(&[CopyMethod::Reflink, CopyMethod::Copy], Symlinks::Refuse);
+        Self::new(&[CopyMethod::Reflink, CopyMethod::Copy], SymlinkPolicy::Refuse);
 
     /// Hard links, for files of one owner that change together. Refuses symlinks.
-    pub const HARD_LINKED: Self = Self::new(&[CopyMethod::HardLink], Symlinks::Refuse);
+    pub const HARD_LINKED: Self = Self::new(&[CopyMethod::HardLink], SymlinkPolicy::Refuse);
 
     /// The cheapest method that works. Refuses symlinks.
-    pub const SHARED: Self =
-        Self::new(&[CopyMethod::Reflink, CopyMethod::HardLink, CopyMethod::Copy], Symlinks::Refuse);
+    pub const SHARED: Self = Self::new(
+        &[CopyMethod::Reflink, CopyMethod::HardLink, CopyMethod::Copy],
+        SymlinkPolicy::Refuse,
+    );
 
     /// Hard links, or copies on another file system. Refuses symlinks.
     pub const HARD_LINKED_OR_COPIED: Self =
-        Self::new(&[CopyMethod::HardLink, CopyMethod::Copy], Symlinks::Refuse);
+        Self::new(&[CopyMethod::HardLink, CopyMethod::Copy], SymlinkPolicy::Refuse);
 
     /// Plain copies. A symlink to a file becomes a file with the same content. It must not lead out
     /// of the tree, because it could lead to a secret (promise 5).
-    pub const RESOLVED: Self = Self::new(&[CopyMethod::Copy], Symlinks::Resolve);
+    pub const RESOLVED: Self = Self::new(&[CopyMethod::Copy], SymlinkPolicy::Resolve);
 
     /// A module's directory with its symlinks. The files are independent.
-    pub const WHOLE: Self = Self { symlinks: Symlinks::Preserve, ..Self::REFLINKED };
+    pub const WHOLE: Self = Self { symlinks: SymlinkPolicy::Preserve, ..Self::REFLINKED };
 
     /// A module's directory as the tools copy it for a second use (facts/modules 3.3): with
     /// symlinks, and without names that start with a dot. The files are independent.
     pub const VISIBLE: Self = Self { skip_hidden: true, ..Self::WHOLE };
 
-    const fn new(methods: &'static [CopyMethod], symlinks: Symlinks) -> Self {
+    const fn new(methods: &'static [CopyMethod], symlinks: SymlinkPolicy) -> Self {
         Self { methods, symlinks, skip_hidden: false }
     }
 }
@@ -95,14 +97,14 @@ impl CopyOptions {
 /// files.
 pub fn copy_tree(
     from: &Path,
-    to: &RootedPath,
+    to: &ConfinedPath,
     options: CopyOptions,
 ) -> Result<CopyMethod, DiskError> {
     let from = match options.symlinks {
-        Symlinks::Resolve => {
+        SymlinkPolicy::Resolve => {
             crate::fs::canonicalize(from).map_err(DiskError::wrap("access", from))?
         }
-        Symlinks::Refuse | Symlinks::Preserve => from.to_owned(),
+        SymlinkPolicy::Refuse | SymlinkPolicy::Preserve => from.to_owned(),
     };
 
     Copier { from: &from, options, hasher: None }.run(to)
@@ -112,8 +114,8 @@ pub fn copy_tree(
 /// of what was read.
 ///
 /// Fails if [`copy_tree()`] would, or the tree exceeds 8 GiB or 256 levels.
-pub fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeDigest, DiskError> {
-    let options = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Preserve);
+pub fn copy_tree_hashed(from: &Path, to: &ConfinedPath) -> Result<TreeDigest, DiskError> {
+    let options = CopyOptions::new(&[CopyMethod::Copy], SymlinkPolicy::Preserve);
     let mut hasher = TreeHasher::new();
     Copier { from, options, hasher: Some(&mut hasher) }.run(to)?;
     Ok(hasher.finish())
@@ -127,7 +129,7 @@ struct Copier<'a> {
 }
 
 impl Copier<'_> {
-    fn run(mut self, to: &RootedPath) -> Result<CopyMethod, DiskError> {
+    fn run(mut self, to: &ConfinedPath) -> Result<CopyMethod, DiskError> {
         let to = to.checked()?;
         let limits = if self.hasher.is_some() { TreeHasher::LIMITS } else { WalkLimits::default() };
 
@@ -160,19 +162,19 @@ impl Copier<'_> {
         }
         if kind.is_dir() {
             let created = match self.options.symlinks {
-                Symlinks::Preserve => system::create_dir_like(&metadata(entry)?, to),
-                Symlinks::Refuse | Symlinks::Resolve => fs::create_dir(to),
+                SymlinkPolicy::Preserve => system::create_dir_like(&metadata(entry)?, to),
+                SymlinkPolicy::Refuse | SymlinkPolicy::Resolve => fs::create_dir(to),
             };
             return created.map_err(DiskError::wrap("create the directory", to));
         }
 
         let copy_error = DiskError::wrap("copy", from);
         match self.options.symlinks {
-            Symlinks::Preserve if kind.is_symlink() => copy_link(from, to),
-            Symlinks::Preserve => Err(copy_error(unsupported_file_type_error())),
-            Symlinks::Resolve => self
+            SymlinkPolicy::Preserve if kind.is_symlink() => copy_link(from, to),
+            SymlinkPolicy::Preserve => Err(copy_error(unsupported_file_type_error())),
+            SymlinkPolicy::Resolve => self
                 .copy_regular_file(&resolve_file_within(self.from, from).map_err(copy_error)?, to),
-            Symlinks::Refuse => Err(copy_error(not_regular_file_error())),
+            SymlinkPolicy::Refuse => Err(copy_error(not_regular_file_error())),
         }
     }
 
@@ -233,13 +235,15 @@ mod tests {
         fs::write(from.join("d/file"), "bytes").unwrap();
         fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(EXECUTABLE)).unwrap();
 
-        let plain = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Refuse);
+        let plain = CopyOptions::new(&[CopyMethod::Copy], SymlinkPolicy::Refuse);
         for options in [CopyOptions::REFLINKED, CopyOptions::HARD_LINKED, plain] {
             let to_dir = tempfile::tempdir().unwrap();
             let to = to_dir.path();
 
             assert!(
-                options.methods.contains(&copy_tree(from, &RootedPath::new(to), options).unwrap())
+                options
+                    .methods
+                    .contains(&copy_tree(from, &ConfinedPath::new(to), options).unwrap())
             );
             assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes", "{options:?}");
             assert_eq!(to.join("d/file").metadata().unwrap().mode() & 0o777, EXECUTABLE);
@@ -247,7 +251,7 @@ mod tests {
 
             symlink("d/file", to.join("link")).unwrap();
             let again = tempfile::tempdir().unwrap();
-            assert!(copy_tree(to, &RootedPath::new(again.path()), options).is_err());
+            assert!(copy_tree(to, &ConfinedPath::new(again.path()), options).is_err());
         }
     }
 
@@ -261,7 +265,7 @@ mod tests {
         symlink("d/file", from.join("link")).unwrap();
         fs::create_dir(&to).unwrap();
 
-        copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
+        copy_tree(&from, &ConfinedPath::new(&to), CopyOptions::RESOLVED).unwrap();
 
         assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
         assert!(!to.join("link").is_symlink() && to.join("link").is_file());
@@ -271,7 +275,7 @@ mod tests {
             symlink(target, from.join("link")).unwrap();
             let again = tempfile::tempdir().unwrap();
             assert!(
-                copy_tree(&from, &RootedPath::new(again.path()), CopyOptions::RESOLVED).is_err(),
+                copy_tree(&from, &ConfinedPath::new(again.path()), CopyOptions::RESOLVED).is_err(),
                 "{target}"
             );
         }
@@ -287,7 +291,7 @@ mod tests {
         fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(EXECUTABLE)).unwrap();
         fs::create_dir(&to).unwrap();
 
-        copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
+        copy_tree(&from, &ConfinedPath::new(&to), CopyOptions::RESOLVED).unwrap();
 
         let copy = to.join("d/file").metadata().unwrap();
         assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
@@ -309,7 +313,7 @@ mod tests {
         symlink("d/x.sh", from.join("l")).unwrap();
         symlink("/nowhere", from.join("broken")).unwrap();
 
-        copy_tree(&from, &RootedPath::new(&to), CopyOptions::VISIBLE).unwrap();
+        copy_tree(&from, &ConfinedPath::new(&to), CopyOptions::VISIBLE).unwrap();
 
         let mut names: Vec<String> = crate::fs::tree::list::file_names(&to).unwrap();
         names.sort();
@@ -324,7 +328,7 @@ mod tests {
         let [from, root, outside] = [(); 3].map(|()| tempfile::tempdir().unwrap());
         fs::write(from.path().join("file"), "").unwrap();
         symlink(outside.path(), root.path().join("link")).unwrap();
-        let to = RootedPath::new(root.path()).join("link");
+        let to = ConfinedPath::new(root.path()).join("link");
 
         copy_tree(from.path(), &to, CopyOptions::REFLINKED).unwrap_err();
         assert_eq!(fs::read_dir(outside.path()).unwrap().count(), 0);
@@ -339,7 +343,7 @@ mod tests {
         }
         fs::write(from.join("file"), "good").unwrap();
 
-        copy_tree(&from, &RootedPath::new(&to), CopyOptions::REFLINKED).unwrap();
+        copy_tree(&from, &ConfinedPath::new(&to), CopyOptions::REFLINKED).unwrap();
         fs::write(to.join("file"), "evil").unwrap();
         assert_eq!(fs::read(from.join("file")).unwrap(), b"good");
     }

@@ -130,7 +130,7 @@ impl TreeHasher {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::fs::path::rooted::RootedPath;
+    use crate::fs::path::rooted::ConfinedPath;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     fn create_tree(root: &Path) {
@@ -150,7 +150,7 @@ mod tests {
         fs::create_dir(&to).unwrap();
 
         let content =
-            crate::fs::tree::copy::copy_tree_hashed(&from, &RootedPath::new(&to)).unwrap();
+            crate::fs::tree::copy::copy_tree_hashed(&from, &ConfinedPath::new(&to)).unwrap();
 
         assert_eq!(content.bytes, 4);
         assert_eq!(hash_tree(&from).unwrap(), content);

@@ -10,13 +10,13 @@ use crate::fs::atomic::temp_name::temp_builder;
 use crate::fs::error::DiskError;
 use crate::fs::lock::file::{FileLock, InUseMarker};
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 
 /// Creates `path` and its missing parents.
 ///
 /// Fails if `path` has a symlink below its root, or a directory cannot be created.
-pub fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
+pub fn create_dir_all(path: &ConfinedPath) -> Result<(), DiskError> {
     path.create_all()
 }
 
@@ -25,7 +25,7 @@ pub fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
 /// Succeeds if the path does not exist.
 ///
 /// Fails if a parent below the root is a symlink, or an entry cannot be removed.
-pub fn remove_dir_all(path: &RootedPath) -> Result<(), DiskError> {
+pub fn remove_dir_all(path: &ConfinedPath) -> Result<(), DiskError> {
     path.check_no_symlink_parents()?;
     remove_all(path.unchecked())
 }
@@ -55,7 +55,7 @@ fn remove(path: &Path) -> io::Result<()> {
 /// place.
 #[derive(Debug)]
 pub struct TempDir {
-    path: RootedPath,
+    path: ConfinedPath,
     inner: tempfile::TempDir,
     /// Prevents other processes from treating the directory as a leftover. Has no file where
     /// directories cannot be locked.
@@ -66,7 +66,7 @@ impl TempDir {
     /// Creates an empty directory next to `target`. Creates missing parents.
     ///
     /// Fails if a parent below the root is a symlink, or a directory cannot be created.
-    pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_beside(target: &ConfinedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
         Self::create(&temp_builder(), parent_or_current_dir(target.unchecked()))
     }
@@ -74,7 +74,7 @@ impl TempDir {
     /// Creates an empty directory in `dir` that only its owner can access (mode 0700), for secrets.
     ///
     /// Fails if `dir` has a symlink below its root, or a directory cannot be created.
-    pub fn create_private_in(dir: &RootedPath) -> Result<Self, DiskError> {
+    pub fn create_private_in(dir: &ConfinedPath) -> Result<Self, DiskError> {
         create_dir_all(dir)?;
         let mut builder = temp_builder();
         system::set_private_dir_mode(&mut builder);
@@ -87,20 +87,20 @@ impl TempDir {
             let created = builder.tempdir_in(dir);
             let inner = created.map_err(DiskError::wrap("create a temporary directory in", dir))?;
             if let Some(lock) = lock_dir(inner.path(), &mut marker)? {
-                return Ok(Self { path: RootedPath::new(inner.path()), inner, _lock: lock });
+                return Ok(Self { path: ConfinedPath::new(inner.path()), inner, _lock: lock });
             }
         }
     }
 
     /// The path until the directory is moved into place.
-    pub fn path(&self) -> &RootedPath {
+    pub fn path(&self) -> &ConfinedPath {
         &self.path
     }
 
     /// Moves the directory to `target`, which it replaces. Nothing is synced.
     ///
     /// Fails if [`move_into_place()`] does. The temporary directory is then removed.
-    pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
+    pub fn persist(self, target: &ConfinedPath) -> Result<(), DiskError> {
         move_into_place(&self.path, target, Durability::Unsynced)?;
         self.keep();
         Ok(())
@@ -133,7 +133,7 @@ mod tests {
     #[test]
     fn persists_to_a_missing_target() {
         let root = tempfile::tempdir().unwrap();
-        let target = RootedPath::new(root.path()).join("target");
+        let target = ConfinedPath::new(root.path()).join("target");
         let temp = TempDir::create_beside(&target).unwrap();
         fs::write(temp.path().join("new").unchecked(), "").unwrap();
 
@@ -146,7 +146,7 @@ mod tests {
     #[test]
     fn removing_a_missing_path_succeeds() {
         let root = tempfile::tempdir().unwrap();
-        remove_dir_all(&RootedPath::new(root.path()).join("none")).unwrap();
+        remove_dir_all(&ConfinedPath::new(root.path()).join("none")).unwrap();
     }
 
     #[cfg(unix)]
@@ -155,7 +155,7 @@ mod tests {
         use std::os::unix::fs::PermissionsExt;
 
         let root = tempfile::tempdir().unwrap();
-        let private = TempDir::create_private_in(&RootedPath::new(root.path())).unwrap();
+        let private = TempDir::create_private_in(&ConfinedPath::new(root.path())).unwrap();
         let mode = private.path().unchecked().metadata().unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o700);
     }
@@ -164,8 +164,8 @@ mod tests {
     #[test]
     fn removing_a_symlink_keeps_its_target() {
         let root = tempfile::tempdir().unwrap();
-        let link = RootedPath::new(root.path()).join("link");
-        let outside = RootedPath::new(root.path()).join("outside");
+        let link = ConfinedPath::new(root.path()).join("link");
+        let outside = ConfinedPath::new(root.path()).join("outside");
         create_dir_all(&outside.join("theirs")).unwrap();
         std::os::unix::fs::symlink(outside.unchecked(), link.unchecked()).unwrap();
 

@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::fs::error::{DiskError, not_regular_file_error};
 use crate::fs::path::resolved::to_slash_string;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
-use crate::fs::system::types::Identity;
+use crate::fs::system::types::FileIdentity;
 use crate::fs::tree::walk::{WalkLimits, walk};
 use crate::hash::Sha256Digest;
 
@@ -93,7 +93,7 @@ impl FileFingerprint {
     fn from_entry_metadata(metadata: &Metadata) -> io::Result<Self> {
         let age = metadata.modified()?.duration_since(UNIX_EPOCH);
         let nanos = age.map_or(0, |age| age.as_nanos());
-        let Identity { inode, mode, changed_ns } = system::identity(metadata);
+        let FileIdentity { inode, mode, changed_ns } = system::identity(metadata);
 
         Ok(Self {
             size: metadata.len(),
@@ -194,7 +194,7 @@ pub fn wait_for_clock_tick() {
 ///
 /// Fails if [`backdate_files`] or [`fingerprint_files`] does.
 pub fn backdate_and_fingerprint(
-    dir: &RootedPath,
+    dir: &ConfinedPath,
 ) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
     backdate_files(dir)?;
     fingerprint_files(dir.unchecked())
@@ -204,7 +204,7 @@ pub fn backdate_and_fingerprint(
 /// fingerprint. Files whose time cannot be set keep it.
 ///
 /// Fails if `dir` has a symlink below its root, or the tree cannot be listed.
-pub fn backdate_files(dir: &RootedPath) -> Result<(), DiskError> {
+pub fn backdate_files(dir: &ConfinedPath) -> Result<(), DiskError> {
     let dir = dir.checked()?;
 
     // Zip files store only even seconds.
@@ -226,7 +226,7 @@ pub fn backdate_files(dir: &RootedPath) -> Result<(), DiskError> {
 ///
 /// Fails if `dir` has a symlink below its root, or a file cannot be listed or changed.
 pub fn restore_fingerprints(
-    dir: &RootedPath,
+    dir: &ConfinedPath,
     files: &BTreeMap<String, PortableFingerprint>,
 ) -> Result<(), DiskError> {
     for entry in walk(dir.checked()?, WalkLimits::default()) {
@@ -248,7 +248,7 @@ pub fn restore_fingerprints(
 
 /// Sets the modification time of the empty file at `path` to now. Creates the file if it is missing.
 /// A failure is only logged: the file may be read-only.
-pub fn touch(path: &RootedPath) {
+pub fn touch(path: &ConfinedPath) {
     let touch = |path: &Path| {
         let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
         // Only the owner may set a time, but truncation updates it for any writer.
@@ -295,14 +295,14 @@ mod tests {
         fs::create_dir(root.path().join("d")).unwrap();
         fs::write(&path, "old").unwrap();
 
-        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
+        let before = backdate_and_fingerprint(&ConfinedPath::new(root.path())).unwrap();
         assert_eq!(before.keys().collect::<Vec<_>>(), ["d/file"]);
         assert_eq!(fingerprint_files(root.path()).unwrap(), before);
 
         fs::write(&path, "new").unwrap();
         assert_ne!(fingerprint_files(root.path()).unwrap(), before);
 
-        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
+        let before = backdate_and_fingerprint(&ConfinedPath::new(root.path())).unwrap();
         fs::write(root.path().join("more"), "").unwrap();
         assert_ne!(fingerprint_files(root.path()).unwrap(), before);
     }
@@ -314,7 +314,7 @@ mod tests {
         let path = |name: &str| root.path().join(name);
         fs::create_dir(path("d")).unwrap();
         fs::write(path("d/file"), "old").unwrap();
-        backdate_files(&RootedPath::new(root.path())).unwrap();
+        backdate_files(&ConfinedPath::new(root.path())).unwrap();
 
         let mut seen = BTreeSet::new();
         let mut is_new = || seen.insert(fingerprint_tree(root.path()).unwrap().to_string());
@@ -340,11 +340,11 @@ mod tests {
         fs::write(&path, "old").unwrap();
         fs::hard_link(&path, &link).unwrap();
 
-        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
+        let before = backdate_and_fingerprint(&ConfinedPath::new(root.path())).unwrap();
         fs::write(&link, "new").unwrap();
         assert_ne!(FileFingerprint::read(&path).unwrap(), before["file"]);
 
-        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
+        let before = backdate_and_fingerprint(&ConfinedPath::new(root.path())).unwrap();
         fs::set_permissions(&link, fs::Permissions::from_mode(0o755)).unwrap();
         assert_ne!(FileFingerprint::read(&path).unwrap(), before["file"]);
     }
@@ -355,7 +355,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("file");
         fs::write(&path, "old").unwrap();
-        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap()["file"];
+        let before = backdate_and_fingerprint(&ConfinedPath::new(root.path())).unwrap()["file"];
         let time = fs::metadata(&path).unwrap().modified().unwrap();
 
         let is_detected = || {

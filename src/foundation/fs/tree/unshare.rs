@@ -3,7 +3,7 @@
 use crate::fs::atomic::retry::rename;
 use crate::fs::copy::copy_file;
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::RootedPath;
+use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::directory::TempDir;
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
@@ -15,7 +15,7 @@ use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 ///
 /// Fails if the tree cannot be listed, the parent of `dir` is not writable, or a file cannot be
 /// copied or replaced.
-pub fn break_hard_links(dir: &RootedPath) -> Result<(), DiskError> {
+pub fn break_hard_links(dir: &ConfinedPath) -> Result<(), DiskError> {
     if !dir.exists_without_links() {
         return Ok(());
     }

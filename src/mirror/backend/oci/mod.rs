@@ -25,7 +25,7 @@ use tokio::sync::Mutex;
 
 use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_protocols::oci::{OciClient, OciMirrorLocation};
 
 use crate::backend::local::{TransferDir, stream_file};
@@ -201,7 +201,7 @@ impl MirrorWrite for OciBackend {
         Box::pin(async move { plan::publish(&self.packages(&catalog.id)?, catalog, plan).await })
     }
 
-    fn staging_path(&self, path: &MirrorPath) -> RootedPath {
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.scratch.staging_path(path)
     }
 

@@ -8,8 +8,7 @@ use provender_foundation::diagnostic::Diagnostic;
 
 use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{
-    PACKAGE_PREFIX, PUBLISHED, PublishedTags, package_tag, published_tags, version_tag,
-    version_tags,
+    PACKAGE_PREFIX, PUBLISHED, PushedTags, package_tag, published_tags, version_tag, version_tags,
 };
 use crate::catalog::{Catalog, ReservationState};
 use crate::layout::{MirrorPath, PackageFile};
@@ -20,7 +19,7 @@ pub(super) async fn plan(
     catalog: &Catalog,
     check: &IndexCheck,
 ) -> Result<MirrorPlan, Diagnostic> {
-    let mut planner = Planner { repository, catalog, check, tags: repository.tags().await? };
+    let mut planner = TagPlanner { repository, catalog, check, tags: repository.tags().await? };
     let mut plan = MirrorPlan::default();
 
     planner.compare_packages(&mut plan).await?;
@@ -51,7 +50,7 @@ fn tag_name(path: &MirrorPath) -> &str {
     path.as_str().rsplit('/').next().unwrap_or_default()
 }
 
-struct Planner<'a> {
+struct TagPlanner<'a> {
     repository: &'a Repository<'a>,
     catalog: &'a Catalog,
     check: &'a IndexCheck,
@@ -59,7 +58,7 @@ struct Planner<'a> {
     tags: BTreeSet<String>,
 }
 
-impl Planner<'_> {
+impl TagPlanner<'_> {
     async fn compare_packages(&mut self, plan: &mut MirrorPlan) -> Result<(), Diagnostic> {
         let repository = self.repository;
         let id = &self.catalog.id;
@@ -141,9 +140,9 @@ impl Planner<'_> {
 
     /// Reads the `published` tag. If it is missing or invalid, the result is empty, so that all tags
     /// are written again.
-    async fn read_published(&self) -> Result<PublishedTags, Diagnostic> {
+    async fn read_published(&self) -> Result<PushedTags, Diagnostic> {
         if !self.tags.contains(PUBLISHED) {
-            return Ok(PublishedTags::new());
+            return Ok(PushedTags::new());
         }
 
         let (bytes, _) = self.repository.read(PUBLISHED).await?.unzip();

@@ -13,17 +13,17 @@ use crate::plan::MirrorPlan;
 /// The tag of a package starts with this, so that it is not a version.
 pub(super) const PACKAGE_PREFIX: &str = "file_";
 pub(super) const CATALOG_PREFIX: &str = "catalog_";
-/// The tag of the [`PublishedTags`].
+/// The tag of the [`PushedTags`].
 pub(super) const PUBLISHED: &str = "published";
 /// The default tag of a module source.
 const LATEST: &str = "latest";
 
 /// The manifest digests that were last pushed for the [`version_tags`]. This document is written
 /// after the tags, so a run can finish the work of a killed run without reading each tag.
-pub(super) type PublishedTags = BTreeMap<String, Sha256Digest>;
+pub(super) type PushedTags = BTreeMap<String, Sha256Digest>;
 
 /// A tag that clients read.
-pub(super) struct PublishedTag {
+pub(super) struct ManifestTag {
     pub(super) entry: EntryId,
     pub(super) manifest: OciManifest,
     pub(super) digest: Sha256Digest,
@@ -63,7 +63,7 @@ pub(super) fn version_tag(entry: &Entry) -> Option<String> {
 
 /// The tags of the listed versions. A registry refuses references to missing blobs, so the manifests
 /// leave out the packages that `plan` reports as missing or damaged.
-pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<String, PublishedTag> {
+pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<String, ManifestTag> {
     let damaged = plan.damaged.iter().map(|(file, _)| file);
     let unusable: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|file| &file.path).collect();
 
@@ -73,7 +73,7 @@ pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<Str
 
         let manifest = version_manifest(&files, &tag)?;
         let digest = Sha256Digest::compute(&manifest.render());
-        Some((tag, PublishedTag { entry: entry.id(), manifest, digest }))
+        Some((tag, ManifestTag { entry: entry.id(), manifest, digest }))
     };
 
     let listed = catalog.entries().filter(|entry| entry.status.is_listed());
@@ -85,12 +85,12 @@ pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<Str
     tags
 }
 
-pub(super) fn published_tags(tags: &BTreeMap<String, PublishedTag>) -> PublishedTags {
+pub(super) fn published_tags(tags: &BTreeMap<String, ManifestTag>) -> PushedTags {
     tags.iter().map(|(name, tag)| (name.clone(), tag.digest)).collect()
 }
 
 /// Prefers releases to pre-releases.
-fn newest_module(tags: &BTreeMap<String, PublishedTag>) -> Option<&EntryId> {
+fn newest_module(tags: &BTreeMap<String, ManifestTag>) -> Option<&EntryId> {
     let versions = tags.values().filter_map(|tag| match &tag.entry {
         EntryId::Module(version) => Some((version, &tag.entry)),
         EntryId::Provider(_) | EntryId::Source => None,

@@ -11,12 +11,12 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{WriteMode, pluralize};
 
 use crate::publish::id::{ReleaseAddress, check_own_host};
-use crate::publish::move_in::providers::{FormerProvider, confirm_keys};
+use crate::publish::move_in::providers::{SourceRegistryProvider, confirm_keys};
 use crate::publish::move_in::{
-    FormerKey, KeyConfirmation, Move, MoveRequest, MoveRun, MovedPackage,
+    KeyConfirmation, MigratedPackage, Migration, MigrationRequest, MigrationRun, SourceRegistryKey,
 };
-use crate::wanted::{Matches, warn_if_only_providers};
-use crate::{Excuse, MatchCount, MirrorContext, Remainder};
+use crate::wanted::{PatternMatches, warn_if_only_providers};
+use crate::{MatchCount, MirrorContext, OmissionReason, OmittedPackages};
 
 /// If the target fails for this many packages in a row, the rest of their namespace is not tried.
 /// A token may still publish to other namespaces.
@@ -24,7 +24,7 @@ const MAX_TARGET_FAILURES: usize = 5;
 
 /// What `publish --from` has moved of the matches of a pattern, or would move.
 #[derive(Debug, Default, Serialize)]
-pub struct MovedMatches {
+pub struct MigratedMatches {
     /// The pattern of the new addresses.
     pub address: String,
     /// The pattern in the former registry.
@@ -32,51 +32,51 @@ pub struct MovedMatches {
     pub dry_run: bool,
     pub matches: MatchCount,
     /// The matches of which a version was tried.
-    pub packages: Vec<MovedPackage>,
+    pub packages: Vec<MigratedPackage>,
     /// The new addresses of the matches that have not moved completely.
     pub failed: Vec<String>,
     /// What was skipped, by its former address.
-    #[serde(skip_serializing_if = "Remainder::is_empty")]
-    pub remainder: Remainder,
+    #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
+    pub remainder: OmittedPackages,
     #[serde(skip)]
     pub errors: Vec<Diagnostic>,
 }
 
 /// The results of a run so far.
 #[derive(Default)]
-struct Progress {
-    report: RefCell<MovedMatches>,
+struct MigrationProgress {
+    report: RefCell<MigratedMatches>,
     /// For how many packages in a row the target has failed, by namespace.
     target_failures: RefCell<BTreeMap<String, usize>>,
 }
 
-impl MovedMatches {
+impl MigratedMatches {
     /// The keys that have signed the providers.
-    pub fn keys(&self) -> Vec<FormerKey> {
+    pub fn keys(&self) -> Vec<SourceRegistryKey> {
         merge_keys(self.packages.iter().map(|moved| (moved.from.clone(), moved.keys.clone())))
     }
 }
 
 pub(super) async fn move_matches(
     context: &MirrorContext<'_>,
-    request: &MoveRequest<'_>,
-) -> Result<MovedMatches, Diagnostic> {
+    request: &MigrationRequest<'_>,
+) -> Result<MigratedMatches, Diagnostic> {
     let (to, from) = parse_patterns(request)?;
-    let run = MoveRun::open(context, request, from.host()).await?;
+    let run = MigrationRun::open(context, request, from.host()).await?;
 
-    let matches = Matches::from_former_registry(context, &run.clients, &from, &to).await;
+    let matches = PatternMatches::from_former_registry(context, &run.clients, &from, &to).await;
     let providers = matches.providers.into_iter().map(ReleaseAddress::Provider);
     let modules = matches.modules.into_iter().map(ReleaseAddress::Module);
     let plan = |former| plan_move(&run, request, &former);
     let moves: Vec<_> = providers.chain(modules).map(plan).collect::<Result<_, _>>()?;
 
-    let progress = Progress::default();
+    let progress = MigrationProgress::default();
     Box::pin(progress.move_providers(&moves, request.keys, run.jobs)).await?;
     Box::pin(progress.move_modules(&moves, run.jobs)).await;
 
     let mut remainder = run.remainder.take();
-    remainder.excuse_addresses(&matches.blocked, Excuse::Blocked);
-    remainder.excuse_addresses(&matches.built_in, Excuse::BuiltIn);
+    remainder.excuse_addresses(&matches.blocked, OmissionReason::Blocked);
+    remainder.excuse_addresses(&matches.built_in, OmissionReason::BuiltIn);
     let ruled_out = matches.blocked.len() + matches.built_in.len();
 
     let mut report = progress.report.into_inner();
@@ -92,7 +92,7 @@ pub(super) async fn move_matches(
     }
 
     let dry_run = request.mode == WriteMode::DryRun;
-    Ok(MovedMatches {
+    Ok(MigratedMatches {
         address: to.to_string(),
         from: from.to_string(),
         dry_run,
@@ -103,7 +103,7 @@ pub(super) async fn move_matches(
 
 /// The new pattern and the former one.
 fn parse_patterns(
-    request: &MoveRequest<'_>,
+    request: &MigrationRequest<'_>,
 ) -> Result<(PackagePattern, PackagePattern), Diagnostic> {
     let new = request.address_without_version();
     let former = request.former_text();
@@ -127,10 +127,10 @@ fn parse_patterns(
 
 /// The new address has the literal parts of the new pattern, and the others of `former`.
 fn plan_move<'a>(
-    run: &'a MoveRun<'a>,
-    request: &MoveRequest<'_>,
+    run: &'a MigrationRun<'a>,
+    request: &MigrationRequest<'_>,
     former: &ReleaseAddress,
-) -> Result<Move<'a>, Diagnostic> {
+) -> Result<Migration<'a>, Diagnostic> {
     let from = former.to_string();
     let pattern = request.address_without_version();
 
@@ -142,15 +142,15 @@ fn plan_move<'a>(
     }
 
     let address = parts.join("/") + &request.address[pattern.len()..];
-    let addresses = MoveRequest { address: &address, from: &from, ..*request }.addresses()?;
-    Ok(Move { is_matched: true, ..Move::new(run, addresses) })
+    let addresses = MigrationRequest { address: &address, from: &from, ..*request }.addresses()?;
+    Ok(Migration { is_matched: true, ..Migration::new(run, addresses) })
 }
 
-impl Progress {
+impl MigrationProgress {
     /// Asks once for the keys of all providers, before anything is published.
     async fn move_providers(
         &self,
-        moves: &[Move<'_>],
+        moves: &[Migration<'_>],
         confirmation: KeyConfirmation<'_>,
         jobs: usize,
     ) -> Result<(), Diagnostic> {
@@ -172,8 +172,8 @@ impl Progress {
     /// `None` for a module, and for a provider that has failed.
     async fn read_provider<'m, 'a>(
         &self,
-        package: &'m Move<'a>,
-    ) -> Option<(&'m Move<'a>, FormerProvider)> {
+        package: &'m Migration<'a>,
+    ) -> Option<(&'m Migration<'a>, SourceRegistryProvider)> {
         let ReleaseAddress::Provider(addr) = &package.from else { return None };
 
         match package.read_provider(addr).await {
@@ -185,7 +185,7 @@ impl Progress {
         }
     }
 
-    async fn move_modules(&self, moves: &[Move<'_>], jobs: usize) {
+    async fn move_modules(&self, moves: &[Migration<'_>], jobs: usize) {
         let attempts = stream::iter(moves).for_each_concurrent(jobs, |package| async move {
             if let ReleaseAddress::Module(addr) = &package.from {
                 self.attempt(package, Box::pin(package.move_module(addr))).await;
@@ -197,8 +197,8 @@ impl Progress {
     /// Runs `work` and records its result, unless the target keeps failing.
     async fn attempt(
         &self,
-        package: &Move<'_>,
-        work: impl Future<Output = Result<MovedPackage, Diagnostic>>,
+        package: &Migration<'_>,
+        work: impl Future<Output = Result<MigratedPackage, Diagnostic>>,
     ) {
         let namespace = package.to.namespace();
         if self.target_failures.borrow().get(namespace) >= Some(&MAX_TARGET_FAILURES) {
@@ -216,7 +216,7 @@ impl Progress {
         *count = if package.is_stopped.get() { *count + 1 } else { 0 };
     }
 
-    fn record(&self, package: &Move<'_>, mut moved: MovedPackage) {
+    fn record(&self, package: &Migration<'_>, mut moved: MigratedPackage) {
         let mut report = self.report.borrow_mut();
         if moved.versions.is_empty() && moved.failed.is_empty() {
             report.matches.skipped += 1;
@@ -236,7 +236,7 @@ impl Progress {
         report.packages.push(moved);
     }
 
-    fn fail(&self, package: &Move<'_>, error: Option<Diagnostic>) {
+    fn fail(&self, package: &Migration<'_>, error: Option<Diagnostic>) {
         let mut report = self.report.borrow_mut();
         report.failed.push(package.to.to_string());
         report.errors.extend(error);
@@ -244,7 +244,9 @@ impl Progress {
 }
 
 /// Each key once, with the providers that it has signed.
-fn merge_keys(providers: impl Iterator<Item = (String, Vec<FormerKey>)>) -> Vec<FormerKey> {
+fn merge_keys(
+    providers: impl Iterator<Item = (String, Vec<SourceRegistryKey>)>,
+) -> Vec<SourceRegistryKey> {
     let mut by_fingerprint = BTreeMap::<_, Vec<String>>::new();
     for (address, keys) in providers {
         for key in keys {
@@ -252,6 +254,10 @@ fn merge_keys(providers: impl Iterator<Item = (String, Vec<FormerKey>)>) -> Vec<
         }
     }
 
-    let key = |(fingerprint, providers)| FormerKey { fingerprint, versions: Vec::new(), providers };
+    let key = |(fingerprint, providers)| SourceRegistryKey {
+        fingerprint,
+        versions: Vec::new(),
+        providers,
+    };
     by_fingerprint.into_iter().map(key).collect()
 }

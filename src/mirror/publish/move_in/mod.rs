@@ -7,7 +7,7 @@ mod matches;
 mod modules;
 mod providers;
 
-pub use matches::MovedMatches;
+pub use matches::MigratedMatches;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -32,16 +32,16 @@ use crate::catalog::ReleaseSource;
 use crate::publish::error::invalid;
 use crate::publish::id::ReleaseAddress;
 use crate::publish::release::LocalFiles;
-use crate::publish::target::Target;
+use crate::publish::target::PublishTarget;
 use crate::publish::{PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
-use crate::{Excuse, MirrorContext, PackageName, Remainder};
+use crate::{MirrorContext, OmissionReason, OmittedPackages, PackageName};
 
 /// Each version of a module waits on disk until it is stored.
 const MAX_JOBS: usize = 8;
 
 /// Which releases `publish --from` takes from a former registry, and their new address.
-pub struct MoveRequest<'a> {
+pub struct MigrationRequest<'a> {
     /// The new address, or a pattern. With `@VERSION`, only that version is published.
     pub address: &'a str,
     /// The host of the former registry, or the whole address or pattern there.
@@ -57,14 +57,14 @@ pub struct MoveRequest<'a> {
 pub enum KeyConfirmation<'a> {
     Given,
     /// Shows these keys to the user, and asks.
-    Ask(&'a dyn Fn(&[FormerKey]) -> BoxFuture<'static, bool>),
+    Ask(&'a dyn Fn(&[SourceRegistryKey]) -> BoxFuture<'static, bool>),
     /// There is no terminal, so the command fails unless the mirror has pinned all keys.
     Unavailable,
 }
 
 /// A key that has signed releases in the former registry.
 #[derive(Debug, Clone, Serialize)]
-pub struct FormerKey {
+pub struct SourceRegistryKey {
     /// In upper-case hex digits.
     pub fingerprint: String,
     /// Newest first.
@@ -75,7 +75,7 @@ pub struct FormerKey {
 }
 
 /// The fingerprint, and the providers or the range of versions.
-impl fmt::Display for FormerKey {
+impl fmt::Display for SourceRegistryKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{}`", self.fingerprint)?;
 
@@ -98,29 +98,29 @@ impl fmt::Display for FormerKey {
 /// What `publish --from` has moved, or would move.
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
-pub enum MoveReport {
-    Package(MovedPackage),
-    Matches(MovedMatches),
+pub enum MigrationReport {
+    Package(MigratedPackage),
+    Matches(MigratedMatches),
 }
 
 /// The versions of one module or provider that have moved, or would move, and those that failed.
 #[derive(Debug, Default, Serialize)]
-pub struct MovedPackage {
+pub struct MigratedPackage {
     pub address: String,
     /// The address in the former registry.
     pub from: String,
     pub dry_run: bool,
     /// Empty for a module.
-    pub keys: Vec<FormerKey>,
+    pub keys: Vec<SourceRegistryKey>,
     /// The versions that are own releases now, newest first.
-    pub versions: Vec<MovedVersion>,
+    pub versions: Vec<MigratedVersion>,
     /// The versions that are not, also if they were not tried.
     pub failed: Vec<String>,
     #[serde(skip)]
     pub errors: Vec<Diagnostic>,
 }
 
-impl MovedPackage {
+impl MigratedPackage {
     /// The number of `versions` that the destination did not have before.
     pub fn count_new(&self) -> usize {
         self.versions.iter().filter(|moved| moved.action != PublishAction::Kept).count()
@@ -129,35 +129,35 @@ impl MovedPackage {
 
 /// A version from the former registry, and what publishing did with it.
 #[derive(Debug, Serialize)]
-pub struct MovedVersion {
+pub struct MigratedVersion {
     pub version: String,
     pub action: PublishAction,
 }
 
 /// What the packages of a run share.
-struct MoveRun<'a> {
+struct MigrationRun<'a> {
     context: &'a RunContext<'a>,
     clients: Clients,
-    target: Target,
+    target: PublishTarget,
     jobs: usize,
     /// Limits the versions that are processed at once to `jobs`, for all packages together.
     permits: Semaphore,
-    /// [`Move::storing`] by folded name, so that two spellings cannot both be stored.
+    /// [`Migration::storing`] by folded name, so that two spellings cannot both be stored.
     locks: RefCell<BTreeMap<String, Rc<Mutex<()>>>>,
     /// What is skipped of the matches of a pattern.
-    remainder: RefCell<Remainder>,
+    remainder: RefCell<OmittedPackages>,
 }
 
 /// The parsed arguments for one package.
-struct MoveAddresses {
+struct MigrationAddresses {
     from: ReleaseAddress,
     to: ReleaseAddress,
     only: Option<String>,
 }
 
 /// The move of one module or provider.
-struct Move<'a> {
-    run: &'a MoveRun<'a>,
+struct Migration<'a> {
+    run: &'a MigrationRun<'a>,
     from: ReleaseAddress,
     to: ReleaseAddress,
     /// The only version to publish, in its normal form.
@@ -177,15 +177,17 @@ struct Move<'a> {
 /// cannot be listed, or a key is not accepted.
 pub async fn move_in(
     context: &MirrorContext<'_>,
-    request: &MoveRequest<'_>,
-) -> Result<MoveReport, Diagnostic> {
+    request: &MigrationRequest<'_>,
+) -> Result<MigrationReport, Diagnostic> {
     if PackagePattern::looks_like(request.address) || PackagePattern::looks_like(request.from) {
-        return Box::pin(matches::move_matches(context, request)).await.map(MoveReport::Matches);
+        return Box::pin(matches::move_matches(context, request))
+            .await
+            .map(MigrationReport::Matches);
     }
 
     let addresses = request.addresses()?;
-    let run = MoveRun::open(context, request, addresses.from.host()).await?;
-    let package = Move::new(&run, addresses);
+    let run = MigrationRun::open(context, request, addresses.from.host()).await?;
+    let package = Migration::new(&run, addresses);
 
     let moved = match &package.from {
         ReleaseAddress::Module(addr) => Box::pin(package.move_module(addr)).await?,
@@ -195,16 +197,16 @@ pub async fn move_in(
             Box::pin(package.move_provider(former)).await
         }
     };
-    Ok(MoveReport::Package(moved))
+    Ok(MigrationReport::Package(moved))
 }
 
-impl MoveRequest<'_> {
-    fn addresses(&self) -> Result<MoveAddresses, Diagnostic> {
+impl MigrationRequest<'_> {
+    fn addresses(&self) -> Result<MigrationAddresses, Diagnostic> {
         let release = self.address.contains('@').then(|| self.address.parse::<ReleaseId>());
         let only = release.transpose()?.map(|id| id.version());
 
         let to = ReleaseAddress::parse_own(self.address_without_version(), self.address)?;
-        Ok(MoveAddresses { from: former_address(self, &to)?, to, only })
+        Ok(MigrationAddresses { from: former_address(self, &to)?, to, only })
     }
 
     fn address_without_version(&self) -> &str {
@@ -220,10 +222,10 @@ impl MoveRequest<'_> {
     }
 }
 
-impl<'a> MoveRun<'a> {
+impl<'a> MigrationRun<'a> {
     async fn open(
         context: &'a MirrorContext<'a>,
-        request: &MoveRequest<'_>,
+        request: &MigrationRequest<'_>,
         former_host: &Hostname,
     ) -> Result<Self, Diagnostic> {
         // The settings of the new server would lead to itself.
@@ -235,7 +237,7 @@ impl<'a> MoveRun<'a> {
 
         let location =
             request.mirror.map(|text| MirrorLocation::parse(text, &context.dir)).transpose()?;
-        let target = Target::open(context, location.as_ref(), request.mode).await?;
+        let target = PublishTarget::open(context, location.as_ref(), request.mode).await?;
 
         let jobs = context.settings.jobs.min(MAX_JOBS);
         Ok(Self {
@@ -251,7 +253,7 @@ impl<'a> MoveRun<'a> {
 }
 
 fn former_address(
-    request: &MoveRequest<'_>,
+    request: &MigrationRequest<'_>,
     to: &ReleaseAddress,
 ) -> Result<ReleaseAddress, Diagnostic> {
     const HINT: &str = "pass the host of the former registry, or the whole address there";
@@ -284,15 +286,18 @@ fn former_address(
     Ok(from)
 }
 
-impl<'a> Move<'a> {
-    fn new(run: &'a MoveRun<'a>, MoveAddresses { from, to, only }: MoveAddresses) -> Self {
+impl<'a> Migration<'a> {
+    fn new(
+        run: &'a MigrationRun<'a>,
+        MigrationAddresses { from, to, only }: MigrationAddresses,
+    ) -> Self {
         let storing =
             Rc::clone(run.locks.borrow_mut().entry(to.catalog().folded_name()).or_default());
         Self { run, from, to, only, is_matched: false, storing, is_stopped: Cell::new(false) }
     }
 
     /// Leaves out a match, or one `version` of it, if there is an `excuse`. Returns whether it does.
-    fn skip(&self, version: Option<&String>, excuse: Option<Excuse>) -> bool {
+    fn skip(&self, version: Option<&String>, excuse: Option<OmissionReason>) -> bool {
         let Some(excuse) = excuse else { return false };
 
         if self.is_matched {
@@ -312,10 +317,10 @@ impl<'a> Move<'a> {
     fn select<V>(
         &self,
         mut versions: Vec<(String, V)>,
-        excuse: impl Fn(&V) -> Option<Excuse>,
+        excuse: impl Fn(&V) -> Option<OmissionReason>,
     ) -> Result<Vec<(String, V)>, Diagnostic> {
         versions.retain(|(name, _)| self.only.as_ref().is_none_or(|only| only == name));
-        if !versions.is_empty() || self.skip(None, Some(Excuse::NoRelease)) {
+        if !versions.is_empty() || self.skip(None, Some(OmissionReason::NoRelease)) {
             versions.retain(|(name, version)| !self.skip(Some(name), excuse(version)));
             return Ok(versions);
         }
@@ -333,7 +338,7 @@ impl<'a> Move<'a> {
         versions: &[(String, V)],
         jobs: usize,
         publish: impl AsyncFn(ReleaseId, &V) -> Result<Option<PublishAction>, Diagnostic>,
-    ) -> MovedPackage {
+    ) -> MigratedPackage {
         let attempt = async |(name, version): &(String, V)| {
             let _permit = self.run.permits.acquire().await;
             if self.is_stopped.get() {
@@ -347,17 +352,17 @@ impl<'a> Move<'a> {
         };
         let results: Vec<_> = stream::iter(versions).map(attempt).buffered(jobs).collect().await;
 
-        let mut report = MovedPackage {
+        let mut report = MigratedPackage {
             address: self.to.to_string(),
             from: self.from.to_string(),
-            dry_run: matches!(self.run.target, Target::Nowhere),
-            ..MovedPackage::default()
+            dry_run: matches!(self.run.target, PublishTarget::Nowhere),
+            ..MigratedPackage::default()
         };
         let mut untried = 0;
         for ((version, _), result) in versions.iter().zip(results) {
             let version = version.clone();
             match result {
-                Some(Ok(action)) => report.versions.push(MovedVersion { version, action }),
+                Some(Ok(action)) => report.versions.push(MigratedVersion { version, action }),
                 Some(Err(error)) => {
                     report.errors.push(self.version_error(&version, error));
                     report.failed.push(version);
@@ -383,13 +388,13 @@ impl<'a> Move<'a> {
     }
 
     /// Fails or skips the versions of the registry's list that no tool can select.
-    fn add_unparsable(&self, report: &mut MovedPackage, versions: &[String]) {
+    fn add_unparsable(&self, report: &mut MigratedPackage, versions: &[String]) {
         if self.only.is_some() {
             return;
         }
 
         for version in versions.iter().map(|text| sanitize_server_text(text)) {
-            if self.skip(Some(&version), Some(Excuse::NoRelease)) {
+            if self.skip(Some(&version), Some(OmissionReason::NoRelease)) {
                 continue;
             }
 

@@ -8,23 +8,28 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{self, TempDir};
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::ModuleVersion;
-use provender_packages::module::{ModuleFetchError, module_versions_error};
+use provender_packages::module::{ModuleDownloadError, module_versions_error};
 
-use crate::Excuse;
+use crate::OmissionReason;
 use crate::modules::fetch_release;
-use crate::publish::move_in::{Move, MovedPackage, unfit};
+use crate::publish::move_in::{MigratedPackage, Migration, unfit};
 use crate::publish::release::LocalFiles;
 use crate::publish::{PublishAction, ReleaseId};
 
-impl Move<'_> {
-    pub(super) async fn move_module(&self, addr: &ModuleAddr) -> Result<MovedPackage, Diagnostic> {
-        let offline = || module_versions_error(addr, ModuleFetchError::Offline.into());
+impl Migration<'_> {
+    pub(super) async fn move_module(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<MigratedPackage, Diagnostic> {
+        let offline = || module_versions_error(addr, ModuleDownloadError::Offline.into());
         let registry = self.run.clients.modules.registry.as_ref().ok_or_else(offline)?;
 
         let rules = &self.run.clients.modules.policy.rules;
         let listed = match registry.available_versions(addr).await {
-            Err(error) if self.skip(None, Excuse::from_module_error(&error, addr, rules)) => {
-                return Ok(MovedPackage::default());
+            Err(error)
+                if self.skip(None, OmissionReason::from_module_error(&error, addr, rules)) =>
+            {
+                return Ok(MigratedPackage::default());
             }
             listed => listed?,
         };
@@ -37,7 +42,7 @@ impl Move<'_> {
 
         let named = versions.into_iter().map(|version| (version.normalized().to_string(), version));
         let excuse = |version: &ModuleVersion| {
-            rules.check_module(addr, version).is_err().then_some(Excuse::Denied)
+            rules.check_module(addr, version).is_err().then_some(OmissionReason::Denied)
         };
         let versions = self.select(named.collect(), excuse)?;
 

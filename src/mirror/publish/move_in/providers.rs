@@ -9,7 +9,7 @@ use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
-use provender_foundation::fs::{RootedPath, TempDir, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempDir, TempFile};
 use provender_packages::provider::{
     PackageMeta, SkipReason, SourceError, UnpackMode, WorkerSlot, versions_error,
 };
@@ -19,12 +19,12 @@ use provender_protocols::registry::AvailableVersion;
 use crate::catalog::{PinnedKey, ReleaseSource};
 use crate::providers::pinned_key;
 use crate::publish::error::invalid;
-use crate::publish::move_in::{FormerKey, KeyConfirmation, Move, MovedPackage};
+use crate::publish::move_in::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
-use crate::publish::release::{LocalFiles, Manifest};
-use crate::publish::target::Target;
+use crate::publish::release::{LocalFiles, ReleaseManifest};
+use crate::publish::target::PublishTarget;
 use crate::publish::{PublishAction, ReleaseId};
-use crate::{Catalog, Entry, Excuse};
+use crate::{Catalog, Entry, OmissionReason};
 
 /// A version with its verified SHA256SUMS. Nothing of it is downloaded yet.
 struct SignedRelease {
@@ -35,28 +35,30 @@ struct SignedRelease {
     platforms: BTreeSet<Platform>,
 }
 
-type Described = Result<SignedRelease, Diagnostic>;
+type SignedReleaseResult = Result<SignedRelease, Diagnostic>;
 
 /// A provider whose keys are known. Nothing of it is downloaded yet.
-pub(super) struct FormerProvider {
+pub(super) struct SourceRegistryProvider {
     /// Newest first, because a server pins the first key that it gets.
-    releases: Vec<(String, Described)>,
+    releases: Vec<(String, SignedReleaseResult)>,
     unparsable: Vec<String>,
     /// What the target has of it.
     catalog: Arc<Catalog>,
 }
 
-impl Move<'_> {
+impl Migration<'_> {
     pub(super) async fn read_provider(
         &self,
         addr: &ProviderAddr,
-    ) -> Result<FormerProvider, Diagnostic> {
+    ) -> Result<SourceRegistryProvider, Diagnostic> {
         let source = &self.run.clients.source;
         let rules = &source.policy().rules;
         let listed = match source.available_versions(addr).await {
             Err(error)
-                if self
-                    .skip(None, SkipReason::from_error(&error, addr, rules).map(Excuse::from)) =>
+                if self.skip(
+                    None,
+                    SkipReason::from_error(&error, addr, rules).map(OmissionReason::from),
+                ) =>
             {
                 Arc::default()
             }
@@ -65,14 +67,14 @@ impl Move<'_> {
 
         let named = listed.versions.iter().rev().map(|entry| (entry.version.to_string(), entry));
         let excuse = |entry: &&AvailableVersion| match rules.check_provider(addr, &entry.version) {
-            Ok(()) => entry.is_unsupported().then_some(Excuse::Unrunnable),
-            Err(_) => Some(Excuse::Denied),
+            Ok(()) => entry.is_unsupported().then_some(OmissionReason::Unrunnable),
+            Err(_) => Some(OmissionReason::Denied),
         };
         let selected = self.select(named.collect(), excuse)?;
 
         let describe = async |(name, entry)| match self.describe(addr, entry).await {
             Err(SourceError::Unsupported(_))
-                if self.skip(Some(&name), Some(Excuse::Unrunnable)) =>
+                if self.skip(Some(&name), Some(OmissionReason::Unrunnable)) =>
             {
                 None
             }
@@ -81,7 +83,7 @@ impl Move<'_> {
         let releases: Vec<_> =
             stream::iter(selected).map(describe).buffered(self.run.jobs).collect().await;
 
-        Ok(FormerProvider {
+        Ok(SourceRegistryProvider {
             releases: releases.into_iter().flatten().collect(),
             unparsable: listed.unparsable.clone(),
             catalog: self.stored_catalog().await?,
@@ -89,14 +91,17 @@ impl Move<'_> {
     }
 
     /// The keys that the target has not pinned. A dry run needs no consent.
-    pub(super) fn unconfirmed_keys(&self, former: &FormerProvider) -> Vec<FormerKey> {
+    pub(super) fn unconfirmed_keys(
+        &self,
+        former: &SourceRegistryProvider,
+    ) -> Vec<SourceRegistryKey> {
         let mut keys = former_keys(&former.releases);
         match self.run.target {
-            Target::Nowhere => return Vec::new(),
-            Target::Server(_) if keys.len() > 1 => tracing::warn!(
+            PublishTarget::Nowhere => return Vec::new(),
+            PublishTarget::Server(_) if keys.len() > 1 => tracing::warn!(
                 "a server takes only one new key from a token; to add several, pass `--mirror LOCATION`"
             ),
-            Target::Server(_) | Target::Mirror(..) => {}
+            PublishTarget::Server(_) | PublishTarget::Mirror(..) => {}
         }
 
         let pinned = &former.catalog.keys;
@@ -105,24 +110,26 @@ impl Move<'_> {
     }
 
     /// The user must have confirmed its keys.
-    pub(super) async fn move_provider(&self, former: FormerProvider) -> MovedPackage {
-        let FormerProvider { releases, unparsable, catalog } = former;
+    pub(super) async fn move_provider(&self, former: SourceRegistryProvider) -> MigratedPackage {
+        let SourceRegistryProvider { releases, unparsable, catalog } = former;
 
-        let publish = async |id, release: &Described| match release {
+        let publish = async |id, release: &SignedReleaseResult| match release {
             Ok(release) => self.publish_provider(id, release, &catalog).await,
             Err(error) => Err(error.clone()),
         };
         let mut report = self.publish_all(&releases, 1, publish).await;
 
         self.add_unparsable(&mut report, &unparsable);
-        MovedPackage { keys: former_keys(&releases), ..report }
+        MigratedPackage { keys: former_keys(&releases), ..report }
     }
 
     /// Empty unless the target is a mirror.
     async fn stored_catalog(&self) -> Result<Arc<Catalog>, Diagnostic> {
         match &self.run.target {
-            Target::Mirror(mirror, _) => Ok(mirror.read(&self.to.catalog()).await?.catalog),
-            Target::Server(_) | Target::Nowhere => Ok(Arc::new(Catalog::new(self.to.catalog()))),
+            PublishTarget::Mirror(mirror, _) => Ok(mirror.read(&self.to.catalog()).await?.catalog),
+            PublishTarget::Server(_) | PublishTarget::Nowhere => {
+                Ok(Arc::new(Catalog::new(self.to.catalog())))
+            }
         }
     }
 
@@ -193,7 +200,7 @@ impl Move<'_> {
             downloads.buffered(self.run.context.settings.jobs).try_collect().await?;
 
         let files = LocalFiles {
-            manifest: Manifest::Provider(manifest),
+            manifest: ReleaseManifest::Provider(manifest),
             archives: downloads.iter().map(|file| PathBuf::from(file.path())).collect(),
             names: Vec::new(),
             left_out: BTreeMap::new(),
@@ -210,7 +217,7 @@ impl Move<'_> {
         catalog: &Catalog,
     ) -> Result<bool, Diagnostic> {
         let entry = catalog.get(&id.entry()).filter(|entry| Entry::is_published(entry));
-        let (Target::Mirror(mirror, _), Some(entry)) = (&self.run.target, entry) else {
+        let (PublishTarget::Mirror(mirror, _), Some(entry)) = (&self.run.target, entry) else {
             return Ok(false);
         };
 
@@ -229,7 +236,11 @@ impl Move<'_> {
         Ok(!packages.is_empty())
     }
 
-    async fn download(&self, meta: &PackageMeta, dir: &RootedPath) -> Result<TempFile, Diagnostic> {
+    async fn download(
+        &self,
+        meta: &PackageMeta,
+        dir: &ConfinedPath,
+    ) -> Result<TempFile, Diagnostic> {
         let target = dir.join(format!("{}.zip", meta.id.platform));
         let file = TempFile::create_beside(&target)?;
         let slot = WorkerSlot::acquire(&Arc::new(Semaphore::new(1))).await;
@@ -245,8 +256,8 @@ impl Move<'_> {
 }
 
 /// The keys in the order of their newest releases.
-fn former_keys(releases: &[(String, Described)]) -> Vec<FormerKey> {
-    let mut keys: Vec<FormerKey> = Vec::new();
+fn former_keys(releases: &[(String, SignedReleaseResult)]) -> Vec<SourceRegistryKey> {
+    let mut keys: Vec<SourceRegistryKey> = Vec::new();
     for (version, release) in releases {
         let Ok(SignedRelease { key: PinnedKey { fingerprint, .. }, .. }) = release else {
             continue;
@@ -254,7 +265,7 @@ fn former_keys(releases: &[(String, Described)]) -> Vec<FormerKey> {
 
         match keys.iter_mut().find(|key| key.fingerprint == *fingerprint) {
             Some(key) => key.versions.push(version.clone()),
-            None => keys.push(FormerKey {
+            None => keys.push(SourceRegistryKey {
                 fingerprint: fingerprint.clone(),
                 versions: vec![version.clone()],
                 providers: Vec::new(),
@@ -267,7 +278,7 @@ fn former_keys(releases: &[(String, Described)]) -> Vec<FormerKey> {
 
 /// Every key that the catalog gets may also sign later versions, so each needs consent (promise 3).
 pub(super) async fn confirm_keys(
-    new: &[FormerKey],
+    new: &[SourceRegistryKey],
     confirmation: KeyConfirmation<'_>,
 ) -> Result<(), Diagnostic> {
     if new.is_empty() {

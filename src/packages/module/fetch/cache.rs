@@ -15,7 +15,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, split_query};
 use provender_foundation::archive::{ModuleChecksum, check_hash_coverage};
 use provender_foundation::fs;
-use provender_foundation::fs::{FileLock, RootedPath};
+use provender_foundation::fs::{ConfinedPath, FileLock};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::run_blocking;
 use provender_protocols::git::{GitError, GitSource};
@@ -24,9 +24,9 @@ use provender_protocols::registry::SpecifiedModule;
 use crate::cache::{CacheError, ModuleCache, ModulePointer, PackageCache};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
-use crate::module::getter::ModuleFetcher;
+use crate::module::getter::ModuleDownloader;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
-use crate::module::lock::verify::{DownloadedModule, check_package};
+use crate::module::lock::verify::{UnverifiedModule, check_package};
 use crate::provider::tolerate_cache_error;
 
 /// The other process may be stopped, or wait for a password. A second download does no harm.
@@ -101,7 +101,7 @@ impl ModuleCacheClient {
         &self,
         ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
     ) -> Option<PackageIdentity> {
         let cache = self.for_job(job)?;
         let locked = job.locked_package()?;
@@ -120,7 +120,7 @@ impl ModuleCacheClient {
         &self,
         ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
     ) -> Option<PackageIdentity> {
         if !matches!(origin, ModulePackageSource::Mirrored(_) | ModulePackageSource::Cached { .. })
         {
@@ -141,8 +141,8 @@ impl ModuleCacheClient {
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        getter: &ModuleFetcher,
-        dest: &RootedPath,
+        getter: &ModuleDownloader,
+        dest: &ConfinedPath,
     ) -> Option<PackageIdentity> {
         let cache = self.cache.clone().filter(ModuleCache::is_trusted)?;
         let key = origin.cache_key(&resolved.package);
@@ -193,7 +193,7 @@ impl ModuleCacheClient {
 async fn restore(
     cache: &ModuleCache,
     pointer: ModulePointer,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
 ) -> Option<PackageIdentity> {
     let cache = cache.clone();
     let dest = dest.to_owned();
@@ -214,10 +214,10 @@ async fn restore_verified(
     cache: &ModuleCache,
     pointer: ModulePointer,
     locked: &LockedModule,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
 ) -> Option<PackageIdentity> {
     let identity = restore(cache, pointer, dest).await?;
-    let copy = DownloadedModule::new(identity, dest.unchecked().to_owned());
+    let copy = UnverifiedModule::new(identity, dest.unchecked().to_owned());
 
     let Err(error) = check_copy(cache, &copy, locked).await else {
         return Some(copy.identity);
@@ -230,7 +230,7 @@ async fn restore_verified(
 
 async fn check_copy(
     cache: &ModuleCache,
-    copy: &DownloadedModule,
+    copy: &UnverifiedModule,
     locked: &LockedModule,
 ) -> Result<(), ModuleInstallError> {
     if !cache.is_trusted() {
@@ -257,7 +257,7 @@ fn log_error(error: CacheError) {
 async fn current_identity(
     origin: &ModulePackageSource,
     latest: PackageIdentity,
-    getter: &ModuleFetcher,
+    getter: &ModuleDownloader,
 ) -> Option<PackageIdentity> {
     let is_offline = getter.http.is_none();
     let module = match origin {
@@ -284,7 +284,10 @@ async fn current_identity(
     }
 }
 
-async fn git_commit(module: &SpecifiedModule, getter: &ModuleFetcher) -> Option<PackageIdentity> {
+async fn git_commit(
+    module: &SpecifiedModule,
+    getter: &ModuleDownloader,
+) -> Option<PackageIdentity> {
     let commit = async {
         let source = GitSource::from_module(module)?;
         match source.commit() {

@@ -11,7 +11,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageDir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -22,25 +22,25 @@ use crate::module::fetch::cache::ModuleCacheClient;
 use crate::module::fetch::in_place::InPlacePackages;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
-use crate::module::getter::{FetchedModule, Subdir};
+use crate::module::getter::{ModuleDownload, Subdir};
 use crate::module::install::persist::{copy_package, persist_package};
 use crate::module::job::{ModulePackage, ResolvedModuleJob};
-use crate::module::lock::verify::{DownloadedModule, check_directory, check_package};
+use crate::module::lock::verify::{UnverifiedModule, check_directory, check_package};
 use crate::module::resolve::releases::{OfflineVersions, lookup_release, record_release};
 use crate::module::resolve::resolver::ModuleResolver;
 
 /// A copy of a package that this run has written.
 #[derive(Debug, Clone)]
 struct PackageCopy {
-    dir: RootedPath,
-    downloaded: DownloadedModule,
+    dir: ConfinedPath,
+    downloaded: UnverifiedModule,
     /// Whether this is the source's current package, rather than a locked one that may be older.
     is_current: bool,
 }
 
 /// A package that was just restored or downloaded.
 struct NewPackage {
-    fetched: FetchedModule,
+    fetched: ModuleDownload,
     /// See [`PackageCopy::is_current`].
     is_current: bool,
     /// The origin that has replaced a refused one. The package is remembered only under that
@@ -50,7 +50,7 @@ struct NewPackage {
 
 impl NewPackage {
     fn from_cache(identity: PackageIdentity) -> Self {
-        Self { fetched: FetchedModule::Files(identity), is_current: false, renewed: None }
+        Self { fetched: ModuleDownload::Files(identity), is_current: false, renewed: None }
     }
 }
 
@@ -59,7 +59,7 @@ type PackageCopies = Arc<Mutex<Vec<PackageCopy>>>;
 
 /// A package that was fetched to be read, and not yet compared with the module lock.
 pub struct FetchedModulePackage {
-    pub downloaded: DownloadedModule,
+    pub downloaded: UnverifiedModule,
     /// The module's directory in it, according to its call and the registry.
     pub subdir: Subdir,
 }
@@ -132,7 +132,7 @@ impl<'g> CachedModuleFetcher<'g> {
     pub(crate) async fn install(
         &self,
         resolved: &ResolvedModuleJob,
-        target: &RootedPath,
+        target: &ConfinedPath,
     ) -> Result<InstalledPackage, ModuleInstallError> {
         let locked = resolved.job.locked_package();
         let (origin, subdir) = self.locate(resolved).await?;
@@ -249,7 +249,7 @@ impl<'g> CachedModuleFetcher<'g> {
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         copies: &PackageCopies,
-        target: &RootedPath,
+        target: &ConfinedPath,
         required: Option<&LockedModule>,
     ) -> Result<PackageCopy, ModuleInstallError> {
         let mut copies = copies.lock().await;
@@ -277,8 +277,8 @@ impl<'g> CachedModuleFetcher<'g> {
             (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
         };
 
-        let downloaded = DownloadedModule::new(fetched.identity(), target.unchecked().to_owned());
-        if matches!(fetched, FetchedModule::Files(_)) {
+        let downloaded = UnverifiedModule::new(fetched.identity(), target.unchecked().to_owned());
+        if matches!(fetched, ModuleDownload::Files(_)) {
             run_blocking(move || check_installable(content.unchecked())).await?;
         }
         persist_package(fetched, staged, target, required).await?;
@@ -300,7 +300,7 @@ impl<'g> CachedModuleFetcher<'g> {
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        content: &RootedPath,
+        content: &ConfinedPath,
     ) -> Result<NewPackage, ModuleInstallError> {
         let is_from_mirror = matches!(
             &resolved.package,
@@ -357,8 +357,8 @@ impl<'g> CachedModuleFetcher<'g> {
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        content: &RootedPath,
-    ) -> Result<(FetchedModule, Option<ModulePackageSource>), ModuleInstallError> {
+        content: &ConfinedPath,
+    ) -> Result<(ModuleDownload, Option<ModulePackageSource>), ModuleInstallError> {
         let locked = resolved.job.locked_commit();
         let ModulePackage::Release(addr, version) = &resolved.package else {
             return Ok((self.resolver.fetch(origin, locked.as_ref(), content).await?, None));
@@ -379,7 +379,7 @@ impl<'g> CachedModuleFetcher<'g> {
 /// package. Prefers a copy beside `target`.
 fn find_copy(
     copies: &[PackageCopy],
-    target: &RootedPath,
+    target: &ConfinedPath,
     expected: Option<&PackageIdentity>,
 ) -> Option<PackageCopy> {
     let is_match = |copy: &&PackageCopy| match expected {

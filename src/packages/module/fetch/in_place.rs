@@ -20,10 +20,10 @@ use provender_foundation::task::{run_blocking, run_cpu_bound};
 use crate::cache::{ModuleCache, ModuleCacheKey, PackageCache};
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::job::ModulePackage;
-use crate::module::lock::verify::{DownloadedModule, check_package};
+use crate::module::lock::verify::{UnverifiedModule, check_package};
 
 /// A package once it has been looked up; `None` if it cannot be read in place.
-type PackageCell = Arc<OnceCell<Option<DownloadedModule>>>;
+type PackageCell = Arc<OnceCell<Option<UnverifiedModule>>>;
 
 /// The packages that a run reads in place. `cache gc` keeps them as long as this value exists.
 pub(crate) struct InPlacePackages {
@@ -44,7 +44,7 @@ impl InPlacePackages {
         origin: &ModulePackageSource,
         package: &ModulePackage,
         locked: &LockedModule,
-    ) -> Option<DownloadedModule> {
+    ) -> Option<UnverifiedModule> {
         // Files in an untrusted cache could change after they have been hashed.
         if !self.cache.is_trusted() {
             return None;
@@ -68,7 +68,7 @@ impl InPlacePackages {
         &self,
         key: ModuleCacheKey,
         identity: PackageIdentity,
-    ) -> Option<DownloadedModule> {
+    ) -> Option<UnverifiedModule> {
         // Without the read lock, `cache gc` could delete the files while they are in use.
         self.lock.get_or_init(|| self.lock_cache()).await.as_ref()?;
 
@@ -87,7 +87,7 @@ fn hash_cached(
     cache: &ModuleCache,
     key: ModuleCacheKey,
     identity: PackageIdentity,
-) -> Option<DownloadedModule> {
+) -> Option<UnverifiedModule> {
     let dir = fs::canonicalize(cache.use_in_place(&cache.find(key, &identity)?)).ok()?;
 
     // The module walk needs the path as text, and refuses modules below `.git`.
@@ -96,5 +96,5 @@ fn hash_cached(
     }
 
     let hashes = hash_installable(&dir).inspect_err(|error| tracing::info!("{error}")).ok()?;
-    Some(DownloadedModule::with_hashes(identity, dir, hashes))
+    Some(UnverifiedModule::with_hashes(identity, dir, hashes))
 }

@@ -9,13 +9,13 @@ use tokio::sync::OnceCell;
 
 use provender_configuration::{ModuleWalk, PACKAGE_PLACEHOLDER};
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 
 /// A temporary directory, which is created when it is first needed and exists as long as this
 /// value.
 pub struct ScratchDir {
-    parent: RootedPath,
+    parent: ConfinedPath,
     dir: OnceCell<TempDir>,
     /// The number of paths handed out.
     count: AtomicUsize,
@@ -26,12 +26,12 @@ pub struct ScratchDir {
 impl ScratchDir {
     /// Chooses `parent` as the location. Creates nothing yet.
     pub fn new(parent: &Path) -> Self {
-        let parent = RootedPath::new(parent);
+        let parent = ConfinedPath::new(parent);
         Self { parent, dir: OnceCell::new(), count: AtomicUsize::new(0), cached: Mutex::default() }
     }
 
     /// A new path for a package. The caller creates the directory.
-    pub async fn next_path(&self) -> Result<RootedPath, DiskError> {
+    pub async fn next_path(&self) -> Result<ConfinedPath, DiskError> {
         let parent = self.parent.clone();
         let make = || {
             run_blocking(move || {

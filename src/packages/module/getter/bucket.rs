@@ -16,7 +16,7 @@ use provender_foundation::archive::{
     ModuleArchiveError, ModuleLimits, ModuleWriter, digest_module,
 };
 use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_protocols::bucket::{
@@ -27,14 +27,14 @@ use provender_protocols::http::{AccessLevel, Client, SpecifiedBy, host_and_port}
 use provender_protocols::registry::SpecifiedModule;
 use provender_settings::{Environment, environment};
 
-use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::error::ModuleDownloadError;
 
 /// How many objects of a directory are fetched at once.
 const MAX_CONCURRENT_DOWNLOADS: usize = 16;
 
 /// The object or directory that a source names.
 #[derive(Debug)]
-pub(super) struct BucketGetter {
+pub(super) struct BucketModuleDownloader {
     reader: ObjectReader,
     /// The server, if requests are anonymous because this machine's credentials are not allowed
     /// for that server.
@@ -53,15 +53,15 @@ enum BucketCredentials {
     None,
 }
 
-impl BucketGetter {
+impl BucketModuleDownloader {
     /// Finds the bucket and the credentials for it. Makes no request.
     pub(super) async fn open(
         module: &SpecifiedModule,
         http: &Client,
         environment: &Environment,
-    ) -> Result<Self, ModuleFetchError> {
+    ) -> Result<Self, ModuleDownloadError> {
         let source = &module.module;
-        let url = Url::parse(source.url()).map_err(|_| ModuleFetchError::bad_url())?;
+        let url = Url::parse(source.url()).map_err(|_| ModuleDownloadError::bad_url())?;
         let address = ObjectAddress::parse(&source.getter(), &url)?;
 
         // All customers' buckets share the hosts of Amazon and Google, so allowing such a host
@@ -87,7 +87,11 @@ impl BucketGetter {
     }
 
     /// Writes the object to a file. Blocks while it writes.
-    pub(super) async fn download(&self, to: &File, max_size: u64) -> Result<(), ModuleFetchError> {
+    pub(super) async fn download(
+        &self,
+        to: &File,
+        max_size: u64,
+    ) -> Result<(), ModuleDownloadError> {
         self.reader.download(to, max_size).await.map_err(|error| self.map_error(error))
     }
 
@@ -95,9 +99,9 @@ impl BucketGetter {
     /// the `h1:` hash of the files, which stands in for an archive's digest.
     pub(super) async fn fetch_directory(
         &self,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
         limits: ModuleLimits,
-    ) -> Result<Sha256Digest, ModuleFetchError> {
+    ) -> Result<Sha256Digest, ModuleDownloadError> {
         let objects = self.reader.list(limits.entries).await;
         let objects = objects.map_err(|error| self.map_error(error))?;
         if objects.is_empty() {
@@ -127,7 +131,7 @@ impl BucketGetter {
     async fn download_object(
         &self,
         file: Result<(Option<File>, ListedObject), ModuleArchiveError>,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), ModuleDownloadError> {
         let (Some(file), object) = file? else {
             return Ok(());
         };
@@ -136,10 +140,10 @@ impl BucketGetter {
         result.map_err(|error| self.map_error(error))
     }
 
-    fn map_error(&self, error: DiskError) -> ModuleFetchError {
+    fn map_error(&self, error: DiskError) -> ModuleDownloadError {
         let is_denied = error.exit_code() == ExitCode::Authentication;
         match &self.unauthenticated_server {
-            Some(server) if is_denied => ModuleFetchError::credentials_not_allowed(server),
+            Some(server) if is_denied => ModuleDownloadError::credentials_not_allowed(server),
             Some(_) | None => error.into(),
         }
     }

@@ -16,7 +16,7 @@ use provender_protocols::oci::OciError;
 
 /// Why a module package cannot be fetched.
 #[derive(Debug, thiserror::Error)]
-pub enum ModuleFetchError {
+pub enum ModuleDownloadError {
     #[error("{}", GitError::Offline)]
     Offline,
     /// The package does not have exactly one directory that matches the subdirectory of the source.
@@ -31,7 +31,7 @@ pub enum ModuleFetchError {
     Other(#[from] Diagnostic),
 }
 
-impl Classify for ModuleFetchError {
+impl Classify for ModuleDownloadError {
     fn classify(&self) -> Classification {
         match self {
             Self::Offline => GitError::Offline.classify(),
@@ -41,19 +41,19 @@ impl Classify for ModuleFetchError {
     }
 }
 
-impl From<OutsidePackageError> for ModuleFetchError {
+impl From<OutsidePackageError> for ModuleDownloadError {
     fn from(error: OutsidePackageError) -> Self {
         Self::Subdir(Diagnostic::from_error(ExitCode::Verification, &error))
     }
 }
 
-impl From<ModuleArchiveError> for ModuleFetchError {
+impl From<ModuleArchiveError> for ModuleDownloadError {
     fn from(error: ModuleArchiveError) -> Self {
         Diagnostic::from(error).context("cannot unpack the package").into()
     }
 }
 
-impl From<GitError> for ModuleFetchError {
+impl From<GitError> for ModuleDownloadError {
     fn from(error: GitError) -> Self {
         match error {
             GitError::Offline => Self::Offline,
@@ -65,13 +65,13 @@ impl From<GitError> for ModuleFetchError {
     }
 }
 
-impl From<OciError> for ModuleFetchError {
+impl From<OciError> for ModuleDownloadError {
     fn from(error: OciError) -> Self {
         Self::Other(error.into())
     }
 }
 
-impl ModuleFetchError {
+impl ModuleDownloadError {
     /// Whether the package lacks the requested subdirectory, or that directory is outside it.
     pub(crate) fn is_subdir_error(&self) -> bool {
         matches!(self, Self::Subdir(_))

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::{Getter, PackageDir, RemoteModule, Tool};
 use provender_foundation::archive::{ModuleLimits, unpack_module};
 use provender_foundation::diagnostic::ExitCode;
-use provender_foundation::fs::{RootedPath, TempDir, TempFile, move_entries};
+use provender_foundation::fs::{ConfinedPath, TempDir, TempFile, move_entries};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::task::run_blocking;
 use provender_protocols::git::{GitClient, GitSource, LockedCommit};
@@ -22,10 +22,10 @@ use provender_protocols::oci::OciClient;
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 use provender_settings::Environment;
 
-use crate::module::getter::bucket::BucketGetter;
-use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::bucket::BucketModuleDownloader;
+use crate::module::getter::error::ModuleDownloadError;
 use crate::module::getter::file::LocalModule;
-use crate::module::getter::http::HttpGetter;
+use crate::module::getter::http::HttpModuleDownloader;
 use crate::module::getter::subdir::find_subdir;
 use crate::module::getter::{file, http, oci};
 
@@ -34,7 +34,7 @@ const MAX_REDIRECTS: usize = 10;
 
 /// Downloads the packages of remote module sources, without the cache.
 #[derive(Debug, Clone)]
-pub struct ModuleFetcher {
+pub struct ModuleDownloader {
     /// `None` with `--offline`.
     pub http: Option<Client>,
     /// `None` with `--offline`.
@@ -53,7 +53,7 @@ pub struct ModuleFetcher {
 
 /// The result of a fetch.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum FetchedModule {
+pub enum ModuleDownload {
     /// The package's files are in the destination directory. The value is its commit or archive
     /// digest.
     Files(PackageIdentity),
@@ -61,7 +61,7 @@ pub enum FetchedModule {
     Symlink(PathBuf),
 }
 
-impl FetchedModule {
+impl ModuleDownload {
     /// The commit or archive digest, or `PackageIdentity::Directory` for a local directory.
     pub fn identity(&self) -> PackageIdentity {
         match self {
@@ -71,7 +71,7 @@ impl FetchedModule {
     }
 }
 
-impl ModuleFetcher {
+impl ModuleDownloader {
     /// Fetches the whole package of `module` into the empty directory `dest`. If the source is a
     /// git branch, fetches the `locked` commit.
     ///
@@ -81,8 +81,8 @@ impl ModuleFetcher {
         &self,
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
-        dest: &RootedPath,
-    ) -> Result<FetchedModule, ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<ModuleDownload, ModuleDownloadError> {
         let mut module = module.without_subdir();
         let mut subdirs: Vec<PackageDir> = Vec::new();
         for _ in 0..=MAX_REDIRECTS {
@@ -97,7 +97,7 @@ impl ModuleFetcher {
             module = next.without_subdir();
         }
 
-        Err(ModuleFetchError::too_many_hops(MAX_REDIRECTS))
+        Err(ModuleDownloadError::too_many_hops(MAX_REDIRECTS))
     }
 
     /// The server's redirect for an http source that is not an archive; `None` for all other
@@ -105,7 +105,7 @@ impl ModuleFetcher {
     pub(crate) async fn resolve_redirect(
         &self,
         module: &SpecifiedModule,
-    ) -> Result<Option<SpecifiedModule>, ModuleFetchError> {
+    ) -> Result<Option<SpecifiedModule>, ModuleDownloadError> {
         let source = &module.module;
         if !source.getter().is_http() {
             return Ok(None);
@@ -120,8 +120,8 @@ impl ModuleFetcher {
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
         subdirs: &[PackageDir],
-        dest: &RootedPath,
-    ) -> Result<FetchedModule, ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<ModuleDownload, ModuleDownloadError> {
         if subdirs.is_empty() {
             return self.fetch_package(module, locked, dest).await;
         }
@@ -138,41 +138,41 @@ impl ModuleFetcher {
             for subdir in subdirs {
                 from = find_subdir(&from, &subdir)?.to_path(&from);
             }
-            move_entries(&RootedPath::new(&from), &dest).map_err(ModuleFetchError::from)
+            move_entries(&ConfinedPath::new(&from), &dest).map_err(ModuleDownloadError::from)
         })
         .await?;
 
-        Ok(FetchedModule::Files(identity))
+        Ok(ModuleDownload::Files(identity))
     }
 
     async fn fetch_package(
         &self,
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
-        dest: &RootedPath,
-    ) -> Result<FetchedModule, ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<ModuleDownload, ModuleDownloadError> {
         let source = &module.module;
         match source.getter() {
             Getter::Http | Getter::Https => {
                 let getter = self.http_getter(module.specified_by)?;
                 let digest = getter.fetch_and_unpack(source.url(), dest, self.tool).await?;
-                Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
+                Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
             Getter::S3 | Getter::Gcs => {
                 let getter = self.archive_getter(module).await?;
                 let digest = getter.fetch_objects(source.url(), dest, self.tool).await?;
-                Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
+                Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
             Getter::Oci => {
-                let registry = self.oci.as_ref().ok_or(ModuleFetchError::Offline)?;
+                let registry = self.oci.as_ref().ok_or(ModuleDownloadError::Offline)?;
                 let registry = registry.specified_by(module.specified_by);
                 let digest = oci::fetch(&registry, source.url(), dest, self.limits).await?;
-                Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
+                Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
             Getter::Git => {
                 let source = GitSource::from_module(module)?.with_locked(locked);
                 let commit = self.git.fetch_module(source, dest, self.limits).await?;
-                Ok(FetchedModule::Files(PackageIdentity::Commit(commit)))
+                Ok(ModuleDownload::Files(PackageIdentity::Commit(commit)))
             }
             Getter::File => self.fetch_local(source, dest).await,
             getter @ (Getter::Hg | Getter::Unknown(_)) => Err(unsupported_getter(&getter)),
@@ -182,15 +182,15 @@ impl ModuleFetcher {
     async fn fetch_local(
         &self,
         module: &RemoteModule,
-        dest: &RootedPath,
-    ) -> Result<FetchedModule, ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<ModuleDownload, ModuleDownloadError> {
         match file::resolve_file_url(module.url(), self.tool)? {
-            LocalModule::Directory(dir) => Ok(FetchedModule::Symlink(dir)),
+            LocalModule::Directory(dir) => Ok(ModuleDownload::Symlink(dir)),
             LocalModule::Archive(archive) => {
                 let dest = dest.to_owned();
                 let limits = self.limits;
                 let digest = run_blocking(move || file::unpack(&archive, &dest, limits)).await?;
-                Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
+                Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
         }
     }
@@ -199,8 +199,8 @@ impl ModuleFetcher {
     pub(crate) async fn fetch_direct(
         &self,
         archive: &DirectArchive,
-        dest: &RootedPath,
-    ) -> Result<PackageIdentity, ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<PackageIdentity, ModuleDownloadError> {
         let digest = self.http_getter(archive.specified_by)?.fetch_direct(archive, dest).await?;
         Ok(PackageIdentity::Archive(digest))
     }
@@ -213,8 +213,8 @@ impl ModuleFetcher {
     pub async fn fetch_archive(
         &self,
         module: &SpecifiedModule,
-        near: &RootedPath,
-    ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
+        near: &ConfinedPath,
+    ) -> Result<(TempFile, Sha256Digest), ModuleDownloadError> {
         let getter = self.archive_getter(module).await?;
         let url = module.module.url();
         getter.fetch_archive(url, near, self.tool).await
@@ -228,15 +228,18 @@ impl ModuleFetcher {
         &self,
         module: &RemoteModule,
         archive: &Path,
-        dest: &RootedPath,
-    ) -> Result<(), ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<(), ModuleDownloadError> {
         let format = http::archive_format(module.url(), self.tool)?;
         Ok(unpack_module(archive, format, dest, self.limits)?)
     }
 
-    fn http_getter(&self, specified_by: SpecifiedBy) -> Result<HttpGetter, ModuleFetchError> {
-        let http = self.http.as_ref().ok_or(ModuleFetchError::Offline)?;
-        Ok(HttpGetter {
+    fn http_getter(
+        &self,
+        specified_by: SpecifiedBy,
+    ) -> Result<HttpModuleDownloader, ModuleDownloadError> {
+        let http = self.http.as_ref().ok_or(ModuleDownloadError::Offline)?;
+        Ok(HttpModuleDownloader {
             http: http.with_specified_by(specified_by),
             retry: self.retry,
             limits: self.limits,
@@ -247,11 +250,11 @@ impl ModuleFetcher {
     async fn archive_getter(
         &self,
         module: &SpecifiedModule,
-    ) -> Result<HttpGetter, ModuleFetchError> {
+    ) -> Result<HttpModuleDownloader, ModuleDownloadError> {
         let mut getter = self.http_getter(module.specified_by)?;
         if matches!(module.module.getter(), Getter::S3 | Getter::Gcs) {
             getter.bucket =
-                Some(BucketGetter::open(module, &getter.http, &self.environment).await?);
+                Some(BucketModuleDownloader::open(module, &getter.http, &self.environment).await?);
         }
 
         Ok(getter)
@@ -264,7 +267,7 @@ pub fn is_archive(module: &RemoteModule, tool: Tool) -> bool {
 }
 
 /// The error for a getter that is not supported.
-fn unsupported_getter(getter: &Getter) -> ModuleFetchError {
+fn unsupported_getter(getter: &Getter) -> ModuleDownloadError {
     if *getter == Getter::Hg {
         let hint =
             "convert the repository to git, or install this module with `terraform` or `tofu`";

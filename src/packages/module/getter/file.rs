@@ -11,11 +11,11 @@ use provender_foundation::archive::{
 };
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::git::source_errors;
 
-use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::error::ModuleDownloadError;
 use crate::module::getter::http::{ArchiveFile, verify_checksum};
 
 #[derive(Debug)]
@@ -41,7 +41,7 @@ pub(crate) fn local_directory(source: &str, tool: Tool) -> Option<PathBuf> {
 }
 
 /// Finds the target of a `file:` URL.
-pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, ModuleFetchError> {
+pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, ModuleDownloadError> {
     let (address, query) = split_query(url);
     let path = address.split_once("://").map_or(address, |(_, path)| path);
     let pairs = query_pairs(query).unwrap_or_default();
@@ -62,15 +62,15 @@ pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, Mod
 
     let path = PathBuf::from(path);
     if !path.is_absolute() {
-        return Err(ModuleFetchError::no_local(&path));
+        return Err(ModuleDownloadError::no_local(&path));
     }
 
     match url_format {
         UrlFormat::Archive(format) => local_archive(&path, format, checksum),
-        UrlFormat::SingleFile => Err(ModuleFetchError::single_file()),
+        UrlFormat::SingleFile => Err(ModuleDownloadError::single_file()),
         UrlFormat::None if checksum.is_some() => Err(source_errors::checksum_of_directory().into()),
         UrlFormat::None if path.is_dir() => Ok(LocalModule::Directory(path)),
-        UrlFormat::None => Err(ModuleFetchError::no_local(&path)),
+        UrlFormat::None => Err(ModuleDownloadError::no_local(&path)),
     }
 }
 
@@ -78,9 +78,9 @@ fn local_archive(
     path: &Path,
     format: ModuleFormat,
     checksum: Option<ModuleChecksum>,
-) -> Result<LocalModule, ModuleFetchError> {
+) -> Result<LocalModule, ModuleDownloadError> {
     if !path.is_file() {
-        return Err(ModuleFetchError::no_local(path));
+        return Err(ModuleDownloadError::no_local(path));
     }
 
     let path = fs::real_path(path).map_err(DiskError::wrap("read", path))?;
@@ -91,9 +91,9 @@ fn local_archive(
 /// quote its content, and the checksum is only compared once the file has unpacked as an archive.
 pub(super) fn unpack(
     archive: &ArchiveFile,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
     limits: ModuleLimits,
-) -> Result<Sha256Digest, ModuleFetchError> {
+) -> Result<Sha256Digest, ModuleDownloadError> {
     let mut unpacked = unpack_module(&archive.path, archive.format, dest, limits);
     if let Err(ModuleArchiveError::Corrupt { source, .. }) = &mut unpacked {
         *source = ErrorKind::InvalidData.into();

@@ -17,19 +17,19 @@ use provender_foundation::archive::{
 };
 use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, DiskError, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
-use provender_foundation::task::{Waiting, run_blocking};
+use provender_foundation::task::{WaitGuard, run_blocking};
 use provender_protocols::git::source_errors;
 use provender_protocols::http::{
-    Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, Resource,
-    Response, RetryPolicy, SpecifiedBy, is_safe_reference,
+    Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy,
+    RequestedResource, Response, RetryPolicy, SpecifiedBy, is_safe_reference,
 };
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
-use crate::module::getter::bucket::BucketGetter;
-use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::bucket::BucketModuleDownloader;
+use crate::module::getter::error::ModuleDownloadError;
 
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
@@ -41,12 +41,12 @@ const MAX_CHECKSUM_FILE_SIZE: u64 = 1 << 20;
 const MAX_REDIRECTS: usize = 10;
 
 /// Downloads module packages from http(s) URLs, or from a bucket.
-pub(super) struct HttpGetter {
+pub(super) struct HttpModuleDownloader {
     pub(super) http: Client,
     pub(super) retry: RetryPolicy,
     pub(super) limits: ModuleLimits,
     /// Set if the package is in a bucket.
-    pub(super) bucket: Option<BucketGetter>,
+    pub(super) bucket: Option<BucketModuleDownloader>,
 }
 
 /// The parsed URL of a module source.
@@ -64,13 +64,13 @@ pub(super) struct ArchiveFile {
     pub(super) checksum: Option<ModuleChecksum>,
 }
 
-impl HttpGetter {
+impl HttpModuleDownloader {
     /// The location that the server returns, unless the URL is an archive.
     pub(super) async fn resolve_redirect(
         &self,
         url: &str,
         tool: Tool,
-    ) -> Result<Option<SpecifiedModule>, ModuleFetchError> {
+    ) -> Result<Option<SpecifiedModule>, ModuleDownloadError> {
         let source = SourceUrl::parse(url, tool)?;
         if source.is_archive()? {
             return Ok(None);
@@ -91,7 +91,7 @@ impl HttpGetter {
     }
 
     /// The location, and the URL that returned it after redirects.
-    async fn fetch_location(&self, url: &mut Url) -> Result<(String, Url), ModuleFetchError> {
+    async fn fetch_location(&self, url: &mut Url) -> Result<(String, Url), ModuleDownloadError> {
         let mut pairs = query_pairs(url.query().unwrap_or_default()).unwrap_or_default();
         pairs.retain(|(key, _)| key != "terraform-get");
         pairs.push(("terraform-get".to_owned(), "1".to_owned()));
@@ -106,8 +106,8 @@ impl HttpGetter {
         let response = self.http.get(&request).await.map_err(source_errors::request_failed)?;
 
         if self.needs_forbidden_credentials(&response.final_url, response.status) {
-            let error = ModuleFetchError::credentials_not_allowed(&response.final_url);
-            return Err(ModuleFetchError::from_status(response.status, error));
+            let error = ModuleDownloadError::credentials_not_allowed(&response.final_url);
+            return Err(ModuleDownloadError::from_status(response.status, error));
         }
         if !response.is_success() {
             return Err(status_error(&response));
@@ -129,9 +129,9 @@ impl HttpGetter {
     pub(super) async fn fetch_objects(
         &self,
         url: &str,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
         tool: Tool,
-    ) -> Result<Sha256Digest, ModuleFetchError> {
+    ) -> Result<Sha256Digest, ModuleDownloadError> {
         match &self.bucket {
             Some(bucket) if !SourceUrl::parse(url, tool)?.is_archive()? => {
                 bucket.fetch_directory(dest, self.limits).await
@@ -144,9 +144,9 @@ impl HttpGetter {
     pub(super) async fn fetch_and_unpack(
         &self,
         url: &str,
-        dest: &RootedPath,
+        dest: &ConfinedPath,
         tool: Tool,
-    ) -> Result<Sha256Digest, ModuleFetchError> {
+    ) -> Result<Sha256Digest, ModuleDownloadError> {
         let (source, format) = SourceUrl::parse_archive(url, tool)?;
         let checksum = self.expected_checksum(&source).await?;
         let (file, digest) = self.download(&source.url, None, dest).await?;
@@ -158,9 +158,9 @@ impl HttpGetter {
     pub(super) async fn fetch_archive(
         &self,
         url: &str,
-        near: &RootedPath,
+        near: &ConfinedPath,
         tool: Tool,
-    ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
+    ) -> Result<(TempFile, Sha256Digest), ModuleDownloadError> {
         let (source, _) = SourceUrl::parse_archive(url, tool)?;
         let checksum = self.expected_checksum(&source).await?;
         let (file, digest) = self.download(&source.url, None, near).await?;
@@ -175,7 +175,7 @@ impl HttpGetter {
     async fn expected_checksum(
         &self,
         source: &SourceUrl,
-    ) -> Result<Option<ModuleChecksum>, ModuleFetchError> {
+    ) -> Result<Option<ModuleChecksum>, ModuleDownloadError> {
         match &source.checksum {
             None => Ok(None),
             Some(ChecksumSource::Digest(checksum)) => Ok(Some(checksum.clone())),
@@ -190,8 +190,8 @@ impl HttpGetter {
     pub(super) async fn fetch_direct(
         &self,
         archive: &DirectArchive,
-        dest: &RootedPath,
-    ) -> Result<Sha256Digest, ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<Sha256Digest, ModuleDownloadError> {
         let bearer = archive.bearer.clone();
         let (file, digest) = self.download(&archive.url, bearer, dest).await?;
         let format = detect_format(file.path())?;
@@ -209,8 +209,8 @@ impl HttpGetter {
         &self,
         url: &Url,
         bearer: Option<Secret>,
-        dest: &RootedPath,
-    ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<(TempFile, Sha256Digest), ModuleDownloadError> {
         let file = TempFile::create_beside(dest)?;
         if let Some(bucket) = &self.bucket {
             bucket.download(file.file(), MAX_ARCHIVE_SIZE).await?;
@@ -232,18 +232,18 @@ impl HttpGetter {
         };
 
         let _waiting =
-            Waiting::new(format!("downloading from {}", url.host_str().unwrap_or_default()));
+            WaitGuard::new(format!("downloading from {}", url.host_str().unwrap_or_default()));
         let downloaded = self.http.download(&request, &file, &NoProgress).await;
         match downloaded {
             Ok(downloaded) => Ok((file, downloaded.digest)),
             Err(HttpError::UnexpectedStatus { status, .. })
                 if self.needs_forbidden_credentials(url, status) =>
             {
-                let error = ModuleFetchError::credentials_not_allowed(url);
-                Err(ModuleFetchError::from_status(status, error))
+                let error = ModuleDownloadError::credentials_not_allowed(url);
+                Err(ModuleDownloadError::from_status(status, error))
             }
             Err(error @ HttpError::UnexpectedStatus { status, .. }) => {
-                Err(ModuleFetchError::from_status(status, source_errors::request_failed(error)))
+                Err(ModuleDownloadError::from_status(status, source_errors::request_failed(error)))
             }
             Err(error) => Err(source_errors::request_failed(error).into()),
         }
@@ -254,8 +254,8 @@ impl HttpGetter {
         file: TempFile,
         format: ModuleFormat,
         checksum: Option<ModuleChecksum>,
-        dest: &RootedPath,
-    ) -> Result<(), ModuleFetchError> {
+        dest: &ConfinedPath,
+    ) -> Result<(), ModuleDownloadError> {
         let dest = dest.to_owned();
         let limits = self.limits;
 
@@ -274,7 +274,7 @@ impl HttpGetter {
         &self,
         url: &Url,
         checksum_file: &str,
-    ) -> Result<ModuleChecksum, ModuleFetchError> {
+    ) -> Result<ModuleChecksum, ModuleDownloadError> {
         let name = url.path().rsplit('/').next().unwrap_or_default();
         let no_checksum = || {
             let file = redact_and_truncate(checksum_file);
@@ -306,31 +306,31 @@ impl HttpGetter {
     }
 }
 
-fn status_error(response: &Response) -> ModuleFetchError {
+fn status_error(response: &Response) -> ModuleDownloadError {
     let url = RedactedUrl::new(&response.final_url);
     let mut error = source_errors::unexpected_status(&url, response.status)
         .with_request_failure(response.evidence.request_failure());
     if error.hints().is_empty() {
-        error = error.with_hints(response.evidence.hints(Resource::Package));
+        error = error.with_hints(response.evidence.hints(RequestedResource::Package));
     }
-    ModuleFetchError::from_status(response.status, error)
+    ModuleDownloadError::from_status(response.status, error)
 }
 
 impl SourceUrl {
     /// Parses the URL of an archive and determines its format.
-    fn parse_archive(text: &str, tool: Tool) -> Result<(Self, ModuleFormat), ModuleFetchError> {
+    fn parse_archive(text: &str, tool: Tool) -> Result<(Self, ModuleFormat), ModuleDownloadError> {
         let source = Self::parse(text, tool)?;
         match source.format {
             UrlFormat::Archive(format) => Ok((source, format)),
-            UrlFormat::SingleFile | UrlFormat::None => Err(ModuleFetchError::single_file()),
+            UrlFormat::SingleFile | UrlFormat::None => Err(ModuleDownloadError::single_file()),
         }
     }
 
     /// Whether the URL points to an archive, and not to a page or directory.
-    fn is_archive(&self) -> Result<bool, ModuleFetchError> {
+    fn is_archive(&self) -> Result<bool, ModuleDownloadError> {
         match (self.format, &self.checksum) {
             (UrlFormat::Archive(_), _) => Ok(true),
-            (UrlFormat::SingleFile, _) => Err(ModuleFetchError::single_file()),
+            (UrlFormat::SingleFile, _) => Err(ModuleDownloadError::single_file()),
             (UrlFormat::None, Some(_)) => Err(source_errors::checksum_of_directory().into()),
             (UrlFormat::None, None) => Ok(false),
         }
@@ -338,10 +338,10 @@ impl SourceUrl {
 
     /// Removes `archive`, `checksum` and `filename` from the query. The remaining keys are sorted
     /// and encoded again.
-    fn parse(text: &str, tool: Tool) -> Result<Self, ModuleFetchError> {
-        let mut url = Url::parse(text).map_err(|_| ModuleFetchError::bad_url())?;
-        let mut pairs =
-            query_pairs(url.query().unwrap_or_default()).ok_or_else(ModuleFetchError::bad_url)?;
+    fn parse(text: &str, tool: Tool) -> Result<Self, ModuleDownloadError> {
+        let mut url = Url::parse(text).map_err(|_| ModuleDownloadError::bad_url())?;
+        let mut pairs = query_pairs(url.query().unwrap_or_default())
+            .ok_or_else(ModuleDownloadError::bad_url)?;
 
         let mut take = |key: &str| {
             let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
@@ -366,8 +366,8 @@ impl SourceUrl {
 fn validate_redirect(
     url: &str,
     next: SpecifiedModule,
-) -> Result<SpecifiedModule, ModuleFetchError> {
-    let request_url = Url::parse(url).map_err(|_| ModuleFetchError::bad_url())?;
+) -> Result<SpecifiedModule, ModuleDownloadError> {
+    let request_url = Url::parse(url).map_err(|_| ModuleDownloadError::bad_url())?;
     match next.module.redirect_refusal_reason(|to| is_safe_reference(&request_url, to)) {
         Some(reason) => {
             Err(source_errors::refused_redirect(&next.module.redacted().to_string(), reason).into())
@@ -379,9 +379,9 @@ fn validate_redirect(
 /// Checks an archive, and unpacks it into the empty directory `dest`. Blocks.
 fn verify_and_unpack(
     archive: &ArchiveFile,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
     limits: ModuleLimits,
-) -> Result<(), ModuleFetchError> {
+) -> Result<(), ModuleDownloadError> {
     verify_checksum(&archive.path, archive.checksum.as_ref())?;
     unpack_module(&archive.path, archive.format, dest, limits)?;
     Ok(())
@@ -393,7 +393,7 @@ fn verify_and_unpack(
 pub fn verify_checksum(
     path: &Path,
     expected: Option<&ModuleChecksum>,
-) -> Result<(), ModuleFetchError> {
+) -> Result<(), ModuleDownloadError> {
     let Some(expected) = expected else {
         return Ok(());
     };
@@ -408,11 +408,11 @@ pub fn verify_checksum(
 }
 
 /// The format of the archive at `url`, according to its extension or query.
-pub(super) fn archive_format(url: &str, tool: Tool) -> Result<ModuleFormat, ModuleFetchError> {
+pub(super) fn archive_format(url: &str, tool: Tool) -> Result<ModuleFormat, ModuleDownloadError> {
     SourceUrl::parse_archive(url, tool).map(|(_, format)| format)
 }
 
-fn detect_format(path: &Path) -> Result<ModuleFormat, ModuleFetchError> {
+fn detect_format(path: &Path) -> Result<ModuleFormat, ModuleDownloadError> {
     let mut start = Vec::new();
     let file = File::open(path).map_err(DiskError::wrap("open", path))?;
     file.take(6).read_to_end(&mut start).map_err(DiskError::wrap("read", path))?;

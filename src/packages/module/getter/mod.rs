@@ -2,7 +2,7 @@
 //!
 //! `fetcher` selects one by the source's scheme or `GETTER::` prefix: `http`, `bucket` (`s3::` and
 //! `gcs::`), `oci`, `file`, or `provender_protocols::git`. A new getter is added to
-//! `ModuleFetcher::fetch_package`. `subdir` finds the module's directory in the package.
+//! `ModuleDownloader::fetch_package`. `subdir` finds the module's directory in the package.
 
 mod bucket;
 mod error;
@@ -13,8 +13,8 @@ mod http;
 mod oci;
 mod subdir;
 
-pub use error::ModuleFetchError;
-pub use fetcher::{FetchedModule, ModuleFetcher, is_archive};
+pub use error::ModuleDownloadError;
+pub use fetcher::{ModuleDownload, ModuleDownloader, is_archive};
 pub(crate) use file::local_directory;
 pub use http::verify_checksum;
 pub use subdir::{Subdir, find_subdir};

@@ -4,12 +4,12 @@
 use provender_foundation::address::{OciRepository, query_pairs, split_query};
 use provender_foundation::archive::{ModuleFormat, ModuleLimits, unpack_module};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
-use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_protocols::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
 
-use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::error::ModuleDownloadError;
 
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
@@ -25,9 +25,9 @@ enum Reference {
 pub(super) async fn fetch(
     registry: &OciClient,
     url: &str,
-    dest: &RootedPath,
+    dest: &ConfinedPath,
     limits: ModuleLimits,
-) -> Result<Sha256Digest, ModuleFetchError> {
+) -> Result<Sha256Digest, ModuleDownloadError> {
     let (repository, reference) = parse(url)?;
     let pulled = match &reference {
         Reference::Tag(tag) => registry.pull_manifest(&repository, tag).await?,

@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::task::run_blocking;
 
-use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::error::ModuleDownloadError;
 use crate::module::getter::glob::Glob;
 
 /// The maximum number of directories that match a part of a pattern. Links can multiply them with
@@ -44,7 +44,7 @@ impl Subdir {
     /// Finds the directory in the package in `root`, on the blocking pool.
     ///
     /// Fails like [`Self::find`].
-    pub async fn locate(self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
+    pub async fn locate(self, root: &Path) -> Result<PackageDir, ModuleDownloadError> {
         let (Self::Literal(dir) | Self::Pattern(dir)) = &self;
         if dir.is_root() {
             return Ok(PackageDir::root());
@@ -56,9 +56,9 @@ impl Subdir {
 
     /// Finds the directory in the package in `root`. Blocks.
     ///
-    /// Fails with [`ModuleFetchError::Subdir`] if no directory or more than one matches. Also fails
+    /// Fails with [`ModuleDownloadError::Subdir`] if no directory or more than one matches. Also fails
     /// if a symlink leads out of the package.
-    pub fn find(&self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
+    pub fn find(&self, root: &Path) -> Result<PackageDir, ModuleDownloadError> {
         match self {
             Self::Literal(dir) if dir.to_path(root).is_dir() => check_inside(root, dir.clone()),
             Self::Literal(dir) => Err(no_subdir(dir)),
@@ -67,19 +67,19 @@ impl Subdir {
     }
 }
 
-fn no_subdir(subdir: &PackageDir) -> ModuleFetchError {
+fn no_subdir(subdir: &PackageDir) -> ModuleDownloadError {
     let message = format!("the package has no directory `{subdir}`");
-    ModuleFetchError::Subdir(ExitCode::NotFound.error(message))
+    ModuleDownloadError::Subdir(ExitCode::NotFound.error(message))
 }
 
 /// Finds the only directory of the package in `root` that matches `pattern`. Blocks.
 ///
-/// Fails with [`ModuleFetchError::Subdir`] if no directory or more than one matches. Also fails if
+/// Fails with [`ModuleDownloadError::Subdir`] if no directory or more than one matches. Also fails if
 /// a symlink leads out of the package.
-pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, ModuleFetchError> {
+pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, ModuleDownloadError> {
     let ambiguous = |count| {
         let message = format!("the package has {count} directories that match `{pattern}`");
-        ModuleFetchError::Subdir(ExitCode::NotFound.error(message))
+        ModuleDownloadError::Subdir(ExitCode::NotFound.error(message))
     };
 
     let mut matches = vec![String::new()];
@@ -131,7 +131,7 @@ fn matching_entries(
 }
 
 /// Refuses a directory that is outside the package because of a link.
-fn check_inside(root: &Path, dir: PackageDir) -> Result<PackageDir, ModuleFetchError> {
+fn check_inside(root: &Path, dir: PackageDir) -> Result<PackageDir, ModuleDownloadError> {
     match ReadRoot::new(root).resolve(&dir.to_path(root)) {
         Ok(_) => Ok(dir),
         Err(_) => Err(OutsidePackageError(dir.to_string()).into()),

@@ -10,16 +10,16 @@ use provender_foundation::address::{ModuleSource, PackageDir, RegistryModule};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{CopyOptions, DiskError, RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
-use crate::module::getter::{ModuleFetchError, local_directory};
+use crate::module::getter::{ModuleDownloadError, local_directory};
 use crate::module::job::ModuleJob;
 use crate::module::resolve::resolver::ModuleResolver;
-use crate::provider::ProviderFetcher;
+use crate::provider::ProviderDownloader;
 use crate::report::{Action, ModuleOutcome, Summary, labelled_span};
 
 /// The arguments of `install ADDRESS --dir DIR` for a registry module.
@@ -39,7 +39,7 @@ pub struct InstallModuleRequest {
 /// fetched or written. The directory is then unchanged.
 pub async fn install_module(
     resolver: &ModuleResolver,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     request: &InstallModuleRequest,
 ) -> Result<Summary, Diagnostic> {
     let dir = request.dir.clone();
@@ -54,7 +54,7 @@ pub async fn install_module(
 
     let span = labelled_span(&request.module.addr);
     let installed = install(resolver, fetcher, call, &request.dir).instrument(span).await;
-    if let Err(ModuleInstallError::Fetch(ModuleFetchError::Disk(error))) = &installed
+    if let Err(ModuleInstallError::Fetch(ModuleDownloadError::Disk(error))) = &installed
         && is_not_empty_error(error)
     {
         return Err(directory_in_use(request));
@@ -75,13 +75,13 @@ pub async fn install_module(
 /// unchanged.
 pub async fn copy_module(
     resolver: &ModuleResolver,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     source: &ModuleSource,
     dir: &Path,
 ) -> Result<(), Diagnostic> {
     let staged = create_staging_dir(dir).await?;
     let files = if let Some(package) = local_directory(&source.to_string(), resolver.tool()) {
-        source.directory().map_err(ModuleFetchError::from)?.to_path(&package)
+        source.directory().map_err(ModuleDownloadError::from)?.to_path(&package)
     } else {
         let call = UnresolvedCall::from_command_line(0, source.clone(), None);
         resolver.register_call_host(&call);
@@ -103,7 +103,7 @@ pub async fn copy_module(
 
 async fn install(
     resolver: &ModuleResolver,
-    fetcher: &ProviderFetcher<'_>,
+    fetcher: &ProviderDownloader<'_>,
     call: UnresolvedCall,
     dir: &Path,
 ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
@@ -138,7 +138,7 @@ fn is_not_empty_error(error: &DiskError) -> bool {
 /// Removes leftovers of killed runs beside `staged`.
 fn remove_stale_temps(staged: &Path) {
     if let Some(Err(error)) =
-        staged.parent().map(|dir| fs::remove_stale_temps(&RootedPath::new(dir)))
+        staged.parent().map(|dir| fs::remove_stale_temps(&ConfinedPath::new(dir)))
     {
         tracing::info!("{error}: {}", error.source);
     }
@@ -147,10 +147,10 @@ fn remove_stale_temps(staged: &Path) {
 /// Copies the module out of its package into `dir`. Links become regular files, as in a mirror.
 fn extract_module(
     staged: &TempDir,
-    package: &RootedPath,
+    package: &ConfinedPath,
     subdir: &PackageDir,
     dir: &Path,
-) -> Result<(), ModuleFetchError> {
+) -> Result<(), ModuleDownloadError> {
     let package = package.checked()?;
     let files =
         PackedFiles::select_subdir(package, &subdir.to_path(package), ModuleLimits::default())

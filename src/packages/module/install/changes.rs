@@ -20,7 +20,7 @@ use provender_foundation::task::run_blocking;
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 use crate::module::fetch::scratch_dir::ScratchDir;
-use crate::module::install::decision::Difference;
+use crate::module::install::decision::ModuleDifference;
 use crate::module::install::modules_dir::ModulesDir;
 use crate::module::job::ModuleJob;
 use crate::module::lock::verify::check_package;
@@ -83,17 +83,17 @@ impl ModuleChanges {
     }
 
     /// The most serious of the changes.
-    pub(super) fn difference(&self) -> Difference {
+    pub(super) fn difference(&self) -> ModuleDifference {
         if self.has_other_configuration {
-            Difference::Configuration
+            ModuleDifference::Configuration
         } else if !self.is_package_intact() {
-            Difference::ChangedData
+            ModuleDifference::ChangedData
         } else if !self.is_harmless() {
-            Difference::AddedSources
+            ModuleDifference::AddedSources
         } else if self.has_added_files() {
-            Difference::AddedData
+            ModuleDifference::AddedData
         } else {
-            Difference::None
+            ModuleDifference::None
         }
     }
 

@@ -5,8 +5,10 @@
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use provender_foundation::address::{CallKey, ModuleSource, Origin};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Fact, Hint, Location, ReasonKind};
+use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
+use provender_foundation::diagnostic::{
+    Diagnostic, ExitCode, Hint, Location, ReasonDetail, ReasonKind,
+};
 use provender_foundation::fs;
 use provender_foundation::hash::CommitId;
 use provender_protocols::git::checked_out_commit;
@@ -174,7 +176,11 @@ impl TreeChecker<'_> {
             key: key.clone(),
             alias,
             location: Location::new(MODULES_MANIFEST_NAME, 1),
-            origin: if key.contains('.') { Origin::ThirdParty } else { Origin::FirstParty },
+            origin: if key.contains('.') {
+                SourceAuthor::ThirdParty
+            } else {
+                SourceAuthor::FirstParty
+            },
             ..UnresolvedCall::from_command_line(0, source, None)
         })
     }
@@ -279,6 +285,6 @@ fn outdated_error(key: &CallKey, difference: &str) -> Diagnostic {
     let predicate = format!("is not installed as locked: {difference}");
     let error = ExitCode::Verification.error(format!("module `{key}` {predicate}"));
 
-    let fact = Fact::new("module", predicate).version(&format!("`{key}`"));
+    let fact = ReasonDetail::new("module", predicate).version(&format!("`{key}`"));
     error.with_reason(ReasonKind::NotInstalled.with([fact]))
 }

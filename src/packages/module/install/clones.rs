@@ -13,7 +13,7 @@ use crate::module::install::manifest_format::ModulesManifest;
 use crate::module::install::modules_dir::ModulesDir;
 
 /// A clone of a package for which other calls have locked another commit.
-pub(super) struct OtherClone {
+pub(super) struct ConflictingClone {
     pub(super) commit: CommitId,
     pub(super) files: FileList,
     /// Those other calls.
@@ -25,7 +25,7 @@ pub(super) fn read_other_clones(
     modules_dir: &ModulesDir,
     manifest: &ModulesManifest,
     lock: &ModuleLock,
-) -> Vec<OtherClone> {
+) -> Vec<ConflictingClone> {
     let read = |key: &CallKey| {
         let package = modules_dir.package_dir(key);
         let commit = checked_out_commit(package.unchecked())?;
@@ -46,7 +46,7 @@ pub(super) fn read_other_clones(
 
         let files = FileList::read(package.unchecked(), &PackageIdentity::Commit(commit.clone()));
         let files = files.inspect_err(|error| tracing::info!("{error}")).ok()?;
-        Some(OtherClone { commit, files, calls })
+        Some(ConflictingClone { commit, files, calls })
     };
 
     manifest.records.keys().filter(|key| !key.is_empty()).filter_map(read).collect()

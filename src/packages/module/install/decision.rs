@@ -17,7 +17,7 @@ pub enum ChangedFiles {
 
 /// What is installed for a locked call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Observation {
+pub(super) enum ObservedModule {
     /// No complete package.
     Nothing,
     /// Another source, or a package that was installed for another lock entry.
@@ -26,12 +26,12 @@ pub(super) enum Observation {
     /// the user's edits.
     OtherPackage,
     /// Files that were compared with the locked package.
-    Files(Provenance, Difference),
+    Files(InstallOrigin, ModuleDifference),
 }
 
 /// What is known about the origin of installed files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Provenance {
+pub(super) enum InstallOrigin {
     /// A directory that the manifest lists for the call, so a plan may have written to it.
     Listed,
     /// The manifest lacks the call. The tools would replace the directory, so no plan needs it.
@@ -44,7 +44,7 @@ pub(super) enum Provenance {
 
 /// The most serious difference from the locked package, in ascending order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Difference {
+pub(super) enum ModuleDifference {
     None,
     AddedData,
     /// Configuration files were added where the package has no module, as in a build directory.
@@ -57,7 +57,7 @@ pub(super) enum Difference {
 
 /// What to do with the directory of a locked call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Decision {
+pub(super) enum InstallDecision {
     Keep,
     /// Keeps it, with a warning that names the files.
     KeepAndName,
@@ -68,36 +68,36 @@ pub(super) enum Decision {
     MoveAside,
 }
 
-pub(super) fn decide(observation: Observation, changed_files: ChangedFiles) -> Decision {
+pub(super) fn decide(observation: ObservedModule, changed_files: ChangedFiles) -> InstallDecision {
     let (provenance, difference) = match observation {
-        Observation::Nothing => return Decision::Install,
-        Observation::OtherModule => return Decision::Replace,
-        Observation::OtherPackage => return Decision::MoveAside,
-        Observation::Files(provenance, difference) => (provenance, difference),
+        ObservedModule::Nothing => return InstallDecision::Install,
+        ObservedModule::OtherModule => return InstallDecision::Replace,
+        ObservedModule::OtherPackage => return InstallDecision::MoveAside,
+        ObservedModule::Files(provenance, difference) => (provenance, difference),
     };
 
     let tolerated = match (provenance, changed_files) {
-        (Provenance::Unlisted | Provenance::Checkout, _) => Difference::None,
-        (Provenance::Link, _) | (_, ChangedFiles::MoveAside) => Difference::AddedData,
-        (Provenance::Listed, ChangedFiles::Restore) => Difference::AddedSources,
-        (Provenance::Listed, ChangedFiles::Keep) => Difference::ChangedData,
+        (InstallOrigin::Unlisted | InstallOrigin::Checkout, _) => ModuleDifference::None,
+        (InstallOrigin::Link, _) | (_, ChangedFiles::MoveAside) => ModuleDifference::AddedData,
+        (InstallOrigin::Listed, ChangedFiles::Restore) => ModuleDifference::AddedSources,
+        (InstallOrigin::Listed, ChangedFiles::Keep) => ModuleDifference::ChangedData,
     };
 
     if difference > tolerated {
-        Decision::MoveAside
-    } else if difference == Difference::ChangedData {
-        Decision::KeepAndName
+        InstallDecision::MoveAside
+    } else if difference == ModuleDifference::ChangedData {
+        InstallDecision::KeepAndName
     } else {
-        Decision::Keep
+        InstallDecision::Keep
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Decision::{Install, Keep, KeepAndName, MoveAside, Replace};
-    use super::Difference::{AddedData, AddedSources, ChangedData, Configuration};
-    use super::Observation::{Files, Nothing, OtherModule, OtherPackage};
-    use super::Provenance::{Checkout, Link, Listed, Unlisted};
+    use super::InstallDecision::{Install, Keep, KeepAndName, MoveAside, Replace};
+    use super::InstallOrigin::{Checkout, Link, Listed, Unlisted};
+    use super::ModuleDifference::{AddedData, AddedSources, ChangedData, Configuration};
+    use super::ObservedModule::{Files, Nothing, OtherModule, OtherPackage};
     use super::*;
 
     #[test]
@@ -109,12 +109,12 @@ mod tests {
             (Nothing, [Install; 3]),
             (OtherModule, [Replace; 3]),
             (OtherPackage, [MoveAside; 3]),
-            (Files(Listed, Difference::None), [Keep; 3]),
+            (Files(Listed, ModuleDifference::None), [Keep; 3]),
             (Files(Listed, AddedData), [Keep; 3]),
             (Files(Listed, AddedSources), [Keep, Keep, MoveAside]),
             (Files(Listed, ChangedData), [KeepAndName, MoveAside, MoveAside]),
             (Files(Listed, Configuration), [MoveAside; 3]),
-            (Files(Unlisted, Difference::None), [Keep; 3]),
+            (Files(Unlisted, ModuleDifference::None), [Keep; 3]),
             (Files(Unlisted, AddedData), [MoveAside; 3]),
             (Files(Link, AddedData), [Keep; 3]),
             (Files(Link, AddedSources), [MoveAside; 3]),

@@ -22,15 +22,15 @@ use crate::module::error::ModuleInstallError;
 use crate::module::install::changes::{
     ChangeFinder, ModuleChanges, save_file_list, saved_file_list,
 };
-use crate::module::install::clones::{OtherClone, read_other_clones};
+use crate::module::install::clones::{ConflictingClone, read_other_clones};
 use crate::module::install::decision::{
-    ChangedFiles, Decision, Difference, Observation, Provenance, decide,
+    ChangedFiles, InstallDecision, InstallOrigin, ModuleDifference, ObservedModule, decide,
 };
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::install::records::{
     InstallRecord, InstallRecords, RecordedPackage, read_fingerprint,
 };
-use crate::module::install::tracked_files::{TrackedFiles, Tracking};
+use crate::module::install::tracked_files::{GitTracking, TrackedFiles};
 use crate::module::lock::verify::check_installed_files;
 use crate::report::WriteMode;
 
@@ -91,7 +91,7 @@ pub(super) struct InstalledTree<'t> {
     pub(super) write_mode: WriteMode,
     /// The results of [`Self::find_changed_input`] in earlier walks.
     pub(super) changed_inputs: BTreeSet<CallKey>,
-    pub(super) clones: OnceCell<Vec<OtherClone>>,
+    pub(super) clones: OnceCell<Vec<ConflictingClone>>,
 }
 
 impl InstalledTree<'_> {
@@ -112,7 +112,7 @@ impl InstalledTree<'_> {
     }
 
     /// The clones of commits that are not locked, as they were at the first call. Blocks then.
-    pub(super) fn other_clones(&self) -> &[OtherClone] {
+    pub(super) fn other_clones(&self) -> &[ConflictingClone] {
         let ChangeFinder { modules_dir, lock, .. } = self.finder;
         self.clones.get_or_init(|| read_other_clones(modules_dir, &self.manifest, lock))
     }
@@ -153,8 +153,8 @@ impl InstalledTree<'_> {
 }
 
 /// An observation, with the details for messages and records.
-struct Observed {
-    observation: Observation,
+struct ObservedModuleDetails {
+    observation: ObservedModule,
     /// How the directory differs from the locked package, in words.
     difference: String,
     changes: ModuleChanges,
@@ -162,12 +162,12 @@ struct Observed {
     record: Option<InstallRecord>,
 }
 
-impl Observed {
-    fn new(observation: Observation) -> Self {
+impl ObservedModuleDetails {
+    fn new(observation: ObservedModule) -> Self {
         Self::because(observation, String::new())
     }
 
-    fn because(observation: Observation, difference: String) -> Self {
+    fn because(observation: ObservedModule, difference: String) -> Self {
         Self { observation, difference, changes: ModuleChanges::default(), record: None }
     }
 }
@@ -193,23 +193,24 @@ impl LockedCall<'_> {
 
         let dir = self.finder.modules_dir.manifest_dir(&self.call.key, &self.locked.directory);
         let entry = manifest_entry(self.call, self.locked.version.as_ref(), dir);
-        let Observed { observation, difference, changes, record } = match self.observe_manifest() {
-            Some(other) => other,
-            None => self.observe_directory(&entry).await?,
-        };
-        if matches!(observation, Observation::Files(..)) {
+        let ObservedModuleDetails { observation, difference, changes, record } =
+            match self.observe_manifest() {
+                Some(other) => other,
+                None => self.observe_directory(&entry).await?,
+            };
+        if matches!(observation, ObservedModule::Files(..)) {
             Box::pin(self.check_hidden_values(&entry, &changes)).await?;
         }
 
         let warning = match decide(observation, self.tree.changed_files) {
-            Decision::Install => return Ok(InstallState::Missing),
-            Decision::Replace => return Ok(InstallState::Outdated),
-            Decision::MoveAside => {
+            InstallDecision::Install => return Ok(InstallState::Missing),
+            InstallDecision::Replace => return Ok(InstallState::Outdated),
+            InstallDecision::MoveAside => {
                 let locked = Box::new(self.locked.clone());
                 return Ok(InstallState::Changed { locked, difference });
             }
-            Decision::Keep => None,
-            Decision::KeepAndName => Some(format!(
+            InstallDecision::Keep => None,
+            InstallDecision::KeepAndName => Some(format!(
                 "kept `{}`, which differs from the locked package ({difference}); a plan may have written that, and `provender verify --fix` restores it",
                 self.package.user_display()
             )),
@@ -251,10 +252,10 @@ impl LockedCall<'_> {
     }
 
     /// The observation, if the manifest lists another module for the call.
-    fn observe_manifest(&self) -> Option<Observed> {
+    fn observe_manifest(&self) -> Option<ObservedModuleDetails> {
         let listed = self.listed?;
         if !listed.satisfies(&self.call.written_source(), self.call.constraints.as_ref()) {
-            return Some(Observed::new(Observation::OtherModule));
+            return Some(ObservedModuleDetails::new(ObservedModule::OtherModule));
         }
         if listed.version == self.locked.version {
             return None;
@@ -263,9 +264,12 @@ impl LockedCall<'_> {
         // Without an install record, the tool has installed this version.
         Some(match &listed.version {
             Some(version) if self.record.is_none() && self.is_real_dir() => {
-                Observed::because(Observation::OtherPackage, format!("it is version {version}"))
+                ObservedModuleDetails::because(
+                    ObservedModule::OtherPackage,
+                    format!("it is version {version}"),
+                )
             }
-            Some(_) | None => Observed::new(Observation::OtherModule),
+            Some(_) | None => ObservedModuleDetails::new(ObservedModule::OtherModule),
         })
     }
 
@@ -279,18 +283,18 @@ impl LockedCall<'_> {
     async fn observe_directory(
         &self,
         entry: &ModuleRecord,
-    ) -> Result<Observed, ModuleInstallError> {
+    ) -> Result<ObservedModuleDetails, ModuleInstallError> {
         let is_real_dir = self.is_real_dir();
         let is_usable = (is_real_dir && self.locked.directory.is_root())
             || self.finder.modules_dir.is_trusted_dir(&self.call.key, &entry.dir, &entry.source);
         if !(is_usable || is_real_dir) || fs::is_incomplete(&self.package) {
-            return Ok(Observed::new(Observation::Nothing));
+            return Ok(ObservedModuleDetails::new(ObservedModule::Nothing));
         }
 
         let provenance = match (self.listed, is_real_dir) {
-            (None, _) => Provenance::Unlisted,
-            (Some(_), true) => Provenance::Listed,
-            (Some(_), false) => Provenance::Link,
+            (None, _) => InstallOrigin::Unlisted,
+            (Some(_), true) => InstallOrigin::Listed,
+            (Some(_), false) => InstallOrigin::Link,
         };
 
         // Read before the files are compared, so that a later change is never part of it.
@@ -302,10 +306,13 @@ impl LockedCall<'_> {
             self.record.map_or(RecordedPackage::Unknown, |record| record.compare(self.locked));
         match &recorded {
             RecordedPackage::Locked if is_unchanged && is_usable => {
-                return Ok(Observed::new(Observation::Files(provenance, Difference::None)));
+                return Ok(ObservedModuleDetails::new(ObservedModule::Files(
+                    provenance,
+                    ModuleDifference::None,
+                )));
             }
             RecordedPackage::OtherEntry(_) if is_unchanged || self.listed.is_none() => {
-                return Ok(Observed::new(Observation::OtherModule));
+                return Ok(ObservedModuleDetails::new(ObservedModule::OtherModule));
             }
             RecordedPackage::OtherEntry(hash) => {
                 if let Some(other) = Box::pin(self.observe_other_entry(hash)).await? {
@@ -319,7 +326,7 @@ impl LockedCall<'_> {
         if !is_usable {
             let is_intact = observed.difference.is_empty();
             observed.observation =
-                if is_intact { Observation::Nothing } else { Observation::OtherPackage };
+                if is_intact { ObservedModule::Nothing } else { ObservedModule::OtherPackage };
         }
 
         // Hard links in a recorded package that a plan has worked on are the plan's own.
@@ -336,8 +343,8 @@ impl LockedCall<'_> {
     async fn observe_other_entry(
         &self,
         hash: &PackageHash,
-    ) -> Result<Option<Observed>, ModuleInstallError> {
-        let other = Some(Observed::new(Observation::OtherModule));
+    ) -> Result<Option<ObservedModuleDetails>, ModuleInstallError> {
+        let other = Some(ObservedModuleDetails::new(ObservedModule::OtherModule));
         let Some(files) = saved_file_list(self.finder.modules_dir, hash) else { return Ok(other) };
         let from_other = match self.finder.compare(&self.package, self.locked, files).await {
             Ok(changes) if !changes.is_empty() => changes,
@@ -348,51 +355,58 @@ impl LockedCall<'_> {
         Ok(if from_locked.is_subset(&from_other) && !from_other.is_subset(&from_locked) {
             None
         } else if from_other.has_other_configuration() {
-            Some(Observed::because(Observation::OtherPackage, from_locked.to_string()))
+            Some(ObservedModuleDetails::because(
+                ObservedModule::OtherPackage,
+                from_locked.to_string(),
+            ))
         } else {
             other
         })
     }
 
     /// Compares the files with the locked package, and looks for the origin of any difference.
-    async fn observe_files(&self, provenance: Provenance) -> Result<Observed, ModuleInstallError> {
+    async fn observe_files(
+        &self,
+        provenance: InstallOrigin,
+    ) -> Result<ObservedModuleDetails, ModuleInstallError> {
         let key = &self.call.key;
         let changes = match self.find_changes(provenance).await {
             Ok(changes) => changes,
             Err(error) if error.exit_code() == ExitCode::Verification => {
-                let observation = Observation::Files(provenance, Difference::Configuration);
-                return Ok(Observed::because(observation, with_causes(&error)));
+                let observation =
+                    ObservedModule::Files(provenance, ModuleDifference::Configuration);
+                return Ok(ObservedModuleDetails::because(observation, with_causes(&error)));
             }
             Err(error) => return Err(self.tree.explain_offline(key, self.locked, error).await),
         };
 
         let mut difference = changes.difference();
-        if difference != Difference::None && self.tree.changed_inputs.contains(key) {
-            difference = Difference::Configuration;
+        if difference != ModuleDifference::None && self.tree.changed_inputs.contains(key) {
+            difference = ModuleDifference::Configuration;
         }
 
-        let (observation, difference) = if difference == Difference::Configuration {
-            (Observation::Files(provenance, difference), changes.to_string())
+        let (observation, difference) = if difference == ModuleDifference::Configuration {
+            (ObservedModule::Files(provenance, difference), changes.to_string())
         } else if self.are_tracked(&changes).await {
             let text = format!("it came with the checkout; {changes}");
-            (Observation::Files(Provenance::Checkout, difference), text)
+            (ObservedModule::Files(InstallOrigin::Checkout, difference), text)
         } else if let Some(commit) = self.find_other_commit(&changes).await? {
             let separator = if changes.is_empty() { "" } else { "; " };
-            (Observation::OtherPackage, format!("it is commit {commit}{separator}{changes}"))
+            (ObservedModule::OtherPackage, format!("it is commit {commit}{separator}{changes}"))
         } else {
-            (Observation::Files(provenance, difference), changes.to_string())
+            (ObservedModule::Files(provenance, difference), changes.to_string())
         };
-        Ok(Observed { observation, difference, changes, record: None })
+        Ok(ObservedModuleDetails { observation, difference, changes, record: None })
     }
 
     /// Compares the files with the saved file list. Saves the list first if it is missing.
     async fn find_changes(
         &self,
-        provenance: Provenance,
+        provenance: InstallOrigin,
     ) -> Result<ModuleChanges, ModuleInstallError> {
         let saved = saved_file_list(self.finder.modules_dir, &self.locked.hash.all);
-        let is_strict =
-            provenance != Provenance::Listed || self.tree.changed_files == ChangedFiles::MoveAside;
+        let is_strict = provenance != InstallOrigin::Listed
+            || self.tree.changed_files == ChangedFiles::MoveAside;
 
         if saved.is_none() || is_strict {
             match self.check_hash(&self.package).await {
@@ -423,7 +437,7 @@ impl LockedCall<'_> {
 
         let names = if changes.is_package_intact() { changes.names().collect() } else { vec![""] };
         let checkout = self.finder.modules_dir.checkout_dir();
-        self.tree.tracked_files.find(checkout, &self.package, &names).await == Tracking::Tracked
+        self.tree.tracked_files.find(checkout, &self.package, &names).await == GitTracking::Tracked
     }
 
     /// The commit of the files, if a clone or the install record shows that it is not the locked

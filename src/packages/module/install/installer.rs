@@ -15,12 +15,12 @@ use tracing::Instrument;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
-    ModuleWalk, NotUnderstood, RootModule, UnresolvedCall, has_stack_file,
+    ModuleWalk, RootModule, UnresolvedCall, UnsupportedSyntax, has_stack_file,
 };
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, shell_word};
 use provender_foundation::fs;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 
@@ -608,7 +608,7 @@ impl TreeInstaller<'_, '_> {
             && self.walk.unread_parts().is_empty()
         {
             let cause =
-                NotUnderstood(format!("the record `{}` in `modules.json`", key.escape_debug()));
+                UnsupportedSyntax(format!("the record `{}` in `modules.json`", key.escape_debug()));
             tracing::warn!("{cause}; its package stays, but is not locked or mirrored");
         }
 
@@ -618,7 +618,7 @@ impl TreeInstaller<'_, '_> {
 
 /// The fingerprint of a package that was just written. Its files are dated back first, because a
 /// write in the same tick of the clock would not change their times. Blocks.
-fn fingerprint_new_package(package: &RootedPath) -> Option<String> {
+fn fingerprint_new_package(package: &ConfinedPath) -> Option<String> {
     fs::backdate_files(package).inspect_err(|error| tracing::debug!("{error}")).ok()?;
     read_fingerprint(package.unchecked())
 }

@@ -8,7 +8,7 @@ use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ResultExt, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, Durability, FileLock, ReadRoot, RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock, ReadRoot, TempFile};
 use provender_foundation::task::{poll_until_ready, run_blocking};
 
 use crate::module::getter::local_directory;
@@ -31,7 +31,7 @@ const PRIVATE_DIR_NAME: &str = ".provender";
 #[derive(Clone)]
 pub struct ModulesDir {
     root: PathBuf,
-    dir: RootedPath,
+    dir: ConfinedPath,
     /// Its name in the manifest: relative to the root module, or absolute.
     manifest_prefix: String,
     repository: ReadRoot,
@@ -94,7 +94,7 @@ impl ModulesDir {
     }
 
     /// The directory in which the package of a call is installed.
-    pub fn package_dir(&self, key: &CallKey) -> RootedPath {
+    pub fn package_dir(&self, key: &CallKey) -> ConfinedPath {
         self.dir.join(key.as_str())
     }
 
@@ -104,7 +104,7 @@ impl ModulesDir {
     }
 
     /// The path of one of our own files. It is saved and restored together with the packages.
-    fn private_path(&self, name: &str) -> RootedPath {
+    fn private_path(&self, name: &str) -> ConfinedPath {
         self.dir.join(PRIVATE_DIR_NAME).join(name)
     }
 
@@ -130,7 +130,7 @@ impl ModulesDir {
 
     /// Saves the package of a call in a new directory before it is replaced, and returns that
     /// directory. Blocks.
-    pub(crate) fn move_aside(&self, key: &CallKey) -> Result<RootedPath, DiskError> {
+    pub(crate) fn move_aside(&self, key: &CallKey) -> Result<ConfinedPath, DiskError> {
         let backups = self.dir.with_file_name("provender").join("changed").join(key.as_str());
         let mut number = 1_u64;
         while backups.join(number.to_string()).checked_exists()? {
@@ -252,7 +252,7 @@ impl ModulesDir {
             .then_some(record)
     }
 
-    fn manifest_path(&self) -> RootedPath {
+    fn manifest_path(&self) -> ConfinedPath {
         self.dir.join(MODULES_MANIFEST_NAME)
     }
 
@@ -327,7 +327,7 @@ impl ModulesDir {
 
 async fn wait_for_lock(locks_dir: &Path, name: &str, reporter: &dyn Reporter) -> Option<FileLock> {
     let attempt = || {
-        let file = RootedPath::new(locks_dir).join(name);
+        let file = ConfinedPath::new(locks_dir).join(name);
         let locks_dir = locks_dir.to_owned();
         move || {
             fs::create_private_dir_all(&locks_dir)?;

@@ -4,18 +4,18 @@ use std::path::PathBuf;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::fs;
-use provender_foundation::fs::{CopyOptions, Durability, RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, CopyOptions, Durability, TempDir};
 use provender_foundation::task::run_blocking;
 
 use crate::module::error::ModuleInstallError;
-use crate::module::getter::FetchedModule;
-use crate::module::lock::verify::{DownloadedModule, check_package};
+use crate::module::getter::ModuleDownload;
+use crate::module::lock::verify::{UnverifiedModule, check_package};
 
 /// Moves the package to `target`, if it is the `locked` one.
 pub(crate) async fn persist_package(
-    fetched: FetchedModule,
+    fetched: ModuleDownload,
     staged: TempDir,
-    target: &RootedPath,
+    target: &ConfinedPath,
     locked: Option<&LockedModule>,
 ) -> Result<(), ModuleInstallError> {
     let target = target.to_owned();
@@ -23,18 +23,20 @@ pub(crate) async fn persist_package(
     let content = staged.path().join("package");
 
     let files = match &fetched {
-        FetchedModule::Files(_) => content.unchecked().to_owned(),
-        FetchedModule::Symlink(dir) => dir.clone(),
+        ModuleDownload::Files(_) => content.unchecked().to_owned(),
+        ModuleDownload::Symlink(dir) => dir.clone(),
     };
-    let downloaded = DownloadedModule::new(identity, files);
+    let downloaded = UnverifiedModule::new(identity, files);
     check_package(&downloaded, locked).await?;
 
     run_blocking(move || {
         // Dropped at the end, which removes the staged files.
         let _staged = staged;
         match fetched {
-            FetchedModule::Files(_) => fs::move_into_place(&content, &target, Durability::Unsynced),
-            FetchedModule::Symlink(dir) => fs::link_dir(&dir, &target),
+            ModuleDownload::Files(_) => {
+                fs::move_into_place(&content, &target, Durability::Unsynced)
+            }
+            ModuleDownload::Symlink(dir) => fs::link_dir(&dir, &target),
         }
     })
     .await?;
@@ -46,7 +48,7 @@ pub(crate) async fn persist_package(
 /// the package is a symlink to a local directory, only the symlink is copied.
 pub(crate) async fn copy_package(
     from: PathBuf,
-    target: RootedPath,
+    target: ConfinedPath,
 ) -> Result<(), ModuleInstallError> {
     let copied = run_blocking(move || {
         if let Ok(linked) = from.read_link() {

@@ -11,7 +11,7 @@ use provender_settings::find_repository_root;
 
 /// Whether git tracks a file, or a submodule that contains it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Tracking {
+pub(crate) enum GitTracking {
     Tracked,
     Untracked,
     /// The checkout has no repository, or git has failed.
@@ -35,15 +35,20 @@ impl<'g> TrackedFiles<'g> {
 
     /// Whether git tracks any of the files or directories `names` in the installed `package`. The
     /// empty name is the package itself. `checkout` is the canonical top directory of the checkout.
-    pub(crate) async fn find(&self, checkout: &Path, package: &Path, names: &[&str]) -> Tracking {
+    pub(crate) async fn find(
+        &self,
+        checkout: &Path,
+        package: &Path,
+        names: &[&str],
+    ) -> GitTracking {
         let Some(Ok(modules_dir)) = package.parent().map(fs::canonicalize) else {
-            return Tracking::Unknown;
+            return GitTracking::Unknown;
         };
 
         // The search starts above the package, since the tools leave a clone in it.
         let Some(work_tree) = find_repository_root(&modules_dir, None) else {
             let is_in_checkout = modules_dir.starts_with(checkout);
-            return if is_in_checkout { Tracking::Unknown } else { Tracking::Untracked };
+            return if is_in_checkout { GitTracking::Unknown } else { GitTracking::Untracked };
         };
 
         let mut work_trees = self.work_trees.lock().await;
@@ -51,7 +56,7 @@ impl<'g> TrackedFiles<'g> {
             let tracked = self.list(&work_tree).await;
             work_trees.insert(work_tree.clone(), tracked);
         }
-        let Some(tracked) = &work_trees[&work_tree] else { return Tracking::Unknown };
+        let Some(tracked) = &work_trees[&work_tree] else { return GitTracking::Unknown };
 
         let modules_dir = modules_dir.strip_prefix(&work_tree).unwrap_or(&modules_dir);
         let data_dir = to_lowercase(modules_dir.parent().unwrap_or(modules_dir));
@@ -59,7 +64,7 @@ impl<'g> TrackedFiles<'g> {
 
         let mut paths = names.iter().map(|name| to_lowercase(&package.join(name)));
         let has_tracked = paths.any(|path| is_tracked(tracked, &data_dir, &path));
-        if has_tracked { Tracking::Tracked } else { Tracking::Untracked }
+        if has_tracked { GitTracking::Tracked } else { GitTracking::Untracked }
     }
 
     async fn list(&self, work_tree: &Path) -> Option<TrackedPaths> {
@@ -75,7 +80,7 @@ impl<'g> TrackedFiles<'g> {
 
 /// Whether git is known to track `file`. `checkout` is the canonical top directory of the checkout.
 pub async fn is_tracked_file(git: &GitClient, checkout: &Path, file: &Path) -> bool {
-    TrackedFiles::new(git).find(checkout, file, &[""]).await == Tracking::Tracked
+    TrackedFiles::new(git).find(checkout, file, &[""]).await == GitTracking::Tracked
 }
 
 /// Whether `path` is tracked, contains a tracked file, or is in a submodule. A submodule above

@@ -14,7 +14,7 @@ use crate::module::fetch::cached_fetcher::FetchedModulePackage;
 use crate::module::install::installed::{InstallState, InstalledTree, KeptModule};
 use crate::module::install::manifest_format::{MODULES_MANIFEST_NAME, ModulesManifest};
 use crate::module::install::records::{InstallRecord, read_fingerprint};
-use crate::module::install::tracked_files::Tracking;
+use crate::module::install::tracked_files::GitTracking;
 use crate::module::resolve::tags::GitModule;
 
 /// The commit that the source of `call` names by its full id.
@@ -68,14 +68,14 @@ impl InstalledTree<'_> {
         let checkout = self.finder.modules_dir.checkout_dir();
         let manifest = package.with_file_name(MODULES_MANIFEST_NAME);
         let tracking = self.tracked_files.find(checkout, package, &[""]).await;
-        if tracking == Tracking::Tracked
-            || self.tracked_files.find(checkout, &manifest, &[""]).await == Tracking::Tracked
+        if tracking == GitTracking::Tracked
+            || self.tracked_files.find(checkout, &manifest, &[""]).await == GitTracking::Tracked
             || checked_out_commit(package).is_some_and(|cloned| cloned != *commit)
         {
             return self.compare_with_commit(call).await;
         }
 
-        if tracking == Tracking::Unknown {
+        if tracking == GitTracking::Unknown {
             match self.compare_with_commit(call).await {
                 Ok(state) => return Ok(state),
                 Err(error) => {

@@ -10,7 +10,7 @@ use provender_foundation::address::{
     CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query,
 };
 use provender_foundation::archive::UrlFormat;
-use provender_foundation::diagnostic::{Diagnostic, Fact, LockSuggestion};
+use provender_foundation::diagnostic::{Diagnostic, LockSuggestion, ReasonDetail};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_settings::ReleaseRules;
@@ -23,7 +23,7 @@ use crate::report::{
 
 /// Why a module lock does not cover a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ModuleLockGap {
+pub enum UnlockedReason {
     /// The call has no entry.
     Absent,
     /// The entry is for another source, or for a version that the call does not allow.
@@ -32,7 +32,7 @@ pub enum ModuleLockGap {
     Incomplete,
 }
 
-impl ModuleLockGap {
+impl UnlockedReason {
     /// The error under `--locked`.
     fn error(&self, call: &UnresolvedCall) -> Diagnostic {
         let problem = match self {
@@ -59,7 +59,7 @@ impl ModuleLockGap {
             .hint(update_locks_hint(LockSuggestion::repair()))
     }
 
-    fn fact(&self, call: &UnresolvedCall) -> Fact {
+    fn fact(&self, call: &UnresolvedCall) -> ReasonDetail {
         let called = |predicate| module_fact(call.source.id().as_str(), None, predicate);
         let locked = match self {
             Self::Absent => return called("is not locked"),
@@ -169,12 +169,12 @@ pub fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool {
 }
 
 /// Why the module lock does not cover a call; `None` if the call is locked.
-pub fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<ModuleLockGap> {
+pub fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<UnlockedReason> {
     match (find_lock_entry(lock, call), lock.calls.get(&call.key)) {
         (Some(locked), _) if pins_package(locked, &call.source) => None,
-        (Some(_), _) => Some(ModuleLockGap::Incomplete),
-        (None, Some(other)) => Some(ModuleLockGap::Other(Box::new(other.clone()))),
-        (None, None) => Some(ModuleLockGap::Absent),
+        (Some(_), _) => Some(UnlockedReason::Incomplete),
+        (None, Some(other)) => Some(UnlockedReason::Other(Box::new(other.clone()))),
+        (None, None) => Some(UnlockedReason::Absent),
     }
 }
 
@@ -217,7 +217,7 @@ impl<'l> ModuleLockCheck<'l> {
             let gap = match self.lock {
                 Some(lock) => find_lock_gap(lock, &call),
                 // Nothing is locked, whether the module lock was deleted or never written.
-                None => Some(ModuleLockGap::Absent),
+                None => Some(UnlockedReason::Absent),
             };
 
             let gap = if call.needs_lock_entry() { gap } else { None };

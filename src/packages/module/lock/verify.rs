@@ -24,14 +24,14 @@ use crate::module::lock::mismatch::{ModuleMismatch, changed_hint};
 
 /// A fetched package on disk. Clones share its hash, which is computed on first use.
 #[derive(Debug, Clone)]
-pub struct DownloadedModule {
+pub struct UnverifiedModule {
     pub identity: PackageIdentity,
     /// The directory with all of its files, including hidden ones.
     pub root_dir: PathBuf,
     hash: Arc<OnceCell<ModuleHashes>>,
 }
 
-impl DownloadedModule {
+impl UnverifiedModule {
     /// Wraps the package in `root_dir` without reading its files.
     pub fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
         Self { identity, root_dir, hash: Arc::default() }
@@ -54,7 +54,7 @@ impl DownloadedModule {
 
 /// Fails if a package is locked and another one was received.
 pub(crate) async fn check_package(
-    downloaded: &DownloadedModule,
+    downloaded: &UnverifiedModule,
     locked: Option<&LockedModule>,
 ) -> Result<(), ModuleInstallError> {
     let Some(locked) = locked else {
@@ -118,7 +118,7 @@ pub async fn is_locked_package(
 
 /// Fails if a package whose files have these `hashes` is not the locked one.
 pub fn check_downloaded(
-    downloaded: &DownloadedModule,
+    downloaded: &UnverifiedModule,
     hashes: &ModuleHashes,
     locked: &LockedModule,
 ) -> Result<(), Box<ModuleMismatch>> {

@@ -10,13 +10,14 @@ use url::Url;
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{
-    Hostname, ModuleAddr, ModuleSource, Origin, PackageDir, RegistryModule, Tool, short_repository,
+    Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, SourceAuthor, Tool,
+    short_repository,
 };
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::{
-    Citation, Diagnostic, ExitCode, ReasonKind, Suggestion, hint,
+    Diagnostic, ExitCode, LocationStyle, ReasonKind, Suggestion, hint,
 };
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::{
     LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
@@ -29,7 +30,7 @@ use provender_settings::{BlockedRelease, DirectSources, Environment, ReleaseName
 use crate::cache::CacheLimitation;
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
-use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
+use crate::module::getter::{ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir};
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::lock::mismatch::relock_command;
 use crate::module::mirror::ModuleMirror;
@@ -43,7 +44,7 @@ pub struct ModuleResolver {
     /// `None` under `--offline`.
     pub registry: Option<ModuleRegistryClient>,
     /// Downloads a package once its remote source is known.
-    pub getter: ModuleFetcher,
+    pub getter: ModuleDownloader,
     /// Replaces the registries, and all sources that are not on this machine.
     pub mirror: Option<Arc<dyn ModuleMirror>>,
     /// The modules that bypass `mirror`.
@@ -61,7 +62,7 @@ pub struct ModuleResolver {
 /// The package of a version of a registry module.
 #[derive(Debug)]
 pub struct FetchedRelease {
-    pub module: FetchedModule,
+    pub module: ModuleDownload,
     /// The location that has replaced a refused one, as [`ModuleResolver::locate`] returns it.
     pub(crate) renewed: Option<(ModulePackageSource, PackageDir)>,
 }
@@ -79,7 +80,7 @@ impl ModuleResolver {
     pub fn offline(tool: Tool) -> Self {
         Self {
             registry: None,
-            getter: ModuleFetcher {
+            getter: ModuleDownloader {
                 oci: None,
                 http: None,
                 retry: RetryPolicy::none(),
@@ -152,7 +153,7 @@ impl ModuleResolver {
     ) -> Result<(ModulePackage, Subdir), ModuleInstallError> {
         let call = &job.call;
         self.policy.rules.check_call(&call.source, None).map_err(ModuleInstallError::Call)?;
-        let dir = call.source.directory().map_err(ModuleFetchError::from)?;
+        let dir = call.source.directory().map_err(ModuleDownloadError::from)?;
 
         match &call.source {
             ModuleSource::Registry(RegistryModule { addr, .. }) => {
@@ -160,9 +161,9 @@ impl ModuleResolver {
                 Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
             }
             ModuleSource::Remote(module)
-                if module.is_local_path() && call.origin != Origin::FirstParty =>
+                if module.is_local_path() && call.origin != SourceAuthor::FirstParty =>
             {
-                Err(ModuleFetchError::local_path_in_download().into())
+                Err(ModuleDownloadError::local_path_in_download().into())
             }
             ModuleSource::Remote(module) => {
                 let specified_by = SpecifiedBy::from(call.origin);
@@ -172,7 +173,7 @@ impl ModuleResolver {
                     Subdir::Pattern(dir),
                 ))
             }
-            ModuleSource::Local(path) => Err(ModuleFetchError::no_local(path.as_ref()).into()),
+            ModuleSource::Local(path) => Err(ModuleDownloadError::no_local(path.as_ref()).into()),
         }
     }
 
@@ -250,7 +251,7 @@ impl ModuleResolver {
             ModuleSource::Local(_) => None,
         };
         match (&self.getter.http, url) {
-            (Some(http), Some(url)) if call.origin == Origin::FirstParty => {
+            (Some(http), Some(url)) if call.origin == SourceAuthor::FirstParty => {
                 http.access_rules().add_user_origin(&url);
             }
             (Some(http), Some(url)) => http.access_rules().add_third_party_registry(&url),
@@ -280,7 +281,7 @@ impl ModuleResolver {
         }
 
         if self.is_offline_for(addr) {
-            return Err(ModuleFetchError::Offline.into());
+            return Err(ModuleDownloadError::Offline.into());
         }
 
         if let Some(mirror) = self.registry_mirror(addr) {
@@ -436,7 +437,7 @@ impl ModuleResolver {
             return Ok((ModulePackageSource::Mirrored(release), dir));
         }
 
-        let registry = self.registry.as_ref().ok_or(ModuleFetchError::Offline)?;
+        let registry = self.registry.as_ref().ok_or(ModuleDownloadError::Offline)?;
         let location = registry.location(addr, version, self.tool()).await?;
         Ok(split_location(&location)?)
     }
@@ -474,7 +475,7 @@ impl ModuleResolver {
         }
 
         let error = error.context(format!("cannot {verb} module `{}`", call.key));
-        error.citing(&call.location, Citation::Parentheses)
+        error.citing(&call.location, LocationStyle::Parentheses)
     }
 
     /// Like [`Self::fetch`], for the `origin` that [`Self::locate`] has returned for a version. If
@@ -486,10 +487,10 @@ impl ModuleResolver {
         (addr, version): (&ModuleAddr, &ModuleVersion),
         origin: &ModulePackageSource,
         locked: Option<&LockedCommit>,
-        dir: &RootedPath,
-    ) -> Result<FetchedRelease, ModuleFetchError> {
+        dir: &ConfinedPath,
+    ) -> Result<FetchedRelease, ModuleDownloadError> {
         let result = Box::pin(self.fetch_located(origin, locked, dir)).await;
-        let (Err(ModuleFetchError::UrlRefused(error)), Some(registry), None) =
+        let (Err(ModuleDownloadError::UrlRefused(error)), Some(registry), None) =
             (&result, &self.registry, self.registry_mirror(addr))
         else {
             return Ok(FetchedRelease { module: result?, renewed: None });
@@ -506,18 +507,18 @@ impl ModuleResolver {
     /// Fetches a package into the empty directory `dir`. For a git branch, fetches the `locked`
     /// commit.
     ///
-    /// Fails like [`ModuleFetcher::fetch`], or if the mirror cannot supply the package.
+    /// Fails like [`ModuleDownloader::fetch`], or if the mirror cannot supply the package.
     pub async fn fetch(
         &self,
         origin: &ModulePackageSource,
         locked: Option<&LockedCommit>,
-        dir: &RootedPath,
-    ) -> Result<FetchedModule, ModuleFetchError> {
+        dir: &ConfinedPath,
+    ) -> Result<ModuleDownload, ModuleDownloadError> {
         if let ModulePackageSource::Source(module) = origin
             && let Some(mirror) = self.mirror_for(module)
         {
             let identity = mirror.fetch_source(module, locked, &self.getter, dir).await?;
-            return Ok(FetchedModule::Files(identity));
+            return Ok(ModuleDownload::Files(identity));
         }
 
         self.fetch_located(origin, locked, dir).await
@@ -528,18 +529,18 @@ impl ModuleResolver {
         &self,
         origin: &ModulePackageSource,
         locked: Option<&LockedCommit>,
-        dir: &RootedPath,
-    ) -> Result<FetchedModule, ModuleFetchError> {
+        dir: &ConfinedPath,
+    ) -> Result<ModuleDownload, ModuleDownloadError> {
         match origin {
             ModulePackageSource::Source(module) => self.getter.fetch(module, locked, dir).await,
             ModulePackageSource::Mirrored(release) => {
-                let mirror = self.mirror.as_ref().ok_or(ModuleFetchError::Offline)?;
-                mirror.fetch_release(release, &self.getter, dir).await.map(FetchedModule::Files)
+                let mirror = self.mirror.as_ref().ok_or(ModuleDownloadError::Offline)?;
+                mirror.fetch_release(release, &self.getter, dir).await.map(ModuleDownload::Files)
             }
             ModulePackageSource::Direct(archive) => {
-                Ok(FetchedModule::Files(self.getter.fetch_direct(archive, dir).await?))
+                Ok(ModuleDownload::Files(self.getter.fetch_direct(archive, dir).await?))
             }
-            ModulePackageSource::Cached { .. } => Err(ModuleFetchError::Offline),
+            ModulePackageSource::Cached { .. } => Err(ModuleDownloadError::Offline),
         }
     }
 }
@@ -547,7 +548,7 @@ impl ModuleResolver {
 /// The package at a location, and the module's directory in it.
 fn split_location(
     location: &ModuleLocation,
-) -> Result<(ModulePackageSource, PackageDir), ModuleFetchError> {
+) -> Result<(ModulePackageSource, PackageDir), ModuleDownloadError> {
     Ok(match location {
         ModuleLocation::Source(remote) => {
             (ModulePackageSource::Source(remote.without_subdir()), remote.module.subdir().parse()?)

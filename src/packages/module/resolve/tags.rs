@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{Getter, ModuleSource, Origin, short_repository};
+use provender_foundation::address::{Getter, ModuleSource, SourceAuthor, short_repository};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
@@ -25,7 +25,7 @@ impl GitModule {
 
         // Promise 5: a downloaded module may not name a repository on this machine.
         if module.getter() != Getter::Git
-            || (module.is_local_path() && call.origin != Origin::FirstParty)
+            || (module.is_local_path() && call.origin != SourceAuthor::FirstParty)
         {
             return None;
         }

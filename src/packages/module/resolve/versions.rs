@@ -5,7 +5,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, Prereleases};
 
 use crate::module::error::ModuleInstallError;
-use crate::module::getter::ModuleFetchError;
+use crate::module::getter::ModuleDownloadError;
 use crate::module::resolve::releases::OfflineVersions;
 use crate::module::resolve::resolver::{
     ModuleResolver, no_matching_module_version, prerelease_syntax,
@@ -39,7 +39,7 @@ async fn list(
     tool: Tool,
 ) -> Result<ListedModuleVersions, ModuleInstallError> {
     if resolver.is_offline_for(&request.addr) {
-        return Err(ModuleFetchError::Offline.into());
+        return Err(ModuleDownloadError::Offline.into());
     }
 
     let available =

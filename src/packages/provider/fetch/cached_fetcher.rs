@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::fs;
-use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_blocking;
 use provender_protocols::signature::GpgEnforcement;
@@ -13,7 +13,7 @@ use provender_protocols::signature::GpgEnforcement;
 use crate::cache::{CacheEntry, CacheError, NeededContent, PackageCache};
 use crate::provider::error::PackageError;
 use crate::provider::fetch::cache_access::{lock_entry, tolerate_cache_error, warn_cache_unusable};
-use crate::provider::fetch::fetcher::{ProviderFetcher, VerifiedDownload, open_download_file};
+use crate::provider::fetch::fetcher::{ProviderDownloader, VerifiedDownload, open_download_file};
 use crate::provider::fetch::scheduler::WorkerSlot;
 use crate::provider::fetch::streaming_unpack::UnpackMode;
 use crate::provider::locked_hashes::LockedHashes;
@@ -22,13 +22,13 @@ use crate::provider::verify::{PublishedHashes, TrustSource, VerifiedPackage};
 
 /// Gets verified packages of one source, from the package cache if possible.
 #[derive(Clone, Copy)]
-pub struct CachedFetcher<'a> {
+pub struct CachedProviderFetcher<'a> {
     pub source: &'a dyn PackageSource,
-    pub fetcher: &'a ProviderFetcher<'a>,
+    pub fetcher: &'a ProviderDownloader<'a>,
 }
 
 /// A verified package and the location of its bytes.
-pub struct AcquiredPackage {
+pub struct FetchedProviderPackage {
     pub package: Arc<VerifiedPackage>,
     /// The hashes that may be locked with it.
     pub published: PublishedHashes,
@@ -45,12 +45,12 @@ pub struct AcquiredPackage {
 /// Where a package is to be taken from.
 pub enum LocatedPackage {
     /// The cache has it, and it matches a locked hash.
-    Cached(Box<AcquiredPackage>),
-    /// The source has described it. Pass this to [`CachedFetcher::fetch`].
+    Cached(Box<FetchedProviderPackage>),
+    /// The source has described it. Pass this to [`CachedProviderFetcher::fetch`].
     Announced(Box<PackageMeta>),
 }
 
-impl AcquiredPackage {
+impl FetchedProviderPackage {
     fn from_download(
         meta: &PackageMeta,
         download: VerifiedDownload,
@@ -78,7 +78,7 @@ impl AcquiredPackage {
 }
 
 /// A complete download is not kept for the next run, as a partial one would be.
-impl Drop for AcquiredPackage {
+impl Drop for FetchedProviderPackage {
     fn drop(&mut self) {
         if let Some(file) = self.file.take() {
             file.discard();
@@ -86,7 +86,7 @@ impl Drop for AcquiredPackage {
     }
 }
 
-impl CachedFetcher<'_> {
+impl CachedProviderFetcher<'_> {
     /// The package cache, which resolves `localterraform.com` as the source does.
     pub fn cache(&self) -> Option<PackageCache> {
         Some(self.fetcher.cache?.with_backend_host(self.source.policy().rules.backend_host()))
@@ -130,7 +130,7 @@ impl CachedFetcher<'_> {
         id: &PackageId,
         locked_hashes: LockedHashes<'_>,
         needed: NeededContent,
-    ) -> Result<Option<AcquiredPackage>, PackageError> {
+    ) -> Result<Option<FetchedProviderPackage>, PackageError> {
         let (Some(cache), Some(locked)) = (self.cache(), locked_hashes.hashes()) else {
             return Ok(None);
         };
@@ -157,7 +157,7 @@ impl CachedFetcher<'_> {
             if let Some((package, published)) = cached
                 && self.accepts_cached(&package, &published.trust_source)
             {
-                return Ok(Some(AcquiredPackage {
+                return Ok(Some(FetchedProviderPackage {
                     package: Arc::new(package),
                     published: published.clone().for_any_source(locked),
                     recorded: Some(published),
@@ -201,7 +201,11 @@ impl CachedFetcher<'_> {
     }
 
     /// Whether the cache has recorded a hash that is neither locked nor shared.
-    fn may_gain_hashes(&self, cached: &AcquiredPackage, locked_hashes: LockedHashes<'_>) -> bool {
+    fn may_gain_hashes(
+        &self,
+        cached: &FetchedProviderPackage,
+        locked_hashes: LockedHashes<'_>,
+    ) -> bool {
         let LockedHashes::Locked(locked) = locked_hashes else { return false };
         let Some(recorded) = &cached.recorded else { return false };
 
@@ -230,11 +234,11 @@ impl CachedFetcher<'_> {
     pub async fn fetch(
         &self,
         meta: &PackageMeta,
-        target: &RootedPath,
+        target: &ConfinedPath,
         slot: &WorkerSlot,
         unpack_mode: UnpackMode,
         needed: NeededContent,
-    ) -> Result<AcquiredPackage, PackageError> {
+    ) -> Result<FetchedProviderPackage, PackageError> {
         let cache = if meta.trust == SourceTrust::Trusted { self.cache() } else { None };
         let (own, shared) = match cache.as_ref() {
             Some(cache) if cache.is_shared() => (None, Some(cache)),
@@ -251,12 +255,12 @@ impl CachedFetcher<'_> {
         let file = open_download_file(meta, target)?;
         let Some(shared) = shared else {
             let fetched = self.fetcher.fetch_into(meta, file, slot, unpack_mode).await?;
-            return Ok(AcquiredPackage::from_download(meta, fetched, None));
+            return Ok(FetchedProviderPackage::from_download(meta, fetched, None));
         };
 
         // A shared cache only saves downloads: its archives are copied out and hashed.
         let fetched = self.fetcher.fetch(meta, target, file, slot, unpack_mode).await?;
-        let acquired = AcquiredPackage::from_download(meta, fetched, None);
+        let acquired = FetchedProviderPackage::from_download(meta, fetched, None);
         if let Some(entry) = self.lock_entry_for(shared, None, &acquired.package).await? {
             let package = Arc::clone(&acquired.package);
             let published = acquired.published.clone();
@@ -276,7 +280,7 @@ impl CachedFetcher<'_> {
         slot: &WorkerSlot,
         unpack_mode: UnpackMode,
         needed: NeededContent,
-    ) -> Result<Option<AcquiredPackage>, PackageError> {
+    ) -> Result<Option<FetchedProviderPackage>, PackageError> {
         let reporter = self.fetcher.reporter;
 
         let mut entry = None;
@@ -292,7 +296,7 @@ impl CachedFetcher<'_> {
                 let package = archive.authenticate(&meta.id, meta.expectation())?;
                 self.fetcher.enforce_signature_policy(&package)?;
                 let published = meta.published_hashes();
-                return Ok(Some(AcquiredPackage {
+                return Ok(Some(FetchedProviderPackage {
                     package: Arc::new(package),
                     published,
                     recorded: None,
@@ -309,7 +313,7 @@ impl CachedFetcher<'_> {
         match self.fetcher.fetch_into(meta, file, slot, unpack_mode).await {
             Ok(fetched) => {
                 let entry = self.lock_entry_for(cache, entry, &fetched.package).await?;
-                Ok(Some(AcquiredPackage::from_download(meta, fetched, entry)))
+                Ok(Some(FetchedProviderPackage::from_download(meta, fetched, entry)))
             }
             Err(failure) if failure.is_disk_error() => {
                 warn_cache_unusable("package cache", &failure);

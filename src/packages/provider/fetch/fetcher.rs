@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{ExitCode, with_causes};
-use provender_foundation::fs::{DiskError, RootedPath, TempFile, copy_hashed_to};
+use provender_foundation::fs::{ConfinedPath, DiskError, TempFile, copy_hashed_to};
 use provender_foundation::task::{poll_until_ready, run_blocking};
 use provender_protocols::http::{
     Client, DownloadProgress, DownloadPurpose, DownloadRequest, RangeSource, RetryPolicy,
@@ -24,7 +24,7 @@ use crate::provider::fetch::scheduler::WorkerSlot;
 use crate::provider::fetch::streaming_unpack::{StreamingUnpack, UnpackMode};
 use crate::provider::source::{PackageLocation, PackageMeta, SourceError};
 use crate::provider::verify::{
-    CheckLevel, FetchedPackage, IntactArchive, PackageExpectation, PublishedHashes,
+    CheckLevel, IntactArchive, PackageExpectation, PublishedHashes, UnverifiedPackage,
     VerifiedPackage, authenticate, authenticate_with_h1,
 };
 use crate::report::Reporter;
@@ -50,7 +50,7 @@ pub enum SignaturePolicy {
 }
 
 /// Downloads and verifies packages. One instance serves all sources of a run.
-pub struct ProviderFetcher<'r> {
+pub struct ProviderDownloader<'r> {
     /// Downloads the packages whose location is a URL.
     pub http: &'r Client,
     /// How often to try again after a transient error.
@@ -92,7 +92,7 @@ pub struct VerifiedDownload {
     pub file: TempFile,
 }
 
-impl ProviderFetcher<'_> {
+impl ProviderDownloader<'_> {
     /// Writes the package of `meta` to a temporary file beside `target` and verifies it. The file
     /// is a copy from the cache, or a download into `partial_file`, which the cache does not keep.
     ///
@@ -104,7 +104,7 @@ impl ProviderFetcher<'_> {
     pub async fn fetch(
         &self,
         meta: &PackageMeta,
-        target: &RootedPath,
+        target: &ConfinedPath,
         partial_file: TempFile,
         slot: &WorkerSlot,
         unpack_mode: UnpackMode,
@@ -255,7 +255,7 @@ impl ProviderFetcher<'_> {
     async fn copy_from_cache(
         &self,
         meta: &PackageMeta,
-        target: &RootedPath,
+        target: &ConfinedPath,
     ) -> Result<Option<(IntactArchive, TempFile)>, PackageError> {
         let (Some(cache), Some(digest), PackageLocation::Url(_)) =
             (self.cache, meta.announced_digest(), &meta.location)
@@ -318,8 +318,8 @@ impl ProviderFetcher<'_> {
         file: &TempFile,
         slot: &WorkerSlot,
         streaming_unpack: &StreamingUnpack,
-    ) -> Result<FetchedPackage, PackageError> {
-        let fetched = |(digest, size)| FetchedPackage {
+    ) -> Result<UnverifiedPackage, PackageError> {
+        let fetched = |(digest, size)| UnverifiedPackage {
             id: meta.id.clone(),
             path: file.path().to_owned(),
             digest,
@@ -366,7 +366,10 @@ impl ProviderFetcher<'_> {
 
 /// Creates a file beside `target` for the package, or continues the partial file of an earlier run,
 /// if the digest is known.
-pub fn open_download_file(meta: &PackageMeta, target: &RootedPath) -> Result<TempFile, DiskError> {
+pub fn open_download_file(
+    meta: &PackageMeta,
+    target: &ConfinedPath,
+) -> Result<TempFile, DiskError> {
     match (&meta.location, meta.announced_digest()) {
         (PackageLocation::Url(_), Some(digest)) => TempFile::resume_beside(target, digest),
         _ => TempFile::create_beside(target),
@@ -377,7 +380,7 @@ pub fn open_download_file(meta: &PackageMeta, target: &RootedPath) -> Result<Tem
 /// same path.
 pub async fn claim_download_file(
     meta: &PackageMeta,
-    target: &RootedPath,
+    target: &ConfinedPath,
     reporter: &dyn Reporter,
 ) -> Result<TempFile, DiskError> {
     let (PackageLocation::Url(_), Some(digest)) = (&meta.location, meta.announced_digest()) else {

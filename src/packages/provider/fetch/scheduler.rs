@@ -18,7 +18,7 @@ use tracing::{Instrument, Span};
 const MAX_PREFETCH: usize = 64;
 
 /// The result of preparing an item: its outcome, or work that needs a slot.
-pub enum Prepared<W, O> {
+pub enum PreparedWork<W, O> {
     /// No work is needed.
     Done(O),
     Work {
@@ -68,7 +68,7 @@ pub async fn run_largest_first<I, W, O, P, F>(
     work: impl Fn(W, WorkerSlot) -> F,
 ) -> Vec<O>
 where
-    P: Future<Output = Prepared<W, O>>,
+    P: Future<Output = PreparedWork<W, O>>,
     F: Future<Output = O>,
 {
     let mut items = items.into_iter();
@@ -92,8 +92,8 @@ where
 
         tokio::select! {
             Some((prepared, span)) = preparing.next() => match prepared {
-                Prepared::Done(outcome) => outcomes.push(outcome),
-                Prepared::Work { work, size } => ready.push((work, span), size),
+                PreparedWork::Done(outcome) => outcomes.push(outcome),
+                PreparedWork::Work { work, size } => ready.push((work, span), size),
             },
             Some(outcome) = working.next() => outcomes.push(outcome),
             slot = WorkerSlot::acquire(&slots), if !ready.is_empty() => {
@@ -164,8 +164,8 @@ mod tests {
         let peak = &Cell::new(0);
         let prepare = |item: u64| {
             ready(match item % 3 {
-                0 => Prepared::Done(item),
-                _ => Prepared::Work { work: item, size: item },
+                0 => PreparedWork::Done(item),
+                _ => PreparedWork::Work { work: item, size: item },
             })
         };
 
@@ -191,7 +191,7 @@ mod tests {
         let woken = &RefCell::new(Some(woken));
         let wake = &RefCell::new(Some(wake));
 
-        let prepare = |item: u64| ready(Prepared::Work { work: item, size: item });
+        let prepare = |item: u64| ready(PreparedWork::Work { work: item, size: item });
         // The larger task waits until the other one is done. With one slot, the other one needs
         // that slot.
         let work = |item, slot: WorkerSlot| async move {

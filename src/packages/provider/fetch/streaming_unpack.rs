@@ -10,7 +10,7 @@ use tokio::task::JoinHandle;
 use tracing::Instrument;
 
 use provender_foundation::archive::{DownloadState, StreamedContents, StreamingArchive};
-use provender_foundation::fs::{RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_protocols::http::RangeSource;
 
@@ -30,7 +30,7 @@ pub enum UnpackMode {
     /// The files, on the disk of the download.
     Files,
     /// The files, on the disk of this directory, which they will become.
-    FilesFor(RootedPath),
+    FilesFor(ConfinedPath),
     HashesOnly,
     Nothing,
 }
@@ -130,7 +130,7 @@ fn unpack(
 ) -> Option<StreamedContents> {
     let path = archive.path.clone();
     let dir = match unpack_mode {
-        UnpackMode::Files => Some(TempDir::create_beside(&RootedPath::new(&path)).ok()?),
+        UnpackMode::Files => Some(TempDir::create_beside(&ConfinedPath::new(&path)).ok()?),
         UnpackMode::FilesFor(dir) => Some(TempDir::create_beside(dir).ok()?),
         UnpackMode::HashesOnly | UnpackMode::Nothing => None,
     };

@@ -16,7 +16,7 @@
 use std::path::Path;
 
 use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::fs::{FcntlLock, RootedPath, TempDir, copy_tree};
+use provender_foundation::fs::{ConfinedPath, FcntlLock, TempDir, copy_tree};
 use provender_foundation::hash::PackageHash;
 
 use crate::cache::{CacheEntry, CacheError, LinkMode, PackageCache, fingerprint_new_dir};
@@ -67,7 +67,7 @@ pub struct PluginCacheLock {
 
 impl PluginCache {
     /// The plugin cache of `tool` in `dir`, an absolute path that need not exist.
-    pub(crate) fn new(dir: RootedPath, tool: Tool, unlocked_policy: UnlockedEntryPolicy) -> Self {
+    pub(crate) fn new(dir: ConfinedPath, tool: Tool, unlocked_policy: UnlockedEntryPolicy) -> Self {
         Self { entries: ProvidersDir::new(dir), tool, unlocked_policy }
     }
 
@@ -215,7 +215,7 @@ impl PluginCache {
     }
 
     /// The name that `tofu` gives the lock file of an entry (facts/providers 6.9).
-    fn lock_path(&self, id: &PackageId) -> RootedPath {
+    fn lock_path(&self, id: &PackageId) -> ConfinedPath {
         let name = format!("{}.lock", id.platform);
         self.entries.dir(id).with_file_name(name)
     }

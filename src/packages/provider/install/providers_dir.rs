@@ -9,7 +9,7 @@ use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::archive::hash_directory;
 use provender_foundation::fs;
-use provender_foundation::fs::{CopyOptions, DiskError, Durability, RootedPath, TempDir};
+use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, Durability, TempDir};
 use provender_foundation::hash::PackageHash;
 
 use crate::cache::{CacheEntry, CacheError, CachedPackage, LinkMode, PackageCache};
@@ -20,7 +20,7 @@ use crate::provider::verify::{UnpackedPackage, VerifiedPackage, find_plugin};
 /// Stores packages as `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`.
 #[derive(Debug, Clone)]
 pub struct ProvidersDir {
-    root: RootedPath,
+    root: ConfinedPath,
     links: LinkPolicy,
     /// `None` if no file may be a hard link.
     hard_links: Option<HardLinks>,
@@ -79,12 +79,12 @@ const STAGED_LINK_NAME: &str = "link";
 impl ProvidersDir {
     /// A providers directory whose packages are checked with a lock file. `root` need not
     /// exist.
-    pub fn new(root: RootedPath) -> Self {
+    pub fn new(root: ConfinedPath) -> Self {
         Self { root, links: LinkPolicy::Allow, hard_links: None }
     }
 
     /// Creates a filesystem mirror in `root`, which does not depend on other mirrors.
-    pub fn for_mirror(root: RootedPath) -> Self {
+    pub fn for_mirror(root: ConfinedPath) -> Self {
         Self { root, links: LinkPolicy::Copy, hard_links: None }
     }
 
@@ -110,11 +110,11 @@ impl ProvidersDir {
     }
 
     /// The directory of package `id`, which need not exist.
-    pub fn dir(&self, id: &PackageId) -> RootedPath {
+    pub fn dir(&self, id: &PackageId) -> ConfinedPath {
         self.provider_dir(&id.addr).join(id.version.to_string()).join(id.platform.to_string())
     }
 
-    fn provider_dir(&self, addr: &ProviderAddr) -> RootedPath {
+    fn provider_dir(&self, addr: &ProviderAddr) -> ConfinedPath {
         self.root.join(addr.hostname().for_display()).join(addr.namespace()).join(addr.ty())
     }
 
@@ -163,7 +163,7 @@ impl ProvidersDir {
     /// Other paths from which `terraform` and `tofu` may run a package. A path with an equivalent
     /// name is returned with its package, and a path with an invalid name with `None`. For
     /// example, Terraform reads `XN--a-` as `a`. Blocks.
-    pub fn find_ambiguous_dirs(&self) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
+    pub fn find_ambiguous_dirs(&self) -> Result<Vec<(Option<PackageId>, ConfinedPath)>, DiskError> {
         if !self.root.unchecked().is_dir() {
             return Ok(Vec::new());
         }
@@ -176,7 +176,7 @@ impl ProvidersDir {
     }
 
     /// Whether `path` is the normalized spelling of the directory or the archive of `id`.
-    fn is_canonical_path(&self, id: &PackageId, path: &RootedPath) -> bool {
+    fn is_canonical_path(&self, id: &PackageId, path: &ConfinedPath) -> bool {
         let dir = self.dir(id);
         let name = id.archive_name();
         [self.provider_dir(&id.addr).join(&name), dir.with_file_name(name), dir].contains(path)
@@ -195,7 +195,7 @@ impl ProvidersDir {
 
     /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and
     /// CI caches often lose it. Blocks.
-    pub fn non_executable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
+    pub fn non_executable_plugin(&self, id: &PackageId) -> Option<ConfinedPath> {
         let dir = self.dir(id);
         let plugin = find_plugin(dir.unchecked(), id.addr.ty()).ok()??;
         let lacks_bit = fs::is_executable(&plugin).is_ok_and(|is_executable| !is_executable);
@@ -386,7 +386,7 @@ pub(crate) fn copy_verified(from: &Path, h1: &PackageHash, to: &TempDir) -> Resu
     Ok(())
 }
 
-fn remove_symlink(path: &RootedPath) -> Result<(), DiskError> {
+fn remove_symlink(path: &ConfinedPath) -> Result<(), DiskError> {
     if path.unchecked().is_symlink() { fs::remove_dir_all(path) } else { Ok(()) }
 }
 
@@ -397,7 +397,7 @@ mod tests {
     #[test]
     fn ambiguous_provider_directories_are_removed() {
         let root = tempfile::tempdir().unwrap();
-        let providers_dir = ProvidersDir::new(RootedPath::new(root.path()));
+        let providers_dir = ProvidersDir::new(ConfinedPath::new(root.path()));
         let names =
             ["h.io/a/b", "XN--h-.io/a/b", "h.io/Xn－－a-/b", "h.io/A/xn－－b-", "h.io./a/b_"];
         let dirs = names.map(|name| root.path().join(name).join("1.0.0/linux_amd64"));
@@ -423,8 +423,8 @@ mod tests {
         };
         let package = UnpackedPackage::open(id.clone(), mirror.clone()).unwrap();
 
-        let locked = ProvidersDir::new(RootedPath::new(root.path()).join("a"));
-        let copied = ProvidersDir::for_mirror(RootedPath::new(root.path()).join("b"));
+        let locked = ProvidersDir::new(ConfinedPath::new(root.path()).join("a"));
+        let copied = ProvidersDir::for_mirror(ConfinedPath::new(root.path()).join("b"));
 
         for providers_dir in [&locked, &copied] {
             // Over nothing, over a directory or link, and over itself.

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::{
     Hostname, PackageId, Platform, ProviderAddr, parse_packed_name,
 };
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::version::Version;
 
 use crate::provider::tree_entry::{TargetKind, TreeEntry, dir_entries};
@@ -32,7 +32,7 @@ pub(crate) struct ProvidersDirScan {
 
 impl ProvidersDirScan {
     /// Scans the existing directory `root`. Blocks.
-    pub(crate) fn read(root: &RootedPath) -> Result<Self, DiskError> {
+    pub(crate) fn read(root: &ConfinedPath) -> Result<Self, DiskError> {
         let mut scan = Self::default();
         for dir in dir_entries(root, Path::new(""))? {
             if !dir.is_directory() || MIRROR_DIRS.contains(&dir.name.as_str()) {
@@ -50,7 +50,7 @@ impl ProvidersDirScan {
 
     fn add_host(
         &mut self,
-        root: &RootedPath,
+        root: &ConfinedPath,
         host: &Hostname,
         dir: &TreeEntry,
     ) -> Result<(), DiskError> {
@@ -67,7 +67,7 @@ impl ProvidersDirScan {
 
     fn add_provider(
         &mut self,
-        root: &RootedPath,
+        root: &ConfinedPath,
         addr: ProviderAddr,
         dir: &TreeEntry,
     ) -> Result<(), DiskError> {
@@ -106,7 +106,7 @@ fn package_platform(entry: &TreeEntry, version: &Version, ty: &str) -> Option<Pl
 }
 
 /// The entries of `dir`; none if it is not a real directory, or if another process has moved it.
-fn children(root: &RootedPath, dir: &TreeEntry) -> Result<Vec<TreeEntry>, DiskError> {
+fn children(root: &ConfinedPath, dir: &TreeEntry) -> Result<Vec<TreeEntry>, DiskError> {
     if !dir.is_directory() {
         return Ok(Vec::new());
     }

@@ -12,7 +12,7 @@ use provender_foundation::version::Version;
 use provender_settings::{AgeLimit, BlockedRelease, ReleaseName, ReleaseRules};
 
 use crate::provider::source::{PackageMeta, SourceError};
-use crate::report::Warnings;
+use crate::report::WarningMode;
 
 /// The rules for releases, and a record of the decisions made with them in this run.
 #[derive(Debug, Default)]
@@ -171,8 +171,12 @@ impl ReleasePolicy {
     }
 
     /// Whether version selection warns about the releases that it skips.
-    pub fn warnings(&self) -> Warnings {
-        if self.hides_warnings.load(Ordering::Relaxed) { Warnings::Hide } else { Warnings::Show }
+    pub fn warnings(&self) -> WarningMode {
+        if self.hides_warnings.load(Ordering::Relaxed) {
+            WarningMode::Hide
+        } else {
+            WarningMode::Show
+        }
     }
 
     /// The releases that were denied or too new so far.

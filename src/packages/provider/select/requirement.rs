@@ -22,7 +22,7 @@ pub struct ProviderRequirement {
     pub by: Option<String>,
     /// Who chose the provider's registry.
     pub host_by: SpecifiedBy,
-    pub necessity: Necessity,
+    pub necessity: RequirementKind,
 }
 
 impl ProviderRequirement {
@@ -30,13 +30,13 @@ impl ProviderRequirement {
     pub(crate) fn is_module_dependency(&self) -> bool {
         self.host_by == SpecifiedBy::ThirdParty
             && self.choice == VersionChoice::Newest
-            && self.necessity != Necessity::Required
+            && self.necessity != RequirementKind::Required
     }
 }
 
 /// Whether a run can do without a provider.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Necessity {
+pub enum RequirementKind {
     Required,
     /// It is left out if each matching version is denied, too new, or runs in neither tool.
     IfUsable,
@@ -53,7 +53,7 @@ pub enum Necessity {
     },
 }
 
-impl Necessity {
+impl RequirementKind {
     /// Whether a pattern leads to the provider, so that it may lack some of the wanted platforms.
     pub fn is_from_pattern(&self) -> bool {
         matches!(self, Self::Matched | Self::ForMatchedModule { .. })

@@ -12,7 +12,7 @@ use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_settings::{BlockedRelease, ReleaseRules};
 
-use crate::provider::select::requirement::{Necessity, ProviderRequirement};
+use crate::provider::select::requirement::{ProviderRequirement, RequirementKind};
 use crate::provider::select::version_selection::{
     ChoiceError, ChosenVersions, VersionCandidates, VersionChoice, versions_error,
 };
@@ -194,7 +194,7 @@ async fn resolve_provider(
                 refused.needed_by.extend(requirement.by.clone());
                 resolution.refuse(*refused);
             }
-            Err(ChoiceError::NoMatch(_)) if *necessity == Necessity::Matched => {
+            Err(ChoiceError::NoMatch(_)) if *necessity == RequirementKind::Matched => {
                 resolution.skipped.insert(addr.clone(), SkipReason::NoRelease);
             }
             Err(ChoiceError::NoMatch(error) | ChoiceError::Other(error)) => {
@@ -219,7 +219,7 @@ impl Resolution {
     ) {
         let mut failed = requirements.to_vec();
         if let Some(reason) = SkipReason::from_error(&error, addr, rules) {
-            failed.retain(|requirement| requirement.necessity != Necessity::Matched);
+            failed.retain(|requirement| requirement.necessity != RequirementKind::Matched);
             if failed.is_empty() {
                 self.skipped.insert(addr.clone(), reason);
                 return;
@@ -247,7 +247,7 @@ impl Resolution {
     }
 
     /// Records the versions of one provider that only patterns lead to.
-    fn add_matched(&mut self, addr: &ProviderAddr, choices: &[(ChosenVersions, &Necessity)]) {
+    fn add_matched(&mut self, addr: &ProviderAddr, choices: &[(ChosenVersions, &RequirementKind)]) {
         let named = choices.iter().filter(|(_, necessity)| !necessity.is_from_pattern());
         let named: BTreeSet<_> = named.flat_map(|(chosen, _)| &chosen.versions).collect();
 
@@ -263,12 +263,12 @@ impl Resolution {
     fn add_choices(
         &mut self,
         addr: &ProviderAddr,
-        choices: &[(ChosenVersions, &Necessity)],
+        choices: &[(ChosenVersions, &RequirementKind)],
         platforms: &PlatformChoice,
         response: &AvailableVersions,
     ) {
         let needed = choices.iter().filter(|(_, necessity)| {
-            matches!(necessity, Necessity::Required | Necessity::IfUsable)
+            matches!(necessity, RequirementKind::Required | RequirementKind::IfUsable)
         });
         let newest: BTreeSet<_> =
             needed.filter_map(|(chosen, _)| chosen.versions.first()).collect();

@@ -9,9 +9,9 @@ use provender_protocols::registry::AvailableVersions;
 use provender_settings::{BlockedRelease, ReleaseName};
 
 use crate::provider::select::release_policy::ReleasePolicy;
-use crate::provider::select::requirement::Necessity;
+use crate::provider::select::requirement::RequirementKind;
 use crate::provider::source::{PackageSource, SourceError};
-use crate::report::{Warnings, attribute_to_registry, deny_hint};
+use crate::report::{WarningMode, attribute_to_registry, deny_hint};
 
 /// Which of the matching versions to take.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,7 +65,7 @@ impl From<Option<Box<BlockedRelease>>> for Eligibility {
 /// The result of a [`VersionChoice`].
 #[derive(Debug)]
 pub(crate) struct ChosenVersions {
-    /// Newest first. Empty only for a selection that is not [`Necessity::Required`].
+    /// Newest first. Empty only for a selection that is not [`RequirementKind::Required`].
     pub(crate) versions: Vec<Version>,
     /// The releases that were passed over because neither tool can run them.
     pub(crate) unsupported: Vec<Version>,
@@ -176,7 +176,7 @@ impl<V> VersionSelection<V> {
     /// The chosen versions, which may be none. Warns about newer releases that are blocked.
     ///
     /// Fails if releases were blocked and no version was chosen.
-    pub fn into_versions(self, warnings: Warnings) -> Result<Vec<V>, Box<BlockedRelease>> {
+    pub fn into_versions(self, warnings: WarningMode) -> Result<Vec<V>, Box<BlockedRelease>> {
         let (denied, mut held_back): (Vec<_>, Vec<_>) =
             self.rejected.into_iter().partition(BlockedRelease::is_denied);
         if self.versions.is_empty() {
@@ -209,13 +209,13 @@ impl<'a> VersionCandidates<'a> {
         constraints: &VersionConstraints,
         choice: &VersionChoice,
         prereleases: Prereleases,
-        necessity: &Necessity,
+        necessity: &RequirementKind,
     ) -> Result<ChosenVersions, ChoiceError> {
         let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
         let matching = constraints.matching(newest_first, prereleases);
 
         let mut selection = match choice {
-            VersionChoice::Newest if *necessity == Necessity::Matched => {
+            VersionChoice::Newest if *necessity == RequirementKind::Matched => {
                 let check = async |version| self.check_one_of_many(version).await;
                 select_latest(matching, LatestVersions::ONE, check).await?
             }
@@ -230,7 +230,7 @@ impl<'a> VersionCandidates<'a> {
             VersionChoice::Exactly(version) => return self.select_exactly(version).await,
         };
 
-        if *necessity != Necessity::Required && selection.has_only_unusable() {
+        if *necessity != RequirementKind::Required && selection.has_only_unusable() {
             return Ok(ChosenVersions { versions: Vec::new(), unsupported: selection.unsupported });
         }
 
@@ -267,8 +267,9 @@ impl<'a> VersionCandidates<'a> {
         constraints: &VersionConstraints,
     ) -> Result<Version, Diagnostic> {
         let choice = VersionChoice::Newest;
-        let mut chosen =
-            self.select(constraints, &choice, Prereleases::ExactOnly, &Necessity::Required).await?;
+        let mut chosen = self
+            .select(constraints, &choice, Prereleases::ExactOnly, &RequirementKind::Required)
+            .await?;
         Ok(chosen.versions.remove(0))
     }
 
@@ -452,7 +453,7 @@ mod tests {
         let constraints = constraints.parse().unwrap();
 
         let selection = candidates
-            .select(&constraints, choice, prereleases, &Necessity::Required)
+            .select(&constraints, choice, prereleases, &RequirementKind::Required)
             .now_or_never()
             .unwrap();
         let selection = selection.map_err(Diagnostic::from);

@@ -8,7 +8,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{Hostname, Platform, ProviderAddr, parse_packed_name};
-use provender_foundation::fs::{DiskError, RootedPath};
+use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::version::Version;
 
 use crate::provider::tree_entry::{TargetKind, TreeEntry, dir_entries};
@@ -34,7 +34,7 @@ pub(crate) enum LocalLayout {
 pub fn find_packages(root: &Path, addr: &ProviderAddr) -> Result<Vec<LocalPackage>, DiskError> {
     let root = provender_foundation::fs::canonicalize(root)
         .map_err(DiskError::wrap("search the filesystem mirror", root))?;
-    let root = &RootedPath::new(root);
+    let root = &ConfinedPath::new(root);
 
     let is_host = |name: &str| name.parse::<Hostname>().is_ok_and(|host| host == *addr.hostname());
     let is_namespace = |host: &str, name: &str| {
@@ -59,7 +59,7 @@ pub fn find_packages(root: &Path, addr: &ProviderAddr) -> Result<Vec<LocalPackag
 
 /// The packages in a provider's directory, in both layouts.
 fn list_provider_packages(
-    root: &RootedPath,
+    root: &ConfinedPath,
     dir: &Path,
     ty: &str,
 ) -> Result<Vec<LocalPackage>, DiskError> {
@@ -82,7 +82,7 @@ fn list_provider_packages(
 
 /// The `OS_ARCH` directories of a version. Links to directories count, too.
 fn list_version_packages(
-    root: &RootedPath,
+    root: &ConfinedPath,
     dir: &Path,
     version: &Version,
 ) -> Result<Vec<LocalPackage>, DiskError> {
@@ -101,7 +101,7 @@ fn list_version_packages(
 
 /// The real directories in `dir` whose names match.
 fn matching_dirs(
-    root: &RootedPath,
+    root: &ConfinedPath,
     dir: &Path,
     is_match: impl Fn(&str) -> bool,
 ) -> Result<Vec<TreeEntry>, DiskError> {

@@ -58,7 +58,7 @@ impl NetworkMirrorSource {
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let package = self.client.package(id).await?;
         let digest = single_zh_digest(&package.hashes);
-        let renewal = Arc::new(MirrorRenewal {
+        let renewal = Arc::new(MirrorUrlRenewal {
             client: Arc::clone(&self.client),
             id: id.clone(),
             hashes: package.hashes.clone(),
@@ -83,13 +83,13 @@ impl NetworkMirrorSource {
 
 /// Asks a network mirror again for an archive that it has listed.
 #[derive(Debug)]
-struct MirrorRenewal {
+struct MirrorUrlRenewal {
     client: Arc<NetworkMirrorClient>,
     id: PackageId,
     hashes: Vec<PackageHash>,
 }
 
-impl UrlRenewal for MirrorRenewal {
+impl UrlRenewal for MirrorUrlRenewal {
     fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>> {
         self.client.renew_archive_url(&self.id, &self.hashes).boxed()
     }

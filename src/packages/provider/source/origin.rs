@@ -126,7 +126,7 @@ impl OriginSource {
         let file_names = self.policy.file_names;
         let listed = shasums.parsed.digest_for(id, &package.filename, file_names);
 
-        let renewal = Arc::new(RegistryRenewal {
+        let renewal = Arc::new(RegistryUrlRenewal {
             registry: Arc::clone(&self.registry),
             id: id.clone(),
             digest: package.digest,
@@ -204,13 +204,13 @@ impl OriginSource {
 
 /// Asks a registry again for the archive that it has announced.
 #[derive(Debug)]
-struct RegistryRenewal {
+struct RegistryUrlRenewal {
     registry: Arc<ProviderRegistryClient>,
     id: PackageId,
     digest: Sha256Digest,
 }
 
-impl UrlRenewal for RegistryRenewal {
+impl UrlRenewal for RegistryUrlRenewal {
     fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>> {
         self.registry.renew_download_url(&self.id, self.digest).boxed()
     }

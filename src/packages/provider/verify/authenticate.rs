@@ -23,7 +23,7 @@ use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_protocols::signature::{ShasumsError, Verdict, VerifiedChecksums};
 
-use crate::provider::verify::verified::{FetchedPackage, VerifiedPackage, get_or_compute_h1};
+use crate::provider::verify::verified::{UnverifiedPackage, VerifiedPackage, get_or_compute_h1};
 
 /// The checksums that a package must match, by the kind of its source.
 #[derive(Debug, Clone, Copy)]
@@ -131,7 +131,7 @@ impl Classify for AuthenticationError {
 /// Fails if a digest, hash or size differs from `expectation`, the source's documents omit the
 /// package or contradict each other, or the archive cannot be hashed.
 pub fn authenticate(
-    package: FetchedPackage,
+    package: UnverifiedPackage,
     expectation: PackageExpectation<'_>,
 ) -> Result<VerifiedPackage, AuthenticationError> {
     authenticate_with_h1(package, expectation, OnceLock::new())
@@ -139,7 +139,7 @@ pub fn authenticate(
 
 /// Like [`authenticate`], for an archive whose `h1:` may already be known.
 pub(crate) fn authenticate_with_h1(
-    package: FetchedPackage,
+    package: UnverifiedPackage,
     expectation: PackageExpectation<'_>,
     h1_zip: OnceLock<PackageHash>,
 ) -> Result<VerifiedPackage, AuthenticationError> {
@@ -180,7 +180,7 @@ impl RegistryExpectation<'_> {
 }
 
 fn check_registry(
-    package: &FetchedPackage,
+    package: &UnverifiedPackage,
     registry: &RegistryExpectation<'_>,
 ) -> Result<Verdict, AuthenticationError> {
     let verdict = registry.verdict()?;
@@ -226,7 +226,7 @@ fn check_reported(
 /// One matching hash suffices (facts/providers 8.7). The `h1:` is computed only if no `zh:`
 /// matches.
 fn check_mirror(
-    package: &FetchedPackage,
+    package: &UnverifiedPackage,
     hashes: &[PackageHash],
     h1_zip: &OnceLock<PackageHash>,
 ) -> Result<Verdict, AuthenticationError> {

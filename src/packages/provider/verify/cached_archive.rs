@@ -29,7 +29,7 @@ use crate::provider::verify::authenticate::{
 };
 use crate::provider::verify::content_hashes::ContentHashes;
 use crate::provider::verify::published_hashes::{PublishedHashes, TrustSource};
-use crate::provider::verify::verified::{FetchedPackage, VerifiedPackage};
+use crate::provider::verify::verified::{UnverifiedPackage, VerifiedPackage};
 
 /// The cache's metadata for an archive, not yet checked against the file.
 #[derive(Debug, Clone)]
@@ -217,8 +217,8 @@ impl IntactArchive {
 
     /// The archive as package `id`, with the cached content hashes if the provider type is the
     /// same.
-    fn into_package(self, id: &PackageId) -> (FetchedPackage, Option<ContentHashes>) {
-        let package = FetchedPackage {
+    fn into_package(self, id: &PackageId) -> (UnverifiedPackage, Option<ContentHashes>) {
+        let package = UnverifiedPackage {
             id: id.clone(),
             path: self.path,
             digest: self.digest,

@@ -1,6 +1,6 @@
 //! Verification of provider packages, and the types that record its result.
 //!
-//! A download is a [`FetchedPackage`], and [`authenticate()`] turns it into a `VerifiedPackage`;
+//! A download is a [`UnverifiedPackage`], and [`authenticate()`] turns it into a `VerifiedPackage`;
 //! caches and mirrors accept nothing else. `cached_archive` does the same for an archive in the
 //! cache, and `unpacked` handles a directory in a filesystem mirror. `published_hashes` holds the
 //! hashes that may be locked with a package.
@@ -25,4 +25,4 @@ pub use content_hashes::ContentHashes;
 pub use published_hashes::{PublishedHashes, SignerIdentity, TrustSource};
 pub use unpacked::UnpackedPackage;
 pub(crate) use unpacked::find_plugin;
-pub use verified::{FetchedPackage, LockMatch, VerifiedPackage};
+pub use verified::{LockMatch, UnverifiedPackage, VerifiedPackage};

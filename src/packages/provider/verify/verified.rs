@@ -8,7 +8,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::archive::{
     ArchiveError, PackageContents, StreamedContents, hash_zip, inspect, unpack,
 };
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
 
@@ -16,7 +16,7 @@ use crate::provider::verify::content_hashes::ContentHashes;
 
 /// An unchecked archive on disk. Its digest was computed during the download.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FetchedPackage {
+pub struct UnverifiedPackage {
     /// The package that the archive claims to be.
     pub id: PackageId,
     /// The zip file, which must not change after it was hashed.
@@ -33,7 +33,7 @@ pub struct FetchedPackage {
 /// A store that takes this type therefore never gets unchecked bytes.
 #[derive(Debug, Clone)]
 pub struct VerifiedPackage {
-    package: FetchedPackage,
+    package: UnverifiedPackage,
     verdict: Verdict,
     h1_zip: OnceLock<PackageHash>,
     /// Known from the cache, or once the archive has been read.
@@ -58,7 +58,7 @@ pub enum LockMatch {
 impl VerifiedPackage {
     /// Only for `authenticate` and `IntactArchive`.
     pub(super) fn new(
-        package: FetchedPackage,
+        package: UnverifiedPackage,
         verdict: Verdict,
         h1_zip: OnceLock<PackageHash>,
     ) -> Self {
@@ -133,7 +133,7 @@ impl VerifiedPackage {
 
     /// [`unpack`]s the archive into an empty or missing directory, unless that was done during the
     /// download, and keeps its hashes.
-    pub(crate) fn unpack(&self, dest: &RootedPath) -> Result<PackageContents, ArchiveError> {
+    pub(crate) fn unpack(&self, dest: &ConfinedPath) -> Result<PackageContents, ArchiveError> {
         let streamed = match &self.streamed {
             Some(streamed) => streamed.move_to(dest)?,
             None => None,

@@ -17,7 +17,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, Problems, Suggestio
 use provender_foundation::version::Prereleases;
 
 use crate::candidates::dependency::{
-    Access, Constraint, Dependency, DependencyId, Goal, Requirement, UpgradeRule,
+    Constraint, Dependency, DependencyId, Editability, Requirement, UpgradeGoal, UpgradeRule,
 };
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
@@ -26,7 +26,7 @@ use crate::resolve::downgrade_error;
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Obstacle {
+pub enum UpgradeBlocker {
     /// The release is below the minimum age or, if `until` is `None`, newer than `not_after`. The
     /// user has already been warned.
     TooNew { until: Option<Timestamp> },
@@ -34,7 +34,7 @@ pub enum Obstacle {
     Other(String),
 }
 
-impl Obstacle {
+impl UpgradeBlocker {
     pub(super) fn missing_platform(platform: &Platform) -> Self {
         Self::Other(format!("it is not published for `{platform}`"))
     }
@@ -49,25 +49,25 @@ impl Obstacle {
 
 /// The newest release within the goal, if an upgrade does not reach it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct HeldBack {
+pub struct HeldBackRelease {
     /// `None` if the releases are unknown.
     pub release: Option<Release>,
-    pub obstacle: Obstacle,
+    pub obstacle: UpgradeBlocker,
 }
 
 /// The releases of a dependency that have turned out not to work. The current one is exempt.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Rejections {
-    pub(super) releases: BTreeMap<Release, Obstacle>,
+pub(super) struct RejectedReleases {
+    pub(super) releases: BTreeMap<Release, UpgradeBlocker>,
     /// Applies to all other releases.
-    pub(super) rest: Option<Obstacle>,
+    pub(super) rest: Option<UpgradeBlocker>,
 }
 
 /// A dependency with its chosen release.
 #[derive(Debug)]
-pub(crate) struct Choice {
+pub(crate) struct UpgradeChoice {
     pub(super) dependency: Rc<Dependency>,
-    rejections: Rejections,
+    rejections: RejectedReleases,
     /// Its constraints before other dependencies are considered.
     pub(super) unshared: Vec<Constraint>,
     /// Its constraints after the shared ones have been moved.
@@ -78,7 +78,7 @@ pub(crate) struct Choice {
 }
 
 /// Fills in the release and the edits of each choice.
-pub(super) fn choose_all(choices: &mut [&mut Choice]) {
+pub(super) fn choose_all(choices: &mut [&mut UpgradeChoice]) {
     shared::move_shared_constraints(choices);
 
     for choice in choices {
@@ -94,22 +94,22 @@ pub(super) fn choose_all(choices: &mut [&mut Choice]) {
     }
 }
 
-impl Choice {
+impl UpgradeChoice {
     /// `constraints` are those of `dependency`, with the access that this run has to them.
     pub(super) fn new(
         dependency: Rc<Dependency>,
         constraints: Vec<Constraint>,
-        mut rejections: Rejections,
+        mut rejections: RejectedReleases,
     ) -> Self {
         if let Some(reason) = &dependency.blocked {
-            rejections.rest = Some(Obstacle::Other(reason.clone()));
+            rejections.rest = Some(UpgradeBlocker::Other(reason.clone()));
         }
 
         // A user who names a version gets it.
-        if !matches!(dependency.goal, Goal::Exactly(_)) {
+        if !matches!(dependency.goal, UpgradeGoal::Exactly(_)) {
             for release in dependency.releases.iter() {
                 if let Some(reason) = &release.deprecation {
-                    let obstacle = Obstacle::Other(format!("it is deprecated: {reason}"));
+                    let obstacle = UpgradeBlocker::Other(format!("it is deprecated: {reason}"));
                     rejections.releases.insert(release.clone(), obstacle);
                 }
             }
@@ -173,7 +173,7 @@ impl Choice {
         self.rejection(release).is_none() && dependency.parse(texts).allows(release)
     }
 
-    pub(super) fn rejection(&self, release: &Release) -> Option<&Obstacle> {
+    pub(super) fn rejection(&self, release: &Release) -> Option<&UpgradeBlocker> {
         if self.is_current(release) {
             return None;
         }
@@ -208,10 +208,10 @@ impl Choice {
     }
 
     /// Explains why the newest release within the goal was not chosen, if it was not.
-    pub(super) fn held_back(&self) -> Option<HeldBack> {
+    pub(super) fn held_back(&self) -> Option<HeldBackRelease> {
         if self.dependency.error.is_some() {
-            let obstacle = Obstacle::Other("its versions cannot be listed".to_owned());
-            return Some(HeldBack { release: None, obstacle });
+            let obstacle = UpgradeBlocker::Other("its versions cannot be listed".to_owned());
+            return Some(HeldBackRelease { release: None, obstacle });
         }
 
         let best = self.dependency.releases_in_goal().next()?;
@@ -221,9 +221,9 @@ impl Choice {
 
         let obstacle = match self.rejection(best) {
             Some(obstacle) => obstacle.clone(),
-            None => Obstacle::Other(self.explain_exclusion(best)?),
+            None => UpgradeBlocker::Other(self.explain_exclusion(best)?),
         };
-        Some(HeldBack { release: Some(best.clone()), obstacle })
+        Some(HeldBackRelease { release: Some(best.clone()), obstacle })
     }
 
     /// Names a constraint that excludes `release`. A shared one is only named if it is the cause.
@@ -238,15 +238,15 @@ impl Choice {
         let explanation = &constraint.explanation;
         let raised = rewrite_constraint(&constraint.text, &release.version, UpperBounds::Raise);
         Some(match &constraint.access {
-            Access::ReadOnly(reason) => reason.clone(),
-            Access::Editable(_) | Access::EditableIfNeeded(_)
+            Editability::ReadOnly(reason) => reason.clone(),
+            Editability::Editable(_) | Editability::EditableIfNeeded(_)
                 if dependency.parse([&raised]).allows(release) =>
             {
                 format!("{explanation}; `--major` or a named version raises upper bounds")
             }
-            Access::Editable(_) | Access::EditableIfNeeded(_) | Access::Downloaded(_) => {
-                explanation.clone()
-            }
+            Editability::Editable(_)
+            | Editability::EditableIfNeeded(_)
+            | Editability::Downloaded(_) => explanation.clone(),
         })
     }
 
@@ -258,7 +258,7 @@ impl Choice {
             return dependency.error.clone();
         }
 
-        if let Goal::Exactly(version) = &dependency.goal {
+        if let UpgradeGoal::Exactly(version) = &dependency.goal {
             let package = &dependency.package;
             if dependency.releases_in_goal().next().is_none() {
                 let message = format!("`{package}` has no usable version {version}");

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::UserDisplay;
 
-use crate::candidates::choice::Choice;
-use crate::candidates::dependency::Access;
+use crate::candidates::choice::UpgradeChoice;
+use crate::candidates::dependency::Editability;
 use crate::candidates::files::TextSpan;
 use crate::candidates::release::Release;
 
 /// Moves each shared constraint to a version that all of its users accept, if there is one, and
 /// keeps it from further edits.
-pub(super) fn move_shared_constraints(choices: &mut [&mut Choice]) {
+pub(super) fn move_shared_constraints(choices: &mut [&mut UpgradeChoice]) {
     let mut spans: Vec<_> = choices.iter().map(|choice| movable_spans(choice)).collect();
 
     let mut users: BTreeMap<TextSpan, Vec<usize>> = BTreeMap::new();
@@ -25,7 +25,7 @@ pub(super) fn move_shared_constraints(choices: &mut [&mut Choice]) {
     }
 
     for group in connected_groups(&spans, users) {
-        let members: Vec<&Choice> = group.iter().map(|index| &*choices[*index]).collect();
+        let members: Vec<&UpgradeChoice> = group.iter().map(|index| &*choices[*index]).collect();
         let releases = common_releases(&members).unwrap_or_default();
 
         for (position, index) in group.into_iter().enumerate() {
@@ -34,7 +34,7 @@ pub(super) fn move_shared_constraints(choices: &mut [&mut Choice]) {
     }
 }
 
-fn movable_spans(choice: &Choice) -> BTreeSet<TextSpan> {
+fn movable_spans(choice: &UpgradeChoice) -> BTreeSet<TextSpan> {
     let spans = choice.constraints.iter().filter_map(|constraint| {
         let spans = constraint.spans()?;
         choice.dependency.may_rewrite(constraint).then(|| spans.version.clone())
@@ -66,7 +66,7 @@ fn connected_groups(
 }
 
 /// Each member's release of the newest version that all accept. `None` if nothing can move.
-fn common_releases(members: &[&Choice]) -> Option<Vec<Release>> {
+fn common_releases(members: &[&UpgradeChoice]) -> Option<Vec<Release>> {
     if !members.iter().all(|member| member.dependency.is_selected()) {
         return None;
     }
@@ -85,7 +85,11 @@ fn common_releases(members: &[&Choice]) -> Option<Vec<Release>> {
     is_new.then_some(releases)
 }
 
-fn move_constraints(choice: &mut Choice, shared: &BTreeSet<TextSpan>, release: Option<&Release>) {
+fn move_constraints(
+    choice: &mut UpgradeChoice,
+    shared: &BTreeSet<TextSpan>,
+    release: Option<&Release>,
+) {
     for index in 0..choice.constraints.len() {
         let spans = choice.constraints[index].spans();
         let Some(spans) = spans.filter(|spans| shared.contains(&spans.version)) else { continue };
@@ -96,6 +100,6 @@ fn move_constraints(choice: &mut Choice, shared: &BTreeSet<TextSpan>, release: O
         if let Some(release) = release {
             choice.constraints[index].text = choice.edit(index, release);
         }
-        choice.constraints[index].access = Access::ReadOnly(reason);
+        choice.constraints[index].access = Editability::ReadOnly(reason);
     }
 }

@@ -5,7 +5,7 @@ use provender_foundation::address::{ProviderAddr, Tool};
 use super::*;
 use crate::candidates::dependency::DependencyId;
 use crate::candidates::files::{TextSpan, VersionSpans};
-use crate::candidates::release::Package;
+use crate::candidates::release::VersionedSource;
 
 const VERSIONS: &str =
     "3.1.0-rc1 3.0.0-rc2 3.0.0-rc1 2.1.0 2.0.0 1.10.0 1.9.0 1.2.0 1.0.0 0.9.0 0.3.4 0.3.0";
@@ -17,12 +17,12 @@ fn release(text: &str) -> Release {
 /// A constraint in the user's `file`.
 pub(crate) fn own(file: &str, text: &str) -> Constraint {
     let version = TextSpan::new(Path::new(file), 0..text.len());
-    let access = Access::Editable(VersionSpans { version, commit: None });
+    let access = Editability::Editable(VersionSpans { version, commit: None });
     Constraint { text: text.to_owned(), explanation: format!("{file}: {text}"), access }
 }
 
 pub(crate) fn downloaded(key: &str, text: &str) -> Constraint {
-    Constraint { access: Access::Downloaded(key.parse().unwrap()), ..own(key, text) }
+    Constraint { access: Editability::Downloaded(key.parse().unwrap()), ..own(key, text) }
 }
 
 /// A provider with all of `VERSIONS`.
@@ -30,7 +30,7 @@ pub(crate) fn provider(current: &str, constraints: Vec<Constraint>) -> Dependenc
     let addr: ProviderAddr = "h.test/acme/net".parse().unwrap();
     let id = DependencyId::Provider(addr.clone());
 
-    let mut dependency = Dependency::new(id, Package::Provider(addr), Tool::Terraform);
+    let mut dependency = Dependency::new(id, VersionedSource::Provider(addr), Tool::Terraform);
     dependency.constraints = constraints;
     dependency.current = Some(release(current));
     dependency.releases = VERSIONS.split(' ').map(release).collect();
@@ -38,17 +38,17 @@ pub(crate) fn provider(current: &str, constraints: Vec<Constraint>) -> Dependenc
     dependency
 }
 
-pub(crate) fn choose<const N: usize>(dependencies: [Dependency; N]) -> [Choice; N] {
+pub(crate) fn choose<const N: usize>(dependencies: [Dependency; N]) -> [UpgradeChoice; N] {
     let mut choices = dependencies.map(|dependency| {
         let constraints = dependency.constraints.clone();
-        Choice::new(Rc::new(dependency), constraints, Rejections::default())
+        UpgradeChoice::new(Rc::new(dependency), constraints, RejectedReleases::default())
     });
     choose_all(&mut choices.each_mut());
     choices
 }
 
 /// The chosen version, and then each edit.
-fn describe(choice: &Choice) -> String {
+fn describe(choice: &UpgradeChoice) -> String {
     let mut parts = vec![choice.release.as_ref().map_or("none", |release| &release.name)];
     parts.extend(choice.edits.values().map(String::as_str));
     parts.join(" | ")
@@ -56,7 +56,7 @@ fn describe(choice: &Choice) -> String {
 
 #[test]
 fn choice_stays_within_the_goal_and_is_final() {
-    use Goal::{Compatible, Exactly, Newest};
+    use UpgradeGoal::{Compatible, Exactly, Newest};
     for (current, text, goal, expected) in [
         ("1.0.0", "1.0.0", Compatible, "1.10.0 | 1.10.0"),
         ("1.0.0", "~> 1.0", Newest, "2.1.0 | ~> 2.1"),
@@ -131,18 +131,18 @@ fn choice_aligns_pins_after_interrupted_upgrade() {
 
 #[test]
 fn constraint_of_a_called_module_changes_only_where_it_excludes_the_release() {
-    let named = Goal::Exactly("1.9.0".parse().unwrap());
+    let named = UpgradeGoal::Exactly("1.9.0".parse().unwrap());
 
     for (text, goal, expected) in [
-        ("~> 1.0", Goal::Compatible, "1.10.0"),
+        ("~> 1.0", UpgradeGoal::Compatible, "1.10.0"),
         ("~> 1.0", named.clone(), "1.9.0"),
         ("~> 1.0, < 1.5", named, "1.9.0 | ~> 1.0, < 1.10"),
-        ("~> 1.0", Goal::Newest, "2.1.0 | ~> 2.1"),
-        ("~> 1.0.0", Goal::Compatible, "1.10.0 | ~> 1.10.0"),
-        ("1.0.0", Goal::Compatible, "1.10.0 | 1.10.0"),
+        ("~> 1.0", UpgradeGoal::Newest, "2.1.0 | ~> 2.1"),
+        ("~> 1.0.0", UpgradeGoal::Compatible, "1.10.0 | ~> 1.10.0"),
+        ("1.0.0", UpgradeGoal::Compatible, "1.10.0 | 1.10.0"),
     ] {
         let mut constraint = own("a", text);
-        constraint.access = Access::EditableIfNeeded(constraint.spans().unwrap().clone());
+        constraint.access = Editability::EditableIfNeeded(constraint.spans().unwrap().clone());
 
         let [choice] = choose([Dependency { goal, ..provider("1.0.0", vec![constraint]) }]);
         assert_eq!(describe(&choice), expected, "{text}");

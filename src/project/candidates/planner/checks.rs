@@ -3,10 +3,10 @@
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 
-use crate::candidates::choice::{Choice, Obstacle};
+use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
 use crate::candidates::dependency::Dependency;
 use crate::candidates::planner::root::{CheckedReleases, UpgradePlan};
-use crate::candidates::release::{Package, Release};
+use crate::candidates::release::{Release, VersionedSource};
 use crate::candidates::sources::{PackagePolicy, missing_platform, required_platforms};
 use crate::lock::LockedPlatforms;
 
@@ -22,7 +22,7 @@ impl ReleaseChecks<'_> {
     pub(super) async fn run(
         &self,
         plan: &UpgradePlan<'_>,
-        choice: &Choice,
+        choice: &UpgradeChoice,
     ) -> Result<CheckedReleases, Diagnostic> {
         let policy = PackagePolicy::new(plan.root, &choice.dependency);
         let releases = choice.acceptable(&choice.constraints);
@@ -33,9 +33,9 @@ impl ReleaseChecks<'_> {
                 if checked.rejections.releases.is_empty() {
                     tracing::warn!("{blocked}");
                 }
-                Obstacle::TooNew { until: blocked.until() }
+                UpgradeBlocker::TooNew { until: blocked.until() }
             } else if let Some(platform) = self.platform(plan, &choice.dependency, release).await? {
-                Obstacle::missing_platform(&platform)
+                UpgradeBlocker::missing_platform(&platform)
             } else {
                 checked.passed = Some(release.clone());
                 break;
@@ -58,7 +58,7 @@ impl ReleaseChecks<'_> {
         dependency: &Dependency,
         release: &Release,
     ) -> Result<Option<Platform>, Diagnostic> {
-        let Package::Provider(addr) = &dependency.package else { return Ok(None) };
+        let VersionedSource::Provider(addr) = &dependency.package else { return Ok(None) };
 
         let current = dependency.locked.as_ref().or(dependency.current.as_ref()).unwrap_or(release);
         let mut platforms = required_platforms(plan.root, addr, current, release).await;

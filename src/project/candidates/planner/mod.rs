@@ -13,32 +13,32 @@ use std::rc::Rc;
 use futures_util::{FutureExt, StreamExt, stream};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::provider::ProviderFetcher;
+use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::format_names;
 
 use crate::candidates::choice::choose_all;
-use crate::candidates::conflicts::Search;
+use crate::candidates::conflicts::ConflictSearch;
 use crate::candidates::files::{ConfigFiles, EditedFile};
 use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::other_roots::{OtherRoots, ProtectedFiles};
+use crate::candidates::other_roots::{ProtectedFiles, UnselectedRoots};
 use crate::candidates::planner::checks::ReleaseChecks;
 use crate::candidates::resolution::VersionLookup;
 use crate::lock::{LockOptions, LockedPlatforms};
-use crate::resolve::{ModuleFiles, Pins, ResolveOptions, Resolver};
-use crate::roots::{DependencyScope, RootContext};
+use crate::resolve::{ModuleFiles, ResolveOptions, Resolver, VersionOverrides};
+use crate::roots::{ConfiguredRoot, DependencyScope};
 
 pub(crate) use root::UpgradePlan;
 
 /// The input of `outdated` and `upgrade`.
 pub(crate) struct UpgradeRequest<'r> {
-    pub(crate) roots: &'r [RootContext<'r>],
+    pub(crate) roots: &'r [ConfiguredRoot<'r>],
     pub(crate) goals: UpgradeGoals,
     pub(crate) options: LockOptions,
     /// Called at most once, and only if a file would be edited. Blocks.
-    pub(crate) find_other_roots: &'r dyn Fn() -> OtherRoots,
+    pub(crate) find_other_roots: &'r dyn Fn() -> UnselectedRoots,
 }
 
-pub(crate) struct Planner<'r> {
+pub(crate) struct UpgradePlanner<'r> {
     /// In the order of the request.
     pub(crate) roots: Vec<UpgradePlan<'r>>,
     pub(crate) locked_platforms: LockedPlatforms<'r>,
@@ -49,12 +49,12 @@ pub(crate) struct Planner<'r> {
     lookup: VersionLookup,
 }
 
-impl<'r> Planner<'r> {
+impl<'r> UpgradePlanner<'r> {
     /// Resolves the root modules as they are, and lists the releases of their dependencies.
     ///
     /// Fails if none has a dependency that the user names.
     pub(crate) async fn new(
-        fetcher: &'r ProviderFetcher<'r>,
+        fetcher: &'r ProviderDownloader<'r>,
         request: &'r UpgradeRequest<'r>,
         files: ModuleFiles,
     ) -> Result<Self, Diagnostic> {
@@ -84,7 +84,8 @@ impl<'r> Planner<'r> {
 
     async fn read_current(&mut self) {
         let roots = self.request.roots.iter();
-        let inputs: Vec<_> = roots.map(|root| (root.clone(), Pins::default())).collect();
+        let inputs: Vec<_> =
+            roots.map(|root| (root.clone(), VersionOverrides::default())).collect();
 
         let mut readable = Vec::new();
         for (index, result) in self.resolve_modules(&inputs).await.into_iter().enumerate() {
@@ -122,8 +123,8 @@ impl<'r> Planner<'r> {
 
             let has_changed = self.check_releases().boxed_local().await
                 || self.resolve_moved_modules().boxed_local().await
-                || self.reject_conflicts(Search::Single)
-                || self.reject_conflicts(Search::Combined);
+                || self.reject_conflicts(ConflictSearch::Single)
+                || self.reject_conflicts(ConflictSearch::Combined);
             if !has_changed {
                 return;
             }
@@ -192,7 +193,7 @@ impl<'r> Planner<'r> {
     }
 
     /// Returns whether a chosen module was rejected.
-    fn reject_conflicts(&mut self, search: Search) -> bool {
+    fn reject_conflicts(&mut self, search: ConflictSearch) -> bool {
         let mut has_rejected = false;
         for plan in &mut self.roots {
             has_rejected |= plan.reject_unread_modules() || plan.reject_conflicts(search);

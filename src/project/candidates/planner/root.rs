@@ -6,46 +6,48 @@ use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{CallKey, PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorScope, ExitCode, with_causes};
 use provender_foundation::version::{Version, VersionConstraints};
 
-use crate::candidates::choice::{Choice, Obstacle, Rejections};
-use crate::candidates::conflicts::{Conflict, MovedCalls, Search};
-use crate::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
+use crate::candidates::choice::{RejectedReleases, UpgradeBlocker, UpgradeChoice};
+use crate::candidates::conflicts::{Conflict, ConflictSearch, UpgradedCalls};
+use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{Edits, TextSpan};
 use crate::candidates::other_roots::ProtectedFiles;
 use crate::candidates::release::Release;
-use crate::candidates::resolution::{OwnDeclarations, ResolvedDependencies, unread_constraints};
-use crate::lock::Keep;
+use crate::candidates::resolution::{
+    OriginalDeclarations, ResolvedDependencies, unread_constraints,
+};
+use crate::lock::ToleratedFailures;
 use crate::resolve::ResolvedRoot;
-use crate::roots::RootContext;
+use crate::roots::ConfiguredRoot;
 
 /// The calls that are pinned to a chosen release in a resolution, with the edits that this needs.
-pub(super) type Moves = BTreeMap<CallKey, (Release, Edits)>;
+pub(super) type ModuleUpgrades = BTreeMap<CallKey, (Release, Edits)>;
 
 /// The newest release that has passed the checks, and the newer releases that have failed them.
 #[derive(Default)]
 pub(super) struct CheckedReleases {
     pub(super) passed: Option<Release>,
-    pub(super) rejections: Rejections,
+    pub(super) rejections: RejectedReleases,
 }
 
 pub(crate) struct UpgradePlan<'r> {
-    pub(crate) root: &'r RootContext<'r>,
+    pub(crate) root: &'r ConfiguredRoot<'r>,
     /// The root module as it is. Empty if it cannot be read.
     pub(crate) before: Rc<ResolvedDependencies>,
     /// The root module with `moves`.
     pub(crate) latest: Rc<ResolvedDependencies>,
-    pub(super) moves: Moves,
+    pub(super) moves: ModuleUpgrades,
     /// The choice for each dependency in `latest`, unless the root module has failed.
-    pub(crate) choices: BTreeMap<DependencyId, Choice>,
+    pub(crate) choices: BTreeMap<DependencyId, UpgradeChoice>,
 
-    pub(super) own: OwnDeclarations,
+    pub(super) own: OriginalDeclarations,
     pub(super) provider_locks: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     /// The constraints that the lock file has for parts that were not read.
     unread_constraints: BTreeMap<ProviderAddr, VersionConstraints>,
 
-    rejections: BTreeMap<DependencyId, Rejections>,
+    rejections: BTreeMap<DependencyId, RejectedReleases>,
     /// The releases that have the minimum age and all platforms.
     passed: BTreeSet<(DependencyId, Release)>,
     /// The providers whose current version cannot be hashed.
@@ -58,14 +60,14 @@ pub(crate) struct UpgradePlan<'r> {
 }
 
 impl<'r> UpgradePlan<'r> {
-    pub(super) fn new(root: &'r RootContext<'r>) -> Self {
+    pub(super) fn new(root: &'r ConfiguredRoot<'r>) -> Self {
         Self {
             root,
             before: Rc::default(),
             latest: Rc::default(),
-            moves: Moves::new(),
+            moves: ModuleUpgrades::new(),
             choices: BTreeMap::new(),
-            own: OwnDeclarations::default(),
+            own: OriginalDeclarations::default(),
             provider_locks: BTreeMap::new(),
             unread_constraints: BTreeMap::new(),
             rejections: BTreeMap::new(),
@@ -117,7 +119,10 @@ impl<'r> UpgradePlan<'r> {
 
     /// The errors for the providers that keep their entries because they would be downgraded.
     pub(crate) fn downgrade_errors(&self) -> impl Iterator<Item = Diagnostic> {
-        self.choices.values().filter_map(Choice::downgrade_error).map(|error| self.in_root(error))
+        self.choices
+            .values()
+            .filter_map(UpgradeChoice::downgrade_error)
+            .map(|error| self.in_root(error))
     }
 
     /// Where the provider constraints are that an upgrade could change.
@@ -146,7 +151,7 @@ impl<'r> UpgradePlan<'r> {
         for (id, dependency) in &self.latest.dependencies {
             let constraints = protect_constraints(dependency, protected, called);
             let rejections = self.rejections.get(id).cloned().unwrap_or_default();
-            let choice = Choice::new(Rc::clone(dependency), constraints, rejections);
+            let choice = UpgradeChoice::new(Rc::clone(dependency), constraints, rejections);
             self.choices.insert(id.clone(), choice);
         }
     }
@@ -156,8 +161,8 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// The pins and edits that make a resolution select the chosen modules.
-    pub(super) fn chosen_moves(&self) -> Moves {
-        let mut moves = Moves::new();
+    pub(super) fn chosen_moves(&self) -> ModuleUpgrades {
+        let mut moves = ModuleUpgrades::new();
         for (id, choice) in &self.choices {
             let (Some(key), Some(release)) = (id.key(), &choice.release) else { continue };
 
@@ -193,8 +198,8 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Makes `lock` keep the old entries of the dependencies in [`Self::errors`], and write the rest.
-    pub(crate) fn keep(&self) -> Keep {
-        Keep {
+    pub(crate) fn keep(&self) -> ToleratedFailures {
+        ToleratedFailures {
             calls: self.latest.unread.keys().cloned().collect(),
             has_reported_sources: true,
             constraints: self.unread_constraints.clone(),
@@ -202,7 +207,7 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// The choices with a new release whose age and platforms are not checked yet.
-    pub(super) fn unchecked_choices(&self) -> Vec<&Choice> {
+    pub(super) fn unchecked_choices(&self) -> Vec<&UpgradeChoice> {
         let unchecked = self.choices.iter().filter_map(|(id, choice)| {
             let release = choice.new_release()?;
             (!self.passed.contains(&(id.clone(), release.clone()))).then_some(choice)
@@ -253,7 +258,8 @@ impl<'r> UpgradePlan<'r> {
                 // for a later round, in which it will be the first.
                 Some(error) if has_rejected && is_repeated(error) => false,
                 Some(error) => self.reject_for_error(&id, error),
-                None => self.reject(&id, Obstacle::Other(format!("module `{key}` cannot be read"))),
+                None => self
+                    .reject(&id, UpgradeBlocker::Other(format!("module `{key}` cannot be read"))),
             };
         }
 
@@ -261,7 +267,7 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Rejects the new modules whose constraints cannot be satisfied.
-    pub(super) fn reject_conflicts(&mut self, search: Search) -> bool {
+    pub(super) fn reject_conflicts(&mut self, search: ConflictSearch) -> bool {
         let moved = self.moved_calls();
 
         let old = &self.before.tool_constraints;
@@ -273,7 +279,7 @@ impl<'r> UpgradePlan<'r> {
 
         let mut has_rejected = false;
         for Conflict { call, reason } in conflicts {
-            has_rejected |= self.reject(&DependencyId::Call(call), Obstacle::Other(reason));
+            has_rejected |= self.reject(&DependencyId::Call(call), UpgradeBlocker::Other(reason));
         }
         has_rejected
     }
@@ -282,11 +288,11 @@ impl<'r> UpgradePlan<'r> {
     pub(crate) fn reject_package(&mut self, package: &PackageId, error: Diagnostic) {
         let id = DependencyId::Provider(package.addr.clone());
 
-        if self.choices.get(&id).and_then(Choice::new_release).is_none() {
+        if self.choices.get(&id).and_then(UpgradeChoice::new_release).is_none() {
             self.unhashable.insert(package.addr.clone());
             self.give_up(&id, error);
         } else if error.exit_code() == ExitCode::NotFound {
-            self.reject(&id, Obstacle::missing_platform(&package.platform));
+            self.reject(&id, UpgradeBlocker::missing_platform(&package.platform));
         } else {
             self.give_up(&id, error);
         }
@@ -295,7 +301,7 @@ impl<'r> UpgradePlan<'r> {
     /// Rejects a release that is missing or invalid. After any other error, older releases are not
     /// tried, since the source is unreachable or not to be trusted.
     pub(super) fn reject_for_error(&mut self, id: &DependencyId, error: &Diagnostic) -> bool {
-        let is_rejected = self.reject(id, Obstacle::Other(with_causes(error)));
+        let is_rejected = self.reject(id, UpgradeBlocker::Other(with_causes(error)));
 
         let concerns_source = matches!(
             error.exit_code(),
@@ -308,8 +314,8 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Rejects the chosen release. Returns `false` if that is the current one.
-    fn reject(&mut self, id: &DependencyId, obstacle: Obstacle) -> bool {
-        let Some(release) = self.choices.get(id).and_then(Choice::new_release) else {
+    fn reject(&mut self, id: &DependencyId, obstacle: UpgradeBlocker) -> bool {
+        let Some(release) = self.choices.get(id).and_then(UpgradeChoice::new_release) else {
             return false;
         };
 
@@ -320,19 +326,19 @@ impl<'r> UpgradePlan<'r> {
 
     /// Keeps a dependency at its current release, and fails the command.
     fn give_up(&mut self, id: &DependencyId, error: Diagnostic) {
-        let obstacle = Obstacle::Other("its source has failed".to_owned());
+        let obstacle = UpgradeBlocker::Other("its source has failed".to_owned());
         self.rejections.entry(id.clone()).or_default().rest = Some(obstacle);
         self.failures.push(error);
     }
 
-    fn moved_calls(&self) -> MovedCalls {
+    fn moved_calls(&self) -> UpgradedCalls {
         let moved = self.choices.iter().filter(|(_, choice)| choice.new_release().is_some());
-        MovedCalls(moved.filter_map(|(id, _)| id.key().cloned()).collect())
+        UpgradedCalls(moved.filter_map(|(id, _)| id.key().cloned()).collect())
     }
 }
 
 fn is_repeated(error: &Diagnostic) -> bool {
-    error.chain().any(|cause| cause.scope() == Some(&Scope::Package))
+    error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
 }
 
 /// The constraints of `dependency`. Constraints in `protected` files are marked as not editable, and
@@ -347,7 +353,7 @@ fn protect_constraints(
         if let Some(spans) = constraint.spans()
             && called.contains(&spans.version)
         {
-            constraint.access = Access::EditableIfNeeded(spans.clone());
+            constraint.access = Editability::EditableIfNeeded(spans.clone());
         }
     }
 
@@ -360,7 +366,7 @@ fn protect_constraints(
             && dependency.may_rewrite(constraint)
             && let Some(reason) = protected.reason(&spans.version.file)
         {
-            constraint.access = Access::ReadOnly(reason.clone());
+            constraint.access = Editability::ReadOnly(reason.clone());
         }
     }
 

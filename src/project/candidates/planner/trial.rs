@@ -9,14 +9,14 @@ use provender_foundation::diagnostic::Diagnostic;
 
 use crate::candidates::dependency::DependencyId;
 use crate::candidates::files::Edits;
-use crate::candidates::planner::Planner;
-use crate::candidates::planner::root::Moves;
+use crate::candidates::planner::UpgradePlanner;
+use crate::candidates::planner::root::ModuleUpgrades;
 use crate::candidates::release::ReleaseKind;
-use crate::candidates::resolution::{Draft, DraftReader};
-use crate::resolve::{Pins, ResolvedRoot};
-use crate::roots::RootContext;
+use crate::candidates::resolution::{DeclaredDependency, DependencyReader};
+use crate::resolve::{ResolvedRoot, VersionOverrides};
+use crate::roots::ConfiguredRoot;
 
-impl<'r> Planner<'r> {
+impl<'r> UpgradePlanner<'r> {
     /// Resolves each root module whose chosen modules differ from those in its latest resolution.
     /// Returns whether there was any.
     pub(super) async fn resolve_moved_modules(&mut self) -> bool {
@@ -51,8 +51,13 @@ impl<'r> Planner<'r> {
     }
 
     /// Rejects the first of `moves` with which the root module is invalid.
-    async fn reject_invalid_module(&mut self, index: usize, moves: Moves, error: Diagnostic) {
-        let mut applied = Moves::new();
+    async fn reject_invalid_module(
+        &mut self,
+        index: usize,
+        moves: ModuleUpgrades,
+        error: Diagnostic,
+    ) {
+        let mut applied = ModuleUpgrades::new();
         for (key, change) in moves {
             applied.insert(key.clone(), change);
 
@@ -76,7 +81,7 @@ impl<'r> Planner<'r> {
         for (index, plan) in self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active()) {
             let (root, pins) = self.input(index, &plan.moves, plan.edits());
             indices.push(index);
-            inputs.push((root, Pins { providers: plan.provider_versions(), ..pins }));
+            inputs.push((root, VersionOverrides { providers: plan.provider_versions(), ..pins }));
         }
 
         let results = self.resolve_modules(&inputs).await;
@@ -95,8 +100,13 @@ impl<'r> Planner<'r> {
     }
 
     /// The root module as it reads after `moves` and further `edits`, and the pins for its calls.
-    fn input(&self, index: usize, moves: &Moves, mut edits: Edits) -> (RootContext<'r>, Pins) {
-        let mut pins = Pins::default();
+    fn input(
+        &self,
+        index: usize,
+        moves: &ModuleUpgrades,
+        mut edits: Edits,
+    ) -> (ConfiguredRoot<'r>, VersionOverrides) {
+        let mut pins = VersionOverrides::default();
         for (key, (release, own_edits)) in moves {
             edits.extend(own_edits.clone());
 
@@ -122,7 +132,7 @@ impl<'r> Planner<'r> {
 
     pub(super) fn resolve_modules<'a>(
         &'a self,
-        inputs: &'a [(RootContext<'r>, Pins)],
+        inputs: &'a [(ConfiguredRoot<'r>, VersionOverrides)],
     ) -> LocalBoxFuture<'a, Vec<Result<ResolvedRoot, Diagnostic>>> {
         let pinned: Vec<_> = inputs.iter().map(|(root, pins)| (root, pins)).collect();
         async move { self.resolver.resolve_modules(&pinned).await }.boxed_local()
@@ -135,7 +145,7 @@ impl<'r> Planner<'r> {
         let mut resolutions = Vec::new();
         for (index, resolved) in resolved {
             let plan = &mut self.roots[index];
-            let reader = DraftReader {
+            let reader = DependencyReader {
                 root: &plan.root.module,
                 resolved: &resolved,
                 before: &plan.before,
@@ -163,7 +173,7 @@ impl<'r> Planner<'r> {
 
         for (index, mut resolution, drafts) in resolutions {
             let plan = &mut self.roots[index];
-            for Draft { dependency, .. } in drafts {
+            for DeclaredDependency { dependency, .. } in drafts {
                 let dependency = Rc::new(dependency);
                 if dependency.is_own {
                     plan.own.calls.insert(dependency.id.clone(), Rc::clone(&dependency));

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{
-    DeclaredProvider, DependencyGraph, GraphCall, PartKind, RootModule, stack_lock_dir,
+    DeclaredProvider, DependencyGraph, GraphCall, RootModule, UnresolvedPartKind, stack_lock_dir,
 };
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
 use provender_foundation::diagnostic::{Location, UserDisplay};
@@ -14,21 +14,21 @@ use provender_foundation::fs::normalize_path;
 use provender_foundation::version::{VersionConstraints, VersionTag};
 use provender_packages::module::{GitModule, find_lock_entry};
 
-use crate::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
+use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
 use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::release::{Package, Release};
+use crate::candidates::release::{Release, VersionedSource};
 use crate::candidates::resolution::ResolvedDependencies;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 
 /// A dependency whose releases are not known yet.
-pub(crate) struct Draft {
+pub(crate) struct DeclaredDependency {
     pub(crate) dependency: Dependency,
-    pub(super) git: Option<GitDraft>,
+    pub(super) git: Option<DeclaredGitSource>,
 }
 
 /// A git source. Only the repository can tell whether its `ref` is a tag or a branch.
-pub(super) struct GitDraft {
+pub(super) struct DeclaredGitSource {
     pub(super) module: GitModule,
     pub(super) location: Location,
     /// The possible tags: the `ref`, or for a commit pin, the words in its comment.
@@ -39,13 +39,13 @@ pub(super) struct GitDraft {
 
 /// What the files of a root module say before any edit. Later resolutions see edited texts.
 #[derive(Default)]
-pub(crate) struct OwnDeclarations {
+pub(crate) struct OriginalDeclarations {
     pub(crate) calls: BTreeMap<DependencyId, Rc<Dependency>>,
     /// By provider and explanation, which has the constraint, the file and the line.
     constraints: BTreeMap<(ProviderAddr, String), Constraint>,
 }
 
-pub(crate) struct DraftReader<'r> {
+pub(crate) struct DependencyReader<'r> {
     pub(crate) root: &'r RootModule,
     pub(crate) resolved: &'r ResolvedRoot,
     /// The resolution before the upgrade; empty if this is the first.
@@ -54,9 +54,12 @@ pub(crate) struct DraftReader<'r> {
     pub(crate) goals: &'r UpgradeGoals,
 }
 
-impl DraftReader<'_> {
+impl DependencyReader<'_> {
     /// The resolution, and the dependencies that it still lacks. Blocks.
-    pub(crate) fn read(&self, own: &mut OwnDeclarations) -> (ResolvedDependencies, Vec<Draft>) {
+    pub(crate) fn read(
+        &self,
+        own: &mut OriginalDeclarations,
+    ) -> (ResolvedDependencies, Vec<DeclaredDependency>) {
         let required = self.resolved.required();
         let mut resolution = ResolvedDependencies {
             tool_constraints: tool_constraints(&required.graph),
@@ -66,7 +69,7 @@ impl DraftReader<'_> {
                     .unread
                     .parts
                     .iter()
-                    .filter(|part| part.kind == PartKind::Download)
+                    .filter(|part| part.kind == UnresolvedPartKind::Download)
                     .count()
                 + usize::from(required.unread.is_everything && required.unread.calls.is_empty()),
             errors: self.resolved.errors().cloned().collect(),
@@ -75,7 +78,7 @@ impl DraftReader<'_> {
 
         let mut drafts = Vec::new();
         for addr in required.requirements.keys() {
-            drafts.push(Draft { dependency: self.provider(addr, own), git: None });
+            drafts.push(DeclaredDependency { dependency: self.provider(addr, own), git: None });
         }
 
         for (key, _, written) in required.graph.calls() {
@@ -96,7 +99,7 @@ impl DraftReader<'_> {
             }
         }
 
-        for Draft { dependency, git } in &mut drafts {
+        for DeclaredDependency { dependency, git } in &mut drafts {
             self.goals.apply(dependency);
 
             if let Some(old) = self.before.dependencies.get(&dependency.id)
@@ -110,10 +113,11 @@ impl DraftReader<'_> {
         (resolution, drafts)
     }
 
-    fn provider(&self, addr: &ProviderAddr, own: &mut OwnDeclarations) -> Dependency {
+    fn provider(&self, addr: &ProviderAddr, own: &mut OriginalDeclarations) -> Dependency {
         let required = self.resolved.required();
         let id = DependencyId::Provider(addr.clone());
-        let mut dependency = Dependency::new(id, Package::Provider(addr.clone()), self.root.tool);
+        let mut dependency =
+            Dependency::new(id, VersionedSource::Provider(addr.clone()), self.root.tool);
 
         dependency.locked =
             self.resolved.locks().provider_version(addr).map(Release::from_provider);
@@ -134,7 +138,7 @@ impl DraftReader<'_> {
         let text = unread_constraints(self.resolved, addr);
         if !text.is_empty() {
             let explanation = format!("the lock file has `{text}` for a part that was not read");
-            let access = Access::ReadOnly(explanation.clone());
+            let access = Editability::ReadOnly(explanation.clone());
             dependency.constraints.push(Constraint { text, explanation, access });
         }
 
@@ -145,7 +149,7 @@ impl DraftReader<'_> {
         &self,
         key: &CallKey,
         DeclaredProvider { addr, constraints, location }: &DeclaredProvider,
-        own: &mut OwnDeclarations,
+        own: &mut OriginalDeclarations,
     ) -> Constraint {
         let text = constraints.to_string();
         let find = |literal: &str| {
@@ -161,15 +165,15 @@ impl DraftReader<'_> {
         own.constraints.entry((addr.clone(), explanation)).or_insert_with(read).clone()
     }
 
-    fn call(&self, called: &ResolvedCall, written: &GraphCall) -> Draft {
+    fn call(&self, called: &ResolvedCall, written: &GraphCall) -> DeclaredDependency {
         let call = &called.call;
         let id = DependencyId::Call(call.key.clone());
-        let package = Package::from_source(&call.source);
+        let package = VersionedSource::from_source(&call.source);
 
         let locked = self.resolved.locks().module(&call.key).filter(|entry| {
             let source = ModuleSource::parse(entry.source.as_str(), self.root.tool);
             entry.source == call.source.id()
-                || source.is_ok_and(|source| Package::from_source(&source) == package)
+                || source.is_ok_and(|source| VersionedSource::from_source(&source) == package)
         });
 
         let mut dependency = Dependency::new(id, package, self.root.tool);
@@ -194,12 +198,12 @@ impl DraftReader<'_> {
 
             let location =
                 Location::new(normalize_path(&written.location.file), written.location.line);
-            git = Some(GitDraft { module, location, tags, locked: locked.cloned() });
+            git = Some(DeclaredGitSource { module, location, tags, locked: locked.cloned() });
         } else {
             dependency.unchecked = Some("the source has no versions");
         }
 
-        Draft { dependency, git }
+        DeclaredDependency { dependency, git }
     }
 
     fn possible_tags(
@@ -221,7 +225,7 @@ impl DraftReader<'_> {
 
         let tags = file.commented_tags(&written.location).into_iter().map(|(tag, version)| {
             let mut constraint = Constraint { text: tag.version_text().to_owned(), ..pin.clone() };
-            if let Access::Editable(spans) = &mut constraint.access {
+            if let Editability::Editable(spans) = &mut constraint.access {
                 *spans = VersionSpans { version, commit: Some(spans.version.clone()) };
             }
             (tag, constraint)
@@ -256,14 +260,14 @@ impl DraftReader<'_> {
         let access = if DependencyGraph::is_downloaded(location) {
             downloaded_in(key)
         } else if text.is_empty() {
-            Access::ReadOnly(explanation.clone())
+            Editability::ReadOnly(explanation.clone())
         } else {
             match self.locate(location, find) {
                 Ok((version, written)) => {
                     text = written;
-                    Access::Editable(VersionSpans { version, commit: None })
+                    Editability::Editable(VersionSpans { version, commit: None })
                 }
-                Err(reason) => Access::ReadOnly(reason),
+                Err(reason) => Editability::ReadOnly(reason),
             }
         };
 
@@ -309,8 +313,8 @@ impl DraftReader<'_> {
 }
 
 /// Marks a constraint as downloaded. In the root module, it comes from a Terragrunt unit's source.
-fn downloaded_in(key: &CallKey) -> Access {
-    Access::Downloaded(if key.is_empty() { CallKey::unit_source() } else { key.clone() })
+fn downloaded_in(key: &CallKey) -> Editability {
+    Editability::Downloaded(if key.is_empty() { CallKey::unit_source() } else { key.clone() })
 }
 
 fn tool_constraints(graph: &DependencyGraph) -> Vec<Constraint> {

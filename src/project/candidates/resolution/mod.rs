@@ -13,7 +13,9 @@ use provender_foundation::version::ModuleVersion;
 
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId};
 
-pub(super) use draft::{Draft, DraftReader, OwnDeclarations, unread_constraints};
+pub(super) use draft::{
+    DeclaredDependency, DependencyReader, OriginalDeclarations, unread_constraints,
+};
 pub(super) use versions::VersionLookup;
 
 /// One resolution of a root module. It is much smaller than a `ResolvedRoot`.

@@ -11,11 +11,11 @@ use provender_packages::module::RefsCache;
 use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::Dependency;
-use crate::candidates::release::{Package, Release};
-use crate::candidates::resolution::draft::{Draft, GitDraft};
+use crate::candidates::release::{Release, VersionedSource};
+use crate::candidates::resolution::draft::{DeclaredDependency, DeclaredGitSource};
 use crate::candidates::sources::{ReleaseLists, denial, newest_releases};
 use crate::list::installed_versions;
-use crate::roots::RootContext;
+use crate::roots::ConfiguredRoot;
 
 /// Looks up releases for all root modules of a run, each list once.
 #[derive(Default)]
@@ -28,10 +28,11 @@ impl VersionLookup {
     /// Makes no request for a dependency that is not selected and can keep its version.
     pub(crate) async fn complete(
         &self,
-        root: &RootContext<'_>,
-        Draft { dependency, git }: &mut Draft,
+        root: &ConfiguredRoot<'_>,
+        DeclaredDependency { dependency, git }: &mut DeclaredDependency,
     ) {
-        if let (Package::Provider(addr), None) = (&dependency.package, &dependency.current) {
+        if let (VersionedSource::Provider(addr), None) = (&dependency.package, &dependency.current)
+        {
             dependency.current = installed_provider(&root.module, addr, dependency);
         }
         if let Some(current) = &mut dependency.current
@@ -58,9 +59,9 @@ impl VersionLookup {
 
     async fn add_releases(
         &self,
-        root: &RootContext<'_>,
+        root: &ConfiguredRoot<'_>,
         dependency: &mut Dependency,
-        git: Option<&GitDraft>,
+        git: Option<&DeclaredGitSource>,
     ) -> Result<(), Diagnostic> {
         match git {
             None => dependency.releases = self.lists.get(root, &dependency.package).await?,
@@ -95,7 +96,7 @@ fn installed_provider(
     versions.iter().map(Release::from_provider).max_by_key(|release| requirement.allows(release))
 }
 
-fn add_git_releases(dependency: &mut Dependency, git: &GitDraft, refs: &Refs) {
+fn add_git_releases(dependency: &mut Dependency, git: &DeclaredGitSource, refs: &Refs) {
     let locked_reference = git.locked.as_ref().map(locked_reference);
     let reference = git.module.reference();
 

@@ -17,18 +17,20 @@ use provender_packages::module::{
 };
 use provender_protocols::git::checked_out_commit;
 
-use crate::RootContext;
+use crate::ConfiguredRoot;
 use crate::exec::gate::{CheckMode, offline_resolver};
-use crate::exec::unit_source::decision::{Change, Decision, Evidence, FileKind, decide};
-use crate::exec::unit_source::files::{Difference, DownloadFiles, Record};
+use crate::exec::unit_source::decision::{
+    DownloadFacts, FileChange, FileKind, UnitSourceDecision, decide,
+};
+use crate::exec::unit_source::files::{DownloadFiles, FileDifference, VerificationRecord};
 use crate::exec::unit_source::loaded::LoadedModules;
-use crate::roots::MovingSource;
+use crate::roots::UnpinnedSource;
 
 pub(crate) const UPDATE_HINT: &str =
     "run Terragrunt with `--source-update`; it deletes the download, and any local state in it";
 
 /// The download of a unit, and the lock entry that it has to match.
-pub(super) struct Comparison<'c> {
+pub(super) struct UnitSourceCheck<'c> {
     pub(super) context: &'c RunContext<'c>,
     pub(super) unit: &'c RootModule,
     pub(super) downloaded: &'c DownloadedSource,
@@ -39,7 +41,7 @@ pub(super) struct Comparison<'c> {
     pub(super) mode: CheckMode,
 }
 
-impl Comparison<'_> {
+impl UnitSourceCheck<'_> {
     /// Names the files that differ and may stay. Fails if the tool must not start. Without
     /// `loaded`, the configuration of every module in the package counts.
     pub(super) async fn run(self, loaded: Option<&LoadedModules>) -> Result<(), Diagnostic> {
@@ -51,7 +53,7 @@ impl Comparison<'_> {
         let record = match record {
             Some(record) => record,
             None => match self.locked_files(&files).await {
-                Ok(package) => Record { package, fingerprint: None },
+                Ok(package) => VerificationRecord { package, fingerprint: None },
                 Err(error) => return self.without_files(error, evidence),
             },
         };
@@ -59,13 +61,13 @@ impl Comparison<'_> {
         let expected = files.downloaded_part(&record.package);
         let fingerprint = files.fingerprint(&expected);
         if fingerprint.is_some() && fingerprint == record.fingerprint {
-            return self.report(&files.find_added(&expected), Evidence::Locked, &expected);
+            return self.report(&files.find_added(&expected), DownloadFacts::Locked, &expected);
         }
 
         let differences = files.compare(&expected).map_err(unreadable)?;
         let evidence = match evidence {
             Some(evidence) => evidence,
-            None if differences.is_empty() => Evidence::Locked,
+            None if differences.is_empty() => DownloadFacts::Locked,
             None => self.ask_source(&describe(&differences, &expected).to_string()).await?,
         };
         if let Some(earlier) = earlier {
@@ -73,12 +75,16 @@ impl Comparison<'_> {
         }
         if self.mode == CheckMode::SavedPlan {
             // The source was not asked, so added files count as the plan's, and nothing is recorded.
-            return self.report(&differences, Evidence::Locked, &expected);
+            return self.report(&differences, DownloadFacts::Locked, &expected);
         }
         self.report(&differences, evidence, &expected)?;
 
-        let is_intact = evidence != Evidence::Missing && !differences.iter().any(is_package_file);
-        files.write_record(&Record { fingerprint: fingerprint.filter(|_| is_intact), ..record });
+        let is_intact =
+            evidence != DownloadFacts::Missing && !differences.iter().any(is_package_file);
+        files.write_record(&VerificationRecord {
+            fingerprint: fingerprint.filter(|_| is_intact),
+            ..record
+        });
         Ok(())
     }
 
@@ -107,7 +113,7 @@ impl Comparison<'_> {
             return Err(self.mismatch(&changed.to_string()).hint(UPDATE_HINT));
         }
 
-        self.report(&differences, Evidence::Locked, &expected)
+        self.report(&differences, DownloadFacts::Locked, &expected)
     }
 
     fn files(&self) -> DownloadFiles<'_> {
@@ -133,7 +139,7 @@ impl Comparison<'_> {
     }
 
     /// Fails for a clone at another commit. `None` if no commit decides.
-    async fn check_commit(&self) -> Result<Option<Evidence>, Diagnostic> {
+    async fn check_commit(&self) -> Result<Option<DownloadFacts>, Diagnostic> {
         let Some(locked) = self.locked.identity.commit() else { return Ok(None) };
         let Some(commit) = checked_out_commit(&self.downloaded.dir) else { return Ok(None) };
         if commit != *locked {
@@ -144,7 +150,7 @@ impl Comparison<'_> {
         }
 
         // Only git writes `.git` for certain. A registry may name an archive that brings its own.
-        Ok(GitModule::from_call(self.call).map(|_| Evidence::Locked))
+        Ok(GitModule::from_call(self.call).map(|_| DownloadFacts::Locked))
     }
 
     /// Lists the locked package from the download, or else from the cache or the source.
@@ -177,7 +183,7 @@ impl Comparison<'_> {
     fn without_files(
         &self,
         error: ModuleInstallError,
-        evidence: Option<Evidence>,
+        evidence: Option<DownloadFacts>,
     ) -> Result<(), Diagnostic> {
         if self.mode == CheckMode::SavedPlan {
             self.context.note(
@@ -206,14 +212,16 @@ impl Comparison<'_> {
     }
 
     /// Fails if Terragrunt would not get the locked package now. The cache cannot tell that.
-    async fn ask_source(&self, difference: &str) -> Result<Evidence, Diagnostic> {
+    async fn ask_source(&self, difference: &str) -> Result<DownloadFacts, Diagnostic> {
         if self.mode == CheckMode::SavedPlan {
-            return Ok(Evidence::Missing);
+            return Ok(DownloadFacts::Missing);
         }
 
         let clients = self.context.clients(FetchRules::INSTALL)?;
-        let root = RootContext::new(&clients, self.unit.clone());
-        let Err(error) = self.check_source(&root).await else { return Ok(Evidence::SourceAgrees) };
+        let root = ConfiguredRoot::new(&clients, self.unit.clone());
+        let Err(error) = self.check_source(&root).await else {
+            return Ok(DownloadFacts::SourceAgrees);
+        };
 
         let is_mirrored =
             clients.modules.mirror.is_some() && !clients.modules.direct.has_call(&self.call.source);
@@ -227,11 +235,11 @@ impl Comparison<'_> {
         if self.context.is_online() {
             tracing::warn!("cannot check the unit's source for changes: {}", with_causes(&error));
         }
-        Ok(Evidence::Missing)
+        Ok(DownloadFacts::Missing)
     }
 
-    async fn check_source(&self, root: &RootContext<'_>) -> Result<(), Diagnostic> {
-        let moving = MovingSource::find(root, self.call, &RefsCache::default()).await?;
+    async fn check_source(&self, root: &ConfiguredRoot<'_>) -> Result<(), Diagnostic> {
+        let moving = UnpinnedSource::find(root, self.call, &RefsCache::default()).await?;
         if let Some((newest, locked)) = moving.and_then(|moving| moving.difference(self.locked)) {
             let message = format!("the source is now at {newest}, but {locked} is locked");
             return Err(ExitCode::Verification.error(message));
@@ -245,8 +253,8 @@ impl Comparison<'_> {
     fn reject_earlier_package(
         &self,
         files: &DownloadFiles<'_>,
-        earlier: &Record,
-        differences: &[Difference],
+        earlier: &VerificationRecord,
+        differences: &[FileDifference],
     ) -> Result<(), Diagnostic> {
         let package = files.downloaded_part(&earlier.package);
         let written = files.compare(&package).map_err(unreadable)?;
@@ -260,15 +268,16 @@ impl Comparison<'_> {
 
     fn report(
         &self,
-        differences: &[Difference],
-        evidence: Evidence,
+        differences: &[FileDifference],
+        evidence: DownloadFacts,
         expected: &FileList,
     ) -> Result<(), Diagnostic> {
-        let [refused, named] = [Decision::Stop, Decision::Name].map(|decision| {
-            let is_match =
-                |file: &&Difference| decide(file.kind, file.change, evidence) == decision;
-            describe(differences.iter().filter(is_match), expected)
-        });
+        let [refused, named] =
+            [UnitSourceDecision::Stop, UnitSourceDecision::Name].map(|decision| {
+                let is_match =
+                    |file: &&FileDifference| decide(file.kind, file.change, evidence) == decision;
+                describe(differences.iter().filter(is_match), expected)
+            });
 
         if !refused.is_empty() {
             return Err(self.mismatch(&refused.to_string()).hint(UPDATE_HINT));
@@ -298,13 +307,13 @@ impl Comparison<'_> {
 }
 
 /// Whether the package has the file, and the tool does not write it.
-fn is_package_file(file: &Difference) -> bool {
-    file.change != Change::Added && file.kind != FileKind::Tool
+fn is_package_file(file: &FileDifference) -> bool {
+    file.change != FileChange::Added && file.kind != FileKind::Tool
 }
 
 /// Names the files of the tool only if nothing else differs.
 fn describe<'d>(
-    differences: impl IntoIterator<Item = &'d Difference>,
+    differences: impl IntoIterator<Item = &'d FileDifference>,
     package: &FileList,
 ) -> ModuleChanges {
     let (of_tool, others): (Vec<_>, Vec<_>) =
@@ -313,9 +322,9 @@ fn describe<'d>(
     let mut changes = FileChanges::default();
     for file in if others.is_empty() { of_tool } else { others } {
         let names = match file.change {
-            Change::Changed => &mut changes.changed,
-            Change::Removed => &mut changes.removed,
-            Change::Added => &mut changes.added,
+            FileChange::Changed => &mut changes.changed,
+            FileChange::Removed => &mut changes.removed,
+            FileChange::Added => &mut changes.added,
         };
         names.push(file.name.clone());
     }

@@ -2,7 +2,7 @@
 
 /// What is known about the package that Terragrunt has downloaded. Another package never gets here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Evidence {
+pub(super) enum DownloadFacts {
     /// It is the locked one, as its commit or an earlier check of this download shows.
     Locked,
     /// The source serves the locked package now. The download may be older.
@@ -13,7 +13,7 @@ pub(super) enum Evidence {
 
 /// How a file differs from the package.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum FileChange {
     Changed,
     Removed,
     Added,
@@ -37,42 +37,50 @@ pub(super) enum FileKind {
 
 /// What happens before the tool runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Decision {
+pub(super) enum UnitSourceDecision {
     Pass,
     Name,
     Stop,
 }
 
-pub(super) fn decide(kind: FileKind, change: Change, evidence: Evidence) -> Decision {
+pub(super) fn decide(
+    kind: FileKind,
+    change: FileChange,
+    evidence: DownloadFacts,
+) -> UnitSourceDecision {
     match kind {
-        FileKind::Configuration => Decision::Stop,
-        FileKind::OtherModule => Decision::Pass,
-        FileKind::Tool | FileKind::Generated if evidence != Evidence::Missing => Decision::Pass,
-        FileKind::Data if change == Change::Added && evidence == Evidence::Locked => Decision::Pass,
+        FileKind::Configuration => UnitSourceDecision::Stop,
+        FileKind::OtherModule => UnitSourceDecision::Pass,
+        FileKind::Tool | FileKind::Generated if evidence != DownloadFacts::Missing => {
+            UnitSourceDecision::Pass
+        }
+        FileKind::Data if change == FileChange::Added && evidence == DownloadFacts::Locked => {
+            UnitSourceDecision::Pass
+        }
         FileKind::EditableConfiguration | FileKind::Generated | FileKind::Tool | FileKind::Data => {
-            Decision::Name
+            UnitSourceDecision::Name
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Decision::{Name, Pass, Stop};
+    use super::UnitSourceDecision::{Name, Pass, Stop};
     use super::*;
 
     #[test]
     fn file_passes_only_if_it_has_not_come_with_the_download() {
         for (kind, change, expected) in [
-            (FileKind::Configuration, Change::Added, [Stop, Stop, Stop]),
-            (FileKind::OtherModule, Change::Added, [Pass, Pass, Pass]),
-            (FileKind::EditableConfiguration, Change::Added, [Name, Name, Name]),
-            (FileKind::Data, Change::Changed, [Name, Name, Name]),
-            (FileKind::Data, Change::Removed, [Name, Name, Name]),
-            (FileKind::Data, Change::Added, [Pass, Name, Name]),
-            (FileKind::Generated, Change::Added, [Pass, Pass, Name]),
-            (FileKind::Tool, Change::Added, [Pass, Pass, Name]),
+            (FileKind::Configuration, FileChange::Added, [Stop, Stop, Stop]),
+            (FileKind::OtherModule, FileChange::Added, [Pass, Pass, Pass]),
+            (FileKind::EditableConfiguration, FileChange::Added, [Name, Name, Name]),
+            (FileKind::Data, FileChange::Changed, [Name, Name, Name]),
+            (FileKind::Data, FileChange::Removed, [Name, Name, Name]),
+            (FileKind::Data, FileChange::Added, [Pass, Name, Name]),
+            (FileKind::Generated, FileChange::Added, [Pass, Pass, Name]),
+            (FileKind::Tool, FileChange::Added, [Pass, Pass, Name]),
         ] {
-            let all = [Evidence::Locked, Evidence::SourceAgrees, Evidence::Missing];
+            let all = [DownloadFacts::Locked, DownloadFacts::SourceAgrees, DownloadFacts::Missing];
             let decisions = all.map(|evidence| decide(kind, change, evidence));
 
             assert_eq!(decisions, expected, "{kind:?}, {change:?}");

@@ -12,9 +12,9 @@ use provender_configuration::{
 };
 use provender_foundation::address::PackageDir;
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles, ModuleHashError};
-use provender_foundation::fs::{self, Durability, RootedPath};
+use provender_foundation::fs::{self, ConfinedPath, Durability};
 
-use crate::exec::unit_source::decision::{Change, FileKind};
+use crate::exec::unit_source::decision::{FileChange, FileKind};
 use crate::exec::unit_source::loaded::LoadedModules;
 
 /// The record is in the download, so that `--source-update` removes both.
@@ -34,7 +34,7 @@ const NULL_INPUTS_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
 
 /// The last check that a download has passed. A download may bring a record of its own, but the lock
 /// verifies the list, and nobody can predict the fingerprint.
-pub(super) struct Record {
+pub(super) struct VerificationRecord {
     /// The files of the package that was locked.
     pub(super) package: FileList,
     /// From [`DownloadFiles::fingerprint`], if the download had all of these files.
@@ -42,9 +42,9 @@ pub(super) struct Record {
 }
 
 /// A file that differs from the package, and that the unit does not explain.
-pub(super) struct Difference {
+pub(super) struct FileDifference {
     pub(super) name: String,
-    pub(super) change: Change,
+    pub(super) change: FileChange,
     pub(super) kind: FileKind,
 }
 
@@ -64,15 +64,18 @@ pub(super) struct DownloadFiles<'d> {
 }
 
 impl DownloadFiles<'_> {
-    pub(super) fn read_record(&self) -> Option<Record> {
+    pub(super) fn read_record(&self) -> Option<VerificationRecord> {
         let bytes = fs::read_capped(self.record_path().checked().ok()?, MAX_RECORD_BYTES).ok()?;
         let (package, fingerprint): (Value, _) = serde_json::from_slice(&bytes).ok()?;
 
-        Some(Record { package: FileList::from_json(package.to_string().as_bytes())?, fingerprint })
+        Some(VerificationRecord {
+            package: FileList::from_json(package.to_string().as_bytes())?,
+            fingerprint,
+        })
     }
 
     /// Later checks can do without the record, so a failure is only logged.
-    pub(super) fn write_record(&self, record: &Record) {
+    pub(super) fn write_record(&self, record: &VerificationRecord) {
         let text = json!([record.package.to_json(), record.fingerprint]).to_string();
         let path = self.record_path();
 
@@ -81,8 +84,8 @@ impl DownloadFiles<'_> {
         }
     }
 
-    fn record_path(&self) -> RootedPath {
-        RootedPath::new(self.dir).join(RECORD_FILE)
+    fn record_path(&self) -> ConfinedPath {
+        ConfinedPath::new(self.dir).join(RECORD_FILE)
     }
 
     /// The files of the locked package, if the download has exactly these besides known additions.
@@ -116,24 +119,31 @@ impl DownloadFiles<'_> {
     }
 
     /// Hashes the `expected` files, and lists the others.
-    pub(super) fn compare(&self, expected: &FileList) -> Result<Vec<Difference>, ModuleHashError> {
+    pub(super) fn compare(
+        &self,
+        expected: &FileList,
+    ) -> Result<Vec<FileDifference>, ModuleHashError> {
         let changes = expected.compare(self.dir, &self.locked.identity, HiddenFiles::Required)?;
         Ok(self.classify(changes, expected))
     }
 
     /// Lists the files that are not `expected`.
-    pub(super) fn find_added(&self, expected: &FileList) -> Vec<Difference> {
+    pub(super) fn find_added(&self, expected: &FileList) -> Vec<FileDifference> {
         let added = expected.find_added(self.dir);
         self.classify(FileChanges { added, ..FileChanges::default() }, expected)
     }
 
-    fn classify(&self, changes: FileChanges, expected: &FileList) -> Vec<Difference> {
+    fn classify(&self, changes: FileChanges, expected: &FileList) -> Vec<FileDifference> {
         let modules = self.module_dirs(expected.names());
         let mut all_modules = self.module_dirs(changes.added.iter().cloned());
         all_modules.extend(modules.iter().cloned());
 
         let FileChanges { changed, removed, added } = changes;
-        let all = [(Change::Changed, changed), (Change::Removed, removed), (Change::Added, added)];
+        let all = [
+            (FileChange::Changed, changed),
+            (FileChange::Removed, removed),
+            (FileChange::Added, added),
+        ];
 
         let mut differences = Vec::new();
         for (change, names) in all {
@@ -143,13 +153,14 @@ impl DownloadFiles<'_> {
                     continue;
                 }
 
-                let kind =
-                    if change != Change::Changed && self.is_in_other_module(&path, &all_modules) {
-                        FileKind::OtherModule
-                    } else {
-                        self.kind(&path, change, &modules)
-                    };
-                differences.push(Difference { name, change, kind });
+                let kind = if change != FileChange::Changed
+                    && self.is_in_other_module(&path, &all_modules)
+                {
+                    FileKind::OtherModule
+                } else {
+                    self.kind(&path, change, &modules)
+                };
+                differences.push(FileDifference { name, change, kind });
             }
         }
 
@@ -173,9 +184,9 @@ impl DownloadFiles<'_> {
         dirs.any(|dir| modules.contains(dir))
     }
 
-    fn kind(&self, path: &Path, change: Change, modules: &BTreeSet<PathBuf>) -> FileKind {
+    fn kind(&self, path: &Path, change: FileChange, modules: &BTreeSet<PathBuf>) -> FileKind {
         let may_be_generated = match self.effect(path) {
-            Some(GenerateEffect::AddsIfMissing) => change == Change::Added,
+            Some(GenerateEffect::AddsIfMissing) => change == FileChange::Added,
             Some(GenerateEffect::Replaces | GenerateEffect::Unknown) => true,
             None => false,
         };

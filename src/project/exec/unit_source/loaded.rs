@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{ModuleWalk, RootKind};
+use provender_configuration::{ModuleWalk, RootModuleKind};
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
@@ -22,7 +22,7 @@ impl LoadedModules {
     pub(super) fn read(context: &RunContext<'_>, working_dir: &Path) -> Option<Self> {
         let mut root = context.root_module(working_dir.to_owned(), context.tool_choice());
         // Terragrunt has already copied all files here, so its own files do not make this a unit.
-        root.kind = RootKind::Plain;
+        root.kind = RootModuleKind::Plain;
 
         let mut walk = ModuleWalk::start(&root, &root.inputs()).ok()?;
         walk.advance();

@@ -16,16 +16,16 @@ use provender_configuration::lockfile::{LockedModule, MODULE_LOCK_NAME};
 use provender_configuration::{
     DownloadedSource, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
 };
-use provender_foundation::address::{CallKey, ModuleSource, Origin};
+use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
 use provender_foundation::diagnostic::{Diagnostic, Location, Suggestion, UserDisplay, hint};
 use provender_packages::context::RunContext;
 use provender_packages::module::{find_lock_entry, read_module_lock};
-use provender_packages::report::Warnings;
+use provender_packages::report::WarningMode;
 
 use crate::exec::denied::check_source_rules;
 use crate::exec::gate::CheckMode;
-use comparison::Comparison;
 pub(super) use comparison::UPDATE_HINT;
+use comparison::UnitSourceCheck;
 use loaded::LoadedModules;
 
 /// Fails if the source of `unit` is denied, or if it is locked and `downloaded` is another one or
@@ -37,7 +37,7 @@ pub(super) async fn check_unit_source(
     downloaded: &DownloadedSource,
     working_dir: &Path,
     mode: CheckMode,
-    warnings: Warnings,
+    warnings: WarningMode,
 ) -> Result<(), Diagnostic> {
     let lock = read_module_lock(unit)?;
     let call = source_call(unit);
@@ -52,7 +52,7 @@ pub(super) async fn check_unit_source(
     let compare = async |call: &UnresolvedCall, locked: &LockedModule| {
         let loaded = LoadedModules::read(context, working_dir);
         let comparison =
-            Comparison { context, unit, downloaded, download, call, lock, locked, mode };
+            UnitSourceCheck { context, unit, downloaded, download, call, lock, locked, mode };
         Box::pin(comparison.run(loaded.as_ref())).await
     };
 
@@ -78,7 +78,7 @@ pub(super) async fn check_unit_source(
         hint!("the unit's source runs unlocked, because its lock entry does not match it")
             .and(hint!("run ", Suggestion::lock()).for_roots([unit.dir.display().to_string()]))
             .warn();
-    } else if call.needs_lock_entry() && warnings == Warnings::Show {
+    } else if call.needs_lock_entry() && warnings == WarningMode::Show {
         hint!("the unit's source is not in `{MODULE_LOCK_NAME}`")
             .and(hint!("run ", Suggestion::lock(), " to lock it"))
             .warn();
@@ -115,8 +115,10 @@ pub(crate) async fn verify_unit_source(
 
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
     let mode = CheckMode::Full;
-    Box::pin(Comparison { context, unit, downloaded, download, call, lock, locked, mode }.verify())
-        .await
+    Box::pin(
+        UnitSourceCheck { context, unit, downloaded, download, call, lock, locked, mode }.verify(),
+    )
+    .await
 }
 
 /// The call that stands for the source of `unit`; `None` if that is local or unknown.
@@ -140,7 +142,7 @@ fn locked_call(unit: &RootModule, locked: &LockedModule) -> Result<UnresolvedCal
         alias: None,
         constraints: version.as_deref().map(str::parse).transpose()?,
         location: Location::new(&unit.lock_files.modules.current, 1),
-        origin: Origin::FirstParty,
+        origin: SourceAuthor::FirstParty,
         is_checkout_relative: false,
     })
 }

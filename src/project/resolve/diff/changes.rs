@@ -2,7 +2,7 @@
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::Fact;
+use provender_foundation::diagnostic::ReasonDetail;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::{Version, VersionConstraints};
 use provender_packages::module::describe_identity;
@@ -44,8 +44,8 @@ impl ProviderChange {
     }
 
     /// The change for a summary of all root modules. `selected` is the new version, if it is known.
-    pub(crate) fn fact(&self, addr: &ProviderAddr, selected: Option<&Version>) -> Fact {
-        let fact = |predicate| Fact::new(format!("`{addr}`"), predicate);
+    pub(crate) fn fact(&self, addr: &ProviderAddr, selected: Option<&Version>) -> ReasonDetail {
+        let fact = |predicate| ReasonDetail::new(format!("`{addr}`"), predicate);
 
         match (self, selected) {
             (Self::Add(None), _) => fact("is not locked"),
@@ -99,7 +99,7 @@ impl ModuleChange {
     }
 
     /// The change for a summary of all calls and root modules.
-    pub(super) fn fact(&self) -> Fact {
+    pub(super) fn fact(&self) -> ReasonDetail {
         let fact = |entry: &LockedModule, predicate| {
             module_fact(entry.source.as_str(), entry.version.as_ref(), predicate)
         };
@@ -131,7 +131,7 @@ impl ModuleChange {
 }
 
 /// The fact that the same source and version have another package.
-fn changed_package_fact(old: &LockedModule, new: &LockedModule) -> Fact {
+fn changed_package_fact(old: &LockedModule, new: &LockedModule) -> ReasonDetail {
     let source = old.source.as_str();
 
     match (&old.identity, &new.identity) {
@@ -139,7 +139,7 @@ fn changed_package_fact(old: &LockedModule, new: &LockedModule) -> Fact {
             if from != to && source.starts_with("git::") =>
         {
             let [version, object] = compared_revisions([(source, Some(from)), (source, Some(to))]);
-            Fact { version, object, ..module_fact(source, None, "->") }
+            ReasonDetail { version, object, ..module_fact(source, None, "->") }
         }
         (_, _) => module_fact(source, old.version.as_ref(), &describe_differences(old, new)),
     }

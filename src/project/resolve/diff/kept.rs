@@ -7,20 +7,20 @@ use provender_packages::report::{Reporter, format_names};
 
 use crate::resolve::diff::LockDiff;
 use crate::resolve::unused::KeepReason;
-use crate::roots::RootContext;
+use crate::roots::ConfiguredRoot;
 
 /// The unused providers that stay locked in the root modules of a run.
 #[derive(Default)]
-pub(crate) struct KeptProviders(BTreeMap<KeepReason, Group>);
+pub(crate) struct KeptProviders(BTreeMap<KeepReason, KeptProviderGroup>);
 
 #[derive(Default)]
-struct Group {
+struct KeptProviderGroup {
     providers: BTreeSet<String>,
     roots: BTreeSet<String>,
 }
 
 impl KeptProviders {
-    pub(crate) fn add(&mut self, root: &RootContext<'_>, diff: &LockDiff) {
+    pub(crate) fn add(&mut self, root: &ConfiguredRoot<'_>, diff: &LockDiff) {
         for (addr, reason) in &diff.kept {
             let group = self.0.entry(reason.clone()).or_default();
             group.providers.insert(addr.to_string());
@@ -36,7 +36,7 @@ impl KeptProviders {
     }
 }
 
-impl Group {
+impl KeptProviderGroup {
     fn note(&self, reason: &KeepReason) -> Hint {
         let providers = format_names(&self.providers);
         let [is, stays, it] =

@@ -10,7 +10,7 @@ mod tests;
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
-use provender_foundation::diagnostic::{Fact, LockSuggestion};
+use provender_foundation::diagnostic::{LockSuggestion, ReasonDetail};
 use provender_foundation::version::Prereleases;
 use provender_packages::report::Reporter;
 
@@ -125,13 +125,13 @@ impl LockDiff {
     }
 
     /// One fact for each change of the dependency lock file of `resolved`.
-    pub(crate) fn provider_facts(&self, resolved: &ResolvedRoot) -> Vec<Fact> {
+    pub(crate) fn provider_facts(&self, resolved: &ResolvedRoot) -> Vec<ReasonDetail> {
         let changes = self.providers.iter();
         changes.map(|(addr, change)| change.fact(addr, resolved.provider_version(addr))).collect()
     }
 
     /// One fact for each change of the module lock.
-    pub(crate) fn module_facts(&self) -> Vec<Fact> {
+    pub(crate) fn module_facts(&self) -> Vec<ReasonDetail> {
         self.modules.iter().map(|(_, change)| change.fact()).collect()
     }
 

@@ -7,9 +7,9 @@ use provender_configuration::{GraphCall, GraphModule, UnresolvedCall};
 use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
 
 use crate::resolve::diff::*;
-use crate::resolve::resolved::{ResolvedCall, RootLocks, SelectedProviders};
-use crate::resolve::unused::OtherUsers;
-use crate::roots::{DependencyScope, RootRequirements};
+use crate::resolve::resolved::{LoadedLocks, ResolvedCall, SelectedProviders};
+use crate::resolve::unused::OtherProviderUsers;
+use crate::roots::{ConfigRequirements, DependencyScope};
 
 const NET: &str = "a.example/acme/net";
 const SITE: &str = "a.example/acme/site/any";
@@ -23,12 +23,12 @@ fn empty_root() -> ResolvedRoot {
     ResolvedRoot {
         tool: Tool::Terraform,
         scope: DependencyScope::All,
-        locks: RootLocks::default(),
-        required: RootRequirements::default(),
+        locks: LoadedLocks::default(),
+        required: ConfigRequirements::default(),
         calls: BTreeMap::new(),
         selection: None,
         private_overrides: [].into(),
-        other_users: OtherUsers::Workspaces(BTreeMap::new()),
+        other_users: OtherProviderUsers::Workspaces(BTreeMap::new()),
     }
 }
 
@@ -108,7 +108,8 @@ fn required_provider_is_compared_with_its_entry() {
 #[test]
 fn unused_provider_is_removed_only_if_nothing_can_need_it() {
     use UnusedEntries::{Ignore, Remove, RemoveIfSafe};
-    let workspace = |provider| OtherUsers::Workspaces([(addr(provider), "dev".to_owned())].into());
+    let workspace =
+        |provider| OtherProviderUsers::Workspaces([(addr(provider), "dev".to_owned())].into());
 
     // Other users, the policy, and the numbers of removals and notes.
     let cases = [
@@ -116,9 +117,9 @@ fn unused_provider_is_removed_only_if_nothing_can_need_it() {
         (workspace("a.example/acme/dns"), Ignore, (0, 0)),
         (workspace(NET), RemoveIfSafe, (0, 1)),
         (workspace(NET), Remove, (1, 0)),
-        (OtherUsers::Unknown(KeepReason::UnreadState), RemoveIfSafe, (0, 1)),
-        (OtherUsers::Unknown(KeepReason::UnreadState), Remove, (1, 0)),
-        (OtherUsers::Unknown(KeepReason::UnreadTests), RemoveIfSafe, (0, 1)),
+        (OtherProviderUsers::Unknown(KeepReason::UnreadState), RemoveIfSafe, (0, 1)),
+        (OtherProviderUsers::Unknown(KeepReason::UnreadState), Remove, (1, 0)),
+        (OtherProviderUsers::Unknown(KeepReason::UnreadTests), RemoveIfSafe, (0, 1)),
     ];
 
     for (other_users, policy, expected) in cases {

@@ -8,16 +8,16 @@ use provender_packages::module::{
 };
 use provender_packages::report::SilentReporter;
 
-use crate::resolve::driver::{Batch, RootDriver};
+use crate::resolve::driver::{Batch, BatchDriver};
 use crate::resolve::modules::{
-    HashedModule, ModuleReading, ModuleResult, ModuleTree, resolve_trees,
+    HashedModule, ModuleReadOptions, ModuleResult, ModuleTree, resolve_trees,
 };
-use crate::resolve::needs::Needs;
-use crate::resolve::needs::rules::{NeedsRules, UnreachedModule};
-use crate::resolve::pins::Pins;
-use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
-use crate::resolve::root_files::ReadFor;
-use crate::roots::{DependencyScope, Unread, unknown_source_error, unlocked_unit_error};
+use crate::resolve::needs::RequiredPackages;
+use crate::resolve::needs::rules::{RequirementRules, UnreachedModule};
+use crate::resolve::pins::VersionOverrides;
+use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
+use crate::resolve::root_files::ParsePurpose;
+use crate::roots::{DependencyScope, UnresolvedConfig, unknown_source_error, unlocked_unit_error};
 
 const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
 
@@ -44,15 +44,21 @@ impl NamedRoot {
 /// among them. With `ModuleFiles::Mirrored`, `ModuleJob::tree_index` is the index of its root module.
 /// Makes no request for providers, and needs nothing to be installed.
 ///
-/// A root module that is invalid, or has an invalid lock file, has only [`Needs::unknown`].
-pub async fn find_needs(roots: &[NamedRoot], reading: ModuleReading<'_>) -> Vec<Needs> {
+/// A root module that is invalid, or has an invalid lock file, has only [`RequiredPackages::unknown`].
+pub async fn find_needs(
+    roots: &[NamedRoot],
+    reading: ModuleReadOptions<'_>,
+) -> Vec<RequiredPackages> {
     let mut all = Vec::new();
     let mut unreached = Vec::new();
 
     for (index, (root, resolved)) in roots.iter().zip(resolve(roots, reading).await).enumerate() {
         let (mut needs, modules) = match resolved {
             Ok(resolved) => derive_needs(&root.module, resolved, reading),
-            Err(error) => (Needs { unknown: vec![error], ..Needs::default() }, Vec::new()),
+            Err(error) => (
+                RequiredPackages { unknown: vec![error], ..RequiredPackages::default() },
+                Vec::new(),
+            ),
         };
 
         for module in modules {
@@ -77,17 +83,17 @@ pub async fn find_needs(roots: &[NamedRoot], reading: ModuleReading<'_>) -> Vec<
         all.push(needs);
     }
 
-    let mut entries = LockEntries { needs: &mut all, jobs: Some(unreached), reading };
+    let mut entries = LockedModuleLoader { needs: &mut all, jobs: Some(unreached), reading };
     Box::pin(visit_modules(vec![reading.visit(&mut entries)], reading.jobs)).await;
     all
 }
 
 async fn resolve(
     roots: &[NamedRoot],
-    reading: ModuleReading<'_>,
+    reading: ModuleReadOptions<'_>,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let scope = DependencyScope::All;
-    let pins = Pins::default();
+    let pins = VersionOverrides::default();
     let packages = ParsedPackages::default();
 
     let follow_calls = async |batch: Batch<'_, NamedRoot>| {
@@ -95,14 +101,14 @@ async fn resolve(
             let mut files = files?;
             // The lock files in a downloaded package choose nothing for a mirror (promise 6).
             if !root.module.is_first_party {
-                files.locks = RootLocks::default();
+                files.locks = LoadedLocks::default();
             }
             Ok(ModuleTree::new(&root.module, files, &pins, &packages, reading).skipping_direct())
         });
         resolve_trees(trees.collect(), scope, reading.jobs).await
     };
 
-    let driver = RootDriver { scope, purpose: ReadFor::Needs, reporter: &SilentReporter };
+    let driver = BatchDriver { scope, purpose: ParsePurpose::Needs, reporter: &SilentReporter };
     driver.run(roots, |root| &root.module, follow_calls).await
 }
 
@@ -110,9 +116,9 @@ async fn resolve(
 fn derive_needs(
     root: &RootModule,
     resolved: ResolvedRoot,
-    reading: ModuleReading<'_>,
-) -> (Needs, Vec<UnreachedModule>) {
-    let rules = NeedsRules::new(&resolved, root.is_first_party);
+    reading: ModuleReadOptions<'_>,
+) -> (RequiredPackages, Vec<UnreachedModule>) {
+    let rules = RequirementRules::new(&resolved, root.is_first_party);
     let providers = rules.providers();
     let unreached = rules.unreached_modules();
 
@@ -141,7 +147,7 @@ fn derive_needs(
         unknown.push(unlocked_unit_error(unit_parts, Vec::new()));
     }
 
-    let Unread { is_everything, calls, .. } = &required.unread;
+    let UnresolvedConfig { is_everything, calls, .. } = &required.unread;
     let may_call_any_module =
         *is_everything && calls.is_empty() && resolved.locks.modules.is_none();
 
@@ -150,7 +156,7 @@ fn derive_needs(
         unknown_modules.push(unknown_source_error(unit_parts));
     }
 
-    let NeedsRules { stale_providers, stale_modules, .. } = rules;
+    let RequirementRules { stale_providers, stale_modules, .. } = rules;
     let (direct, modules): (Vec<_>, Vec<_>) = resolved.calls.into_values().partition(is_direct);
 
     let module_lock = resolved.locks.modules.as_ref();
@@ -164,7 +170,7 @@ fn derive_needs(
         direct_modules.push(call.source.id().as_str().to_owned());
     }
 
-    let needs = Needs {
+    let needs = RequiredPackages {
         providers,
         modules,
         direct_modules,
@@ -189,7 +195,7 @@ fn unlocked_direct_error(call: &UnresolvedCall) -> Diagnostic {
 }
 
 /// Whether `root` is a unit whose source is neither computed nor locked. Blocks.
-fn has_unknown_source(root: &RootModule, locks: &RootLocks) -> bool {
+fn has_unknown_source(root: &RootModule, locks: &LoadedLocks) -> bool {
     locks.module(&CallKey::unit_source()).is_none()
         && matches!(root.read_unit(), Ok(Some(unit)) if unit.source == UnitSource::Unknown)
 }
@@ -236,13 +242,13 @@ fn parse_source(text: &str, has_version: bool, tool: Tool) -> Option<ModuleSourc
 
 /// Asks the supplier for the packages of lock entries. They need not be read, since the lock files
 /// list what they call and require.
-struct LockEntries<'v> {
-    needs: &'v mut [Needs],
+struct LockedModuleLoader<'v> {
+    needs: &'v mut [RequiredPackages],
     jobs: Option<Vec<ModuleJob>>,
-    reading: ModuleReading<'v>,
+    reading: ModuleReadOptions<'v>,
 }
 
-impl ModuleVisitor for LockEntries<'_> {
+impl ModuleVisitor for LockedModuleLoader<'_> {
     type Module = Option<HashedModule>;
     type Error = ModuleInstallError;
 

@@ -1,6 +1,6 @@
 //! The one answer to "what does this root module need?"
 //!
-//! `mirror` stores the [`Needs`], `mirror verify` requires them, and `mirror prune` keeps them.
+//! `mirror` stores the [`RequiredPackages`], `mirror verify` requires them, and `mirror prune` keeps them.
 //! `rules` derives them from a `ResolvedRoot` without any I/O, and `find` reads the root modules.
 
 mod find;
@@ -14,7 +14,9 @@ use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{Version, VersionConstraints};
-use provender_packages::provider::{Necessity, ProviderRequirement, VersionChoice, VersionLimit};
+use provender_packages::provider::{
+    ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
+};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::resolved::{CallPackage, ResolvedCall};
@@ -23,8 +25,8 @@ pub use find::{NamedRoot, find_needs};
 
 /// The packages of a root module, including every entry that `lock` keeps.
 #[derive(Debug, Default)]
-pub struct Needs {
-    pub providers: Vec<ProviderNeed>,
+pub struct RequiredPackages {
+    pub providers: Vec<RequiredProviderVersions>,
     /// The calls, then the lock entries that no call has reached. Each says whether the supplier
     /// had its package.
     pub modules: Vec<ResolvedCall>,
@@ -49,7 +51,7 @@ pub struct Needs {
 
 /// A provider that a root module needs. It has a `lock`, `constraints`, or both.
 #[derive(Debug)]
-pub struct ProviderNeed {
+pub struct RequiredProviderVersions {
     pub addr: ProviderAddr,
     pub lock: Option<Arc<ProviderLock>>,
     /// `None` if only the lock file names it.
@@ -60,7 +62,7 @@ pub struct ProviderNeed {
     pub host_by: SpecifiedBy,
 }
 
-impl Needs {
+impl RequiredPackages {
     /// The modules that were not available.
     pub fn missing_modules(&self) -> impl Iterator<Item = &ResolvedCall> {
         self.modules.iter().filter(|module| match module.package {
@@ -75,7 +77,7 @@ impl Needs {
     }
 }
 
-impl ProviderNeed {
+impl RequiredProviderVersions {
     /// The locked version, and the newest one that the constraints allow if they reject that or
     /// nothing is locked. Which one is the newest depends on the source that is asked. The version of
     /// a unit's source takes the place of the newest.
@@ -114,7 +116,7 @@ impl ProviderNeed {
             locked: self.lock.as_ref().map(|lock| lock.hashes.clone()).unwrap_or_default(),
             by: Some(by.to_owned()),
             host_by: self.host_by,
-            necessity: Necessity::Required,
+            necessity: RequirementKind::Required,
         }
     }
 }

@@ -1,18 +1,18 @@
 //! Derives the needs of a resolved root module.
 
-use provender_configuration::PartKind;
+use provender_configuration::UnresolvedPartKind;
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{CallKey, Origin, ProviderAddr};
+use provender_foundation::address::{CallKey, ProviderAddr, SourceAuthor};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
 use provender_packages::module::find_lock_entry;
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::diff::{LockDiff, ProviderChange, UnusedEntries};
-use crate::resolve::needs::ProviderNeed;
+use crate::resolve::needs::RequiredProviderVersions;
 use crate::resolve::resolved::{ResolvedCall, ResolvedRoot};
 
-impl ProviderNeed {
+impl RequiredProviderVersions {
     /// Whether no lock entry selects a version that the constraints allow.
     pub fn needs_selection(&self) -> bool {
         match (&self.constraints, &self.lock) {
@@ -26,7 +26,7 @@ impl ProviderNeed {
 }
 
 /// The parts of the needs of a root module that follow from its resolution.
-pub(super) struct NeedsRules<'r> {
+pub(super) struct RequirementRules<'r> {
     resolved: &'r ResolvedRoot,
     diff: LockDiff,
     /// `false` for a root module inside a downloaded package.
@@ -35,7 +35,7 @@ pub(super) struct NeedsRules<'r> {
     pub(super) stale_modules: Vec<String>,
 }
 
-impl<'r> NeedsRules<'r> {
+impl<'r> RequirementRules<'r> {
     pub(super) fn new(resolved: &'r ResolvedRoot, is_first_party: bool) -> Self {
         let diff = LockDiff::new(resolved, UnusedEntries::RemoveIfSafe);
 
@@ -51,10 +51,10 @@ impl<'r> NeedsRules<'r> {
     }
 
     /// The required providers, and the locked ones that something unread may need.
-    pub(super) fn providers(&self) -> Vec<ProviderNeed> {
+    pub(super) fn providers(&self) -> Vec<RequiredProviderVersions> {
         let required = &self.resolved.required;
         let locks = &self.resolved.locks.usable.providers;
-        let need = |addr: &ProviderAddr| ProviderNeed {
+        let need = |addr: &ProviderAddr| RequiredProviderVersions {
             addr: addr.resolve_alias(required.backend_host.as_ref()),
             lock: locks.get(addr).cloned(),
             constraints: required.requirements.get(addr).cloned(),
@@ -68,7 +68,9 @@ impl<'r> NeedsRules<'r> {
         // No version can be selected for these. They are among the unknown needs.
         let unlocked = required.unread.unlocked_requirements(&self.resolved.locks.usable);
         let is_known = |addr: &&ProviderAddr| {
-            unlocked.iter().all(|part| part.kind != PartKind::Requirement(Some((*addr).clone())))
+            unlocked
+                .iter()
+                .all(|part| part.kind != UnresolvedPartKind::Requirement(Some((*addr).clone())))
         };
         required.requirements.keys().filter(is_known).chain(kept).map(need).collect()
     }
@@ -115,7 +117,11 @@ impl<'r> NeedsRules<'r> {
                 unreached.push(UnreachedModule {
                     key: key.clone(),
                     entry: entry.clone(),
-                    origin: if is_nested { Origin::ThirdParty } else { Origin::FirstParty },
+                    origin: if is_nested {
+                        SourceAuthor::ThirdParty
+                    } else {
+                        SourceAuthor::FirstParty
+                    },
                 });
             }
         }
@@ -162,7 +168,7 @@ pub(super) struct UnreachedModule {
     pub(super) key: CallKey,
     pub(super) entry: LockedModule,
     /// Whether its call is in the user's own files, and not in a downloaded package (promise 6).
-    pub(super) origin: Origin,
+    pub(super) origin: SourceAuthor,
 }
 
 /// Whether the call `key` may be in the package of `caller`.

@@ -2,14 +2,14 @@
 
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{Locks, ModuleLock};
-use provender_foundation::address::{ModuleSource, Origin, ProviderAddr, Tool};
+use provender_foundation::address::{ModuleSource, ProviderAddr, SourceAuthor, Tool};
 use provender_foundation::diagnostic::ExitCode;
 use provender_packages::provider::VersionChoice;
 
-use crate::resolve::needs::rules::NeedsRules;
-use crate::resolve::resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
-use crate::resolve::unused::{KeepReason, OtherUsers};
-use crate::roots::{DependencyScope, RootRequirements, UnknownSource};
+use crate::resolve::needs::rules::RequirementRules;
+use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
+use crate::resolve::unused::{KeepReason, OtherProviderUsers};
+use crate::roots::{ConfigRequirements, DependencyScope, UnknownSource};
 
 const NET: &str = "a.example/acme/net";
 const SITE: &str = "a.example/acme/site/any";
@@ -20,19 +20,19 @@ fn root(locked: Option<&str>, constraints: Option<&str>) -> ResolvedRoot {
         locked.map(|version| format!("provider \"{NET}\" {{\n version = \"{version}\"\n}}\n"));
     let locks = Locks::parse(&text.unwrap_or_default(), tool).unwrap();
 
-    let mut required = RootRequirements::default();
+    let mut required = ConfigRequirements::default();
     let addr = ProviderAddr::parse(NET, tool).unwrap();
     required.requirements.extend(constraints.map(|text| (addr, text.parse().unwrap())));
 
     ResolvedRoot {
         tool,
         scope: DependencyScope::All,
-        locks: RootLocks { on_disk: locks.clone(), usable: locks, ..RootLocks::default() },
+        locks: LoadedLocks { on_disk: locks.clone(), usable: locks, ..LoadedLocks::default() },
         required,
         calls: [].into(),
         selection: None,
         private_overrides: [].into(),
-        other_users: OtherUsers::Workspaces([].into()),
+        other_users: OtherProviderUsers::Workspaces([].into()),
     }
 }
 
@@ -58,7 +58,7 @@ fn call(root: &mut ResolvedRoot, key: &str, constraints: &str) {
 
 /// The needed versions: an exact one, or the constraints for the newest.
 fn versions(root: &ResolvedRoot) -> Vec<String> {
-    let providers = NeedsRules::new(root, true).providers();
+    let providers = RequirementRules::new(root, true).providers();
     let requirements = providers.iter().flat_map(|need| need.requirements("root"));
 
     let versions = requirements.map(|requirement| match requirement.choice {
@@ -72,10 +72,10 @@ fn versions(root: &ResolvedRoot) -> Vec<String> {
 
 /// The keys of the unreached entries, and whether each counts as named by the user.
 fn unreached(root: &ResolvedRoot) -> Vec<String> {
-    let modules = NeedsRules::new(root, true).unreached_modules();
+    let modules = RequirementRules::new(root, true).unreached_modules();
     modules
         .iter()
-        .map(|module| format!("{} {}", module.key, module.origin == Origin::FirstParty))
+        .map(|module| format!("{} {}", module.key, module.origin == SourceAuthor::FirstParty))
         .collect()
 }
 
@@ -92,14 +92,14 @@ fn provider_is_needed_as_locked_and_as_constrained() {
     for (locked, constraints, expected, is_stale) in cases {
         let root = root(locked, constraints);
         assert_eq!(versions(&root), expected);
-        assert_eq!(NeedsRules::new(&root, true).is_stale(), is_stale);
+        assert_eq!(RequirementRules::new(&root, true).is_stale(), is_stale);
     }
 }
 
 #[test]
 fn entry_that_lock_keeps_is_needed() {
     let mut root = root(Some("1.0.0"), None);
-    root.other_users = OtherUsers::Unknown(KeepReason::UnreadState);
+    root.other_users = OtherProviderUsers::Unknown(KeepReason::UnreadState);
 
     assert_eq!(versions(&root), ["1.0.0"]);
 }
@@ -132,7 +132,7 @@ fn module_lock_stands_in_only_for_the_calls_that_it_has() {
 
     assert_eq!(unreached(&root), ["locked true", "locked.inner false"]);
 
-    let rules = NeedsRules::new(&root, true);
+    let rules = RequirementRules::new(&root, true);
     for (has_lock_file, expected) in [(true, &["new"][..]), (false, &["locked", "new"])] {
         let (_, unknown) = rules.unknown_sources(has_lock_file);
         assert_eq!(unknown.iter().map(ToString::to_string).collect::<Vec<_>>(), expected);

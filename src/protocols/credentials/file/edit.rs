@@ -9,7 +9,7 @@ use std::path::Path;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, Durability, FileLock, RootedPath, TempDir, TempFile};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock, TempDir, TempFile};
 use provender_foundation::secret::Secret;
 use provender_foundation::task::poll_until_ready;
 
@@ -52,11 +52,11 @@ pub(crate) fn check_writable(path: &Path) -> Result<(), Diagnostic> {
     fs::create_private_dir_all(path.parent().unwrap_or(Path::new(".")))?;
 
     // A full disk still takes an empty file.
-    let mut probe = TempFile::create_private_beside(&RootedPath::from_file(path))?;
+    let mut probe = TempFile::create_private_beside(&ConfinedPath::from_file(path))?;
     probe.write_all(b"{}").map_err(DiskError::wrap("write", path))?;
 
     // A file that is mounted into a container cannot be linked or replaced.
-    let dir = TempDir::create_beside(&RootedPath::from_file(path))?;
+    let dir = TempDir::create_beside(&ConfinedPath::from_file(path))?;
     let linked = std::fs::hard_link(path, dir.path().join("link").unchecked());
     if linked.is_err_and(|error| error.kind() == io::ErrorKind::CrossesDevices) {
         return Err(ExitCode::Local
@@ -83,7 +83,8 @@ pub(crate) async fn store(
 /// Removes the entry for `host` from the file at `path`. Without an entry, the file is not changed.
 pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
     // A killed run may have left a copy of the file.
-    if let Some(Err(error)) = path.parent().map(|dir| fs::remove_stale_temps(&RootedPath::new(dir)))
+    if let Some(Err(error)) =
+        path.parent().map(|dir| fs::remove_stale_temps(&ConfinedPath::new(dir)))
     {
         tracing::debug!("{error}");
     }
@@ -104,7 +105,7 @@ pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, 
 fn write(path: &Path, file: &CredentialsFile) -> Result<EditOutcome, Diagnostic> {
     let replaced_link = path.is_symlink();
     fs::write_atomically_private(
-        &RootedPath::from_file(path),
+        &ConfinedPath::from_file(path),
         file.render().as_bytes(),
         Durability::Synced,
     )?;
@@ -117,7 +118,7 @@ async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
     let mut name = std::ffi::OsString::from(".");
     name.push(path.file_name().unwrap_or_default());
     name.push(".provender.lock");
-    let file = RootedPath::from_file(path).with_file_name(name);
+    let file = ConfinedPath::from_file(path).with_file_name(name);
 
     let try_lock = || {
         let file = file.clone();

@@ -24,7 +24,7 @@ const WRITE_SIZE: usize = 256 << 10;
 /// as soon as the worker gets to them.
 pub const MAX_BUFFERED_BYTES: u64 = WRITE_SIZE as u64;
 
-enum Command {
+enum WriterCommand {
     Append(Bytes),
     Restart,
     ReportDigest(oneshot::Sender<Sha256Digest>),
@@ -32,7 +32,7 @@ enum Command {
 
 /// Writes a package file, and computes the digest of its contents.
 pub(crate) struct HashingWriter {
-    commands: Sender<Command>,
+    commands: Sender<WriterCommand>,
     /// `None` after the worker has failed.
     worker: Option<JoinHandle<io::Result<Sha256Digest>>>,
     path: PathBuf,
@@ -66,20 +66,20 @@ impl HashingWriter {
 
     /// Appends `bytes`. Waits if the disk is slower than the network.
     pub(crate) async fn append(&mut self, bytes: Bytes) -> Result<(), DiskError> {
-        self.send(Command::Append(bytes)).await
+        self.send(WriterCommand::Append(bytes)).await
     }
 
     /// Discards everything written so far. Returns once the file is empty, because another task may
     /// read it as it grows.
     pub(crate) async fn restart(&mut self) -> Result<(), DiskError> {
-        self.send(Command::Restart).await?;
+        self.send(WriterCommand::Restart).await?;
         self.current_digest().await.map(drop)
     }
 
     /// The digest of the current contents.
     pub(crate) async fn current_digest(&mut self) -> Result<Sha256Digest, DiskError> {
         let (sender, receiver) = oneshot::channel();
-        self.send(Command::ReportDigest(sender)).await?;
+        self.send(WriterCommand::ReportDigest(sender)).await?;
         match receiver.await {
             Ok(digest) => Ok(digest),
             Err(_) => Err(self.worker_error().await),
@@ -92,7 +92,7 @@ impl HashingWriter {
         join_worker(self.worker).await.map_err(DiskError::wrap("write", &self.path))
     }
 
-    async fn send(&mut self, command: Command) -> Result<(), DiskError> {
+    async fn send(&mut self, command: WriterCommand) -> Result<(), DiskError> {
         if self.commands.send(command).await.is_ok() {
             return Ok(());
         }
@@ -119,7 +119,7 @@ fn stopped_error() -> io::Error {
 }
 
 /// Hashes the existing contents of the file, then processes the commands.
-fn run_worker(mut file: File, mut queue: Receiver<Command>) -> io::Result<Sha256Digest> {
+fn run_worker(mut file: File, mut queue: Receiver<WriterCommand>) -> io::Result<Sha256Digest> {
     let mut hasher = Sha256Hasher::new();
     hash_rest(&mut file, &mut hasher)?;
 
@@ -128,16 +128,16 @@ fn run_worker(mut file: File, mut queue: Receiver<Command>) -> io::Result<Sha256
     while queue.blocking_recv_many(&mut batch, QUEUE_LEN) > 0 {
         for command in batch.drain(..) {
             match command {
-                Command::Append(bytes) => {
+                WriterCommand::Append(bytes) => {
                     hasher.update(&bytes);
                     writer.write_all(&bytes)?;
                 }
-                Command::ReportDigest(sender) => {
+                WriterCommand::ReportDigest(sender) => {
                     let digest = Sha256Digest(hasher.clone().finalize().into());
                     // The receiver may have been cancelled.
                     let _ = sender.send(digest);
                 }
-                Command::Restart => {
+                WriterCommand::Restart => {
                     hasher = Sha256Hasher::new();
                     writer.flush()?;
                     truncate(writer.get_mut())?;
@@ -164,7 +164,7 @@ fn truncate(file: &mut File) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::fs::RootedPath;
+    use provender_foundation::fs::ConfinedPath;
 
     use super::*;
 
@@ -176,7 +176,7 @@ mod tests {
     async fn restart_discards_earlier_bytes_from_file_and_digest() {
         let root = tempfile::tempdir().unwrap();
         let target =
-            TempFile::create_beside(&RootedPath::new(root.path()).join("package")).unwrap();
+            TempFile::create_beside(&ConfinedPath::new(root.path()).join("package")).unwrap();
         let mut writer = HashingWriter::start(&target).unwrap();
 
         writer.append(Bytes::from(vec![1; 3 * WRITE_SIZE])).await.unwrap();

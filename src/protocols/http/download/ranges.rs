@@ -36,7 +36,7 @@ use crate::http::attempt::{
 use crate::http::client::Client;
 use crate::http::download::resume::{ContentRange, Validator};
 use crate::http::download::speed_monitor::SpeedMonitor;
-use crate::http::evidence::Sent;
+use crate::http::evidence::SentAuthentication;
 use crate::http::retry::rate_limiter::RateLimiter;
 use crate::http::transport_error::TransportError;
 
@@ -74,7 +74,11 @@ impl RangeSource {
         Self {
             client: client.with_specified_by(stream.specified_by),
             url: stream.url.clone(),
-            bearer: if stream.evidence.sent == Sent::Token { bearer.cloned() } else { None },
+            bearer: if stream.evidence.sent == SentAuthentication::Token {
+                bearer.cloned()
+            } else {
+                None
+            },
             validator: validator.clone(),
             total,
         }

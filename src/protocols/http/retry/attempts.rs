@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use url::Url;
 
-use provender_foundation::task::Waiting;
+use provender_foundation::task::WaitGuard;
 
 use crate::http::access::host_and_port;
 use crate::http::attempt::AttemptError;
@@ -22,7 +22,7 @@ pub(crate) struct Attempts<'a> {
     /// How many failed attempts count against the retries.
     failures: u32,
     /// Shows the latest retry until the request ends.
-    retrying: Option<Waiting>,
+    retrying: Option<WaitGuard>,
 }
 
 impl<'a> Attempts<'a> {
@@ -69,7 +69,7 @@ impl<'a> Attempts<'a> {
         let host = host_and_port(self.url).unwrap_or_default();
         let count = format!("{} of {}", self.failures, self.retry.retries);
         self.retrying =
-            Some(Waiting::for_retry(format!("retrying {host} ({count}): {}", error.reason())));
+            Some(WaitGuard::for_retry(format!("retrying {host} ({count}): {}", error.reason())));
 
         self.count += 1;
         Some(delay)

@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 
 use provender_foundation::diagnostic::{Classify, ExitCode};
-use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 
 use crate::http::client::Client;
@@ -41,7 +41,7 @@ async fn run_with(
 ) -> Result<(DownloadedFile, Vec<u8>), HttpError> {
     let root = tempfile::tempdir().unwrap();
     let target =
-        TempFile::create_beside(&RootedPath::new(root.path()).join("package.zip")).unwrap();
+        TempFile::create_beside(&ConfinedPath::new(root.path()).join("package.zip")).unwrap();
 
     let downloaded = client.download(request, &target, progress).await?;
     Ok((downloaded, std::fs::read(target.path()).unwrap()))

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use sha2::{Digest, Sha256};
 
-use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 
 use crate::http::client::Client;
@@ -86,7 +86,7 @@ async fn resume_download(
     let request = request(server);
     let root = tempfile::tempdir().unwrap();
     let mut target =
-        TempFile::create_beside(&RootedPath::new(root.path()).join("package.zip")).unwrap();
+        TempFile::create_beside(&ConfinedPath::new(root.path()).join("package.zip")).unwrap();
     target.write_all(&PACKAGE[..existing]).unwrap();
 
     let downloaded = client.download(&request, &target, &NoProgress).await?;
@@ -276,7 +276,7 @@ async fn tail_of_a_package_can_be_fetched_first() {
         let client = Client::new(options()).unwrap();
         let request = request(&server);
         let root = tempfile::tempdir().unwrap();
-        let target = RootedPath::new(root.path()).join("package.zip");
+        let target = ConfinedPath::new(root.path()).join("package.zip");
         let target = TempFile::create_beside(&target).unwrap();
 
         client.download(&request, &target, &fetcher).await.unwrap();

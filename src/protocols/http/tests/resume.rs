@@ -4,7 +4,7 @@ use std::io::Write;
 
 use sha2::{Digest, Sha256};
 
-use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 
 use crate::http::download::request::{DownloadRequest, DownloadedFile, NoProgress};
@@ -33,7 +33,7 @@ async fn run(
 ) -> Result<(DownloadedFile, Vec<u8>), HttpError> {
     let root = tempfile::tempdir().unwrap();
     let mut target =
-        TempFile::create_beside(&RootedPath::new(root.path()).join("package.zip")).unwrap();
+        TempFile::create_beside(&ConfinedPath::new(root.path()).join("package.zip")).unwrap();
     target.write_all(existing).unwrap();
 
     let downloaded = client().download(request, &target, &NoProgress).await?;

@@ -76,14 +76,14 @@ static P521_SHA512: Ecdsa =
     Ecdsa { curve: alg_id::ECDSA_P521, hash: alg_id::ECDSA_SHA512, verify: p521_with::<Sha512> };
 
 /// Verifies a signature, given the key, the message and the signature.
-type Verify = fn(&[u8], &[u8], &[u8]) -> Result<(), p521::ecdsa::Error>;
+type VerifyFn = fn(&[u8], &[u8], &[u8]) -> Result<(), p521::ecdsa::Error>;
 
 /// ECDSA with a combination of curve and hash that `ring` lacks.
 #[derive(Debug)]
 struct Ecdsa {
     curve: AlgorithmIdentifier,
     hash: AlgorithmIdentifier,
-    verify: Verify,
+    verify: VerifyFn,
 }
 
 impl SignatureVerificationAlgorithm for Ecdsa {

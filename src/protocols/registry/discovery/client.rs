@@ -18,7 +18,7 @@ use provender_settings::{HostServices, ServiceValue};
 
 use crate::credentials::{Credentials, CredentialsSource};
 use crate::http::{
-    Client, DocumentRequest, Resource, Response, RetryPolicy, SpecifiedBy, allow_host_hint,
+    Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy, allow_host_hint,
 };
 use crate::registry::blocked::{blocked_error, reject_firewall_response};
 use crate::registry::discovery::host_block_json::service_to_json;
@@ -213,7 +213,7 @@ fn parse_response(
                 credentials.refusal_hint(host)
             };
 
-            let hints = response.evidence.hints(Resource::Api(token));
+            let hints = response.evidence.hints(RequestedResource::Api(token));
             return Err(match status {
                 401 | 403 | 407 => ExitCode::Authentication.error(message).with_hints(hints),
                 408 | 429 | 451 | 500.. => ExitCode::Remote.error(message).with_hints(hints),
@@ -264,7 +264,7 @@ mod tests {
             content_length: None,
             headers: Vec::new(),
             body: body.as_bytes().to_vec(),
-            evidence: crate::http::Evidence { status, ..Default::default() },
+            evidence: crate::http::ResponseDetails { status, ..Default::default() },
         }
     }
 

@@ -29,7 +29,7 @@ use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::modules::response::{AvailableModuleVersions, ModuleDownloadResponse};
 use crate::registry::providers::protocol_violation;
-use crate::registry::published_at::MissingDate;
+use crate::registry::published_at::MissingDatePolicy;
 use crate::registry::specified_module::SpecifiedModule;
 
 /// Real `versions` responses have a few hundred kilobytes, including the readme texts.
@@ -225,8 +225,10 @@ impl ModuleRegistryClient {
         let path =
             format!("{}/{}/{}/{version}", addr.namespace(), addr.name(), addr.target_system());
         let release = format!("module `{addr}` {version}");
-        let published =
-            self.api.published_at(addr.hostname(), path, &release, MissingDate::Error).await?;
+        let published = self
+            .api
+            .published_at(addr.hostname(), path, &release, MissingDatePolicy::Error)
+            .await?;
 
         let versions = self.available_versions(addr).await?;
         Ok(published.max(versions.discovered.get(&version.normalized()).copied()))

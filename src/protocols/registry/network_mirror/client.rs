@@ -24,7 +24,9 @@ use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
 use provender_foundation::task::SingleFlightCache;
 
 use crate::credentials::Credentials;
-use crate::http::{Client, DocumentRequest, Resource, Response, RetryPolicy, is_safe_reference};
+use crate::http::{
+    Client, DocumentRequest, RequestedResource, Response, RetryPolicy, is_safe_reference,
+};
 use crate::registry::discovery::parse_media_type;
 use crate::registry::network_mirror::index::MirrorIndex;
 use crate::registry::network_mirror::version::{ArchiveEntry, VersionDocument};
@@ -266,7 +268,9 @@ pub fn require_mirror_success(
 
     let error = error.with_request_failure(response.evidence.request_failure());
     let token = mirror_host(&response.final_url).map(|host| credentials.refusal_hint(&host));
-    Err(error.with_hints(response.evidence.hints(token.map_or(Resource::Document, Resource::Api))))
+    Err(error.with_hints(
+        response.evidence.hints(token.map_or(RequestedResource::Document, RequestedResource::Api)),
+    ))
 }
 
 fn require_json_success(

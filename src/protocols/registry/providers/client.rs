@@ -12,7 +12,7 @@ use url::Url;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Fact, Hint, ReasonKind, Suggestion, hint,
+    Diagnostic, ExitCode, Hint, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::excerpt;
@@ -29,7 +29,7 @@ use crate::registry::providers::plugin_protocol::{
 use crate::registry::providers::response::{
     AvailableVersion, AvailableVersions, PackageResponse, ReportedPackage,
 };
-use crate::registry::published_at::MissingDate;
+use crate::registry::published_at::MissingDatePolicy;
 use crate::signature::{Shasums, SigningKey};
 
 /// Real `versions` responses stay below 1 MiB; 10,000 releases for ten platforms take about 4 MiB.
@@ -167,8 +167,10 @@ impl ProviderRegistryClient {
     ) -> Result<Option<Timestamp>, ProviderRegistryError> {
         let path = format!("{}/{}/{version}", addr.namespace(), addr.ty());
         let release = format!("`{addr}` {version}");
-        let published =
-            self.api.published_at(addr.hostname(), path, &release, MissingDate::Unknown).await?;
+        let published = self
+            .api
+            .published_at(addr.hostname(), path, &release, MissingDatePolicy::Unknown)
+            .await?;
 
         let versions = self.available_versions(addr).await?;
         let discovered = versions.get(version).and_then(|entry| entry.discovered);
@@ -344,7 +346,7 @@ fn platform_not_published(
     let message = format!("`{addr}` {version} is not published for `{platform}`");
     let error = ExitCode::NotFound.error(message).with_hints(hints);
 
-    let fact = Fact::new(format!("`{addr}` {version}"), "is not published for");
+    let fact = ReasonDetail::new(format!("`{addr}` {version}"), "is not published for");
     let reason = ReasonKind::MissingPlatform.with([fact.object(format!("`{platform}`"))]);
     ProviderRegistryError::NoPlatform(error.with_reason(reason))
 }

@@ -11,7 +11,7 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_mirror::PackageFile;
 
-use crate::page::module::Unavailable;
+use crate::page::module::NoDocumentationReason;
 use crate::page::module::contents::ModuleContents;
 use crate::page::module::sections::Documentation;
 use crate::pull_through::SharedTasks;
@@ -24,7 +24,7 @@ const MAX_CONCURRENT_READS: usize = 2;
 /// A package in a bucket or an OCI registry is copied to a temporary file first.
 const MAX_PACKAGE_BYTES: u64 = 256 << 20;
 
-type Outcome = Result<Arc<Documentation>, Unavailable>;
+type Outcome = Result<Arc<Documentation>, NoDocumentationReason>;
 
 /// Identifies a directory by the digest of its package, so cached entries never become stale.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -75,7 +75,7 @@ pub(super) async fn get(
     submodule: &str,
 ) -> Outcome {
     if file.size > MAX_PACKAGE_BYTES {
-        return Err(Unavailable::TooLarge);
+        return Err(NoDocumentationReason::TooLarge);
     }
 
     let key = Key {
@@ -89,7 +89,7 @@ pub(super) async fn get(
     }
 
     let work = Box::pin(read_and_keep(Arc::clone(state), file.clone(), key.clone()));
-    state.documentation.reads.run(key, work).await.unwrap_or(Err(Unavailable::Unreadable))
+    state.documentation.reads.run(key, work).await.unwrap_or(Err(NoDocumentationReason::Unreadable))
 }
 
 async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: Key) -> Outcome {
@@ -102,7 +102,7 @@ async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: Key) -> 
         Err(error) => {
             let cause = with_causes(&error);
             tracing::warn!("cannot show the documentation in `{}`: {cause}", file.path);
-            Err(Unavailable::Unreadable)
+            Err(NoDocumentationReason::Unreadable)
         }
     }
 }

@@ -9,7 +9,7 @@ use maud::{Markup, PreEscaped};
 use pulldown_cmark::{CodeBlockKind, CowStr, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use crate::page::module::links::ReadmeLinks;
-use crate::page::module::raw_html::{self, Part};
+use crate::page::module::raw_html::{self, HtmlPart};
 
 /// The parser fills short rows with empty cells, so a few kilobytes can take many megabytes. Its
 /// own limit applies to each table, not to their sum.
@@ -133,9 +133,12 @@ impl<'a> Sanitizer<'a> {
         let mut parts = raw_html::parse(&self.html).into_iter().peekable();
 
         while parts.peek().is_some() {
-            let line: Vec<Part> =
-                parts.by_ref().take_while(|part| *part != Part::LineBreak).collect();
-            if line.iter().any(|part| matches!(part, Part::Text(text) if !text.trim().is_empty())) {
+            let line: Vec<HtmlPart> =
+                parts.by_ref().take_while(|part| *part != HtmlPart::LineBreak).collect();
+            if line
+                .iter()
+                .any(|part| matches!(part, HtmlPart::Text(text) if !text.trim().is_empty()))
+            {
                 self.events.push(Event::Start(Tag::Paragraph));
                 self.push_html(line);
                 self.push(Event::End(TagEnd::Paragraph));
@@ -143,14 +146,14 @@ impl<'a> Sanitizer<'a> {
         }
     }
 
-    fn push_html(&mut self, parts: Vec<Part>) {
+    fn push_html(&mut self, parts: Vec<HtmlPart>) {
         for part in parts {
             match part {
-                Part::Text(text) => self.events.push(Event::Text(text.into())),
-                Part::LinkStart(url) => self.start_link(OpenLink::Html, &url, "".into()),
-                Part::LinkEnd => self.end_link(OpenLink::Html),
+                HtmlPart::Text(text) => self.events.push(Event::Text(text.into())),
+                HtmlPart::LinkStart(url) => self.start_link(OpenLink::Html, &url, "".into()),
+                HtmlPart::LinkEnd => self.end_link(OpenLink::Html),
                 // Generated tables put `<br>` between words, which must not run together.
-                Part::LineBreak => self.events.push(Event::SoftBreak),
+                HtmlPart::LineBreak => self.events.push(Event::SoftBreak),
             }
         }
     }

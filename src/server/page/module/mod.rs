@@ -24,7 +24,7 @@ use crate::state::ServerState;
 
 /// Why a stored package has no documentation.
 #[derive(Debug, Clone, Copy)]
-enum Unavailable {
+enum NoDocumentationReason {
     TooLarge,
     /// The package cannot be read. Only the log has the cause, since that names the mirror's
     /// storage.
@@ -69,10 +69,14 @@ pub(super) async fn render(
     })
 }
 
-fn notice(reason: Unavailable) -> Markup {
+fn notice(reason: NoDocumentationReason) -> Markup {
     let text = match reason {
-        Unavailable::TooLarge => "The package is too large to show. Clients can still install it.",
-        Unavailable::Unreadable => "The server cannot read this package. Its log has the reason.",
+        NoDocumentationReason::TooLarge => {
+            "The package is too large to show. Clients can still install it."
+        }
+        NoDocumentationReason::Unreadable => {
+            "The server cannot read this package. Its log has the reason."
+        }
     };
 
     html! { section.notice.warn { h2 { "No documentation" } p { (text) } } }

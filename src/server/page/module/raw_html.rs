@@ -30,7 +30,7 @@ const BLOCKS: [&str; 19] = [
 
 /// What remains of a piece of HTML.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum HtmlPart {
     /// Text, with its character references decoded.
     Text(String),
     /// The `href`, which is not checked.
@@ -40,7 +40,7 @@ pub(super) enum Part {
 }
 
 /// `html` is a block, or a single tag within a paragraph.
-pub(super) fn parse(html: &str) -> Vec<Part> {
+pub(super) fn parse(html: &str) -> Vec<HtmlPart> {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let mut emitter = DefaultEmitter::default();
     emitter.naively_switch_states(true);
@@ -53,19 +53,19 @@ pub(super) fn parse(html: &str) -> Vec<Part> {
                 let attribute =
                     |name: &str| tag.attributes.get(name.as_bytes()).map(|value| text(value));
                 match text(&tag.name).as_str() {
-                    "a" => parts.extend(attribute("href").map(Part::LinkStart)),
-                    "img" => parts.extend(attribute("alt").map(Part::Text)),
-                    name if BLOCKS.contains(&name) => parts.push(Part::LineBreak),
+                    "a" => parts.extend(attribute("href").map(HtmlPart::LinkStart)),
+                    "img" => parts.extend(attribute("alt").map(HtmlPart::Text)),
+                    name if BLOCKS.contains(&name) => parts.push(HtmlPart::LineBreak),
                     name => is_hidden |= HIDDEN.contains(&name),
                 }
             }
             Token::EndTag(tag) => match text(&tag.name).as_str() {
-                "a" => parts.push(Part::LinkEnd),
-                "td" | "th" => parts.push(Part::Text(" ".to_owned())),
-                name if BLOCKS.contains(&name) => parts.push(Part::LineBreak),
+                "a" => parts.push(HtmlPart::LinkEnd),
+                "td" | "th" => parts.push(HtmlPart::Text(" ".to_owned())),
+                name if BLOCKS.contains(&name) => parts.push(HtmlPart::LineBreak),
                 name => is_hidden &= !HIDDEN.contains(&name),
             },
-            Token::String(content) if !is_hidden => parts.push(Part::Text(text(&content))),
+            Token::String(content) if !is_hidden => parts.push(HtmlPart::Text(text(&content))),
             Token::String(_)
             | Token::Comment(_)
             | Token::Doctype(_)

@@ -7,7 +7,7 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use provender_foundation::fs::{FcntlLock, RootedPath};
+use provender_foundation::fs::{ConfinedPath, FcntlLock};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::tree;
@@ -39,7 +39,7 @@ fn names(fixture: &Fixture) -> Vec<String> {
 /// Locks the entry as `tofu` does.
 fn lock(fixture: &Fixture) -> FcntlLock {
     let lock =
-        FcntlLock::try_exclusive(&RootedPath::new(version_dir(fixture)).join("linux_amd64.lock"));
+        FcntlLock::try_exclusive(&ConfinedPath::new(version_dir(fixture)).join("linux_amd64.lock"));
     lock.unwrap().expect("nobody else has it")
 }
 

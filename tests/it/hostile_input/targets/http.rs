@@ -5,7 +5,7 @@ use std::io;
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
-use provender_foundation::fs::{RootedPath, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::http::{
     Client, ClientOptions, DocumentRequest, DownloadRequest, NoProgress, OverflowPolicy,
@@ -145,7 +145,7 @@ async fn document(server: &ScriptedServer) {
 
 async fn package(server: &ScriptedServer) {
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
-    let target = RootedPath::new(directory.path()).join("package.zip");
+    let target = ConfinedPath::new(directory.path()).join("package.zip");
     let target = TempFile::create_beside(&target).expect("it can be made");
 
     let request = DownloadRequest {

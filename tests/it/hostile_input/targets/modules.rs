@@ -10,7 +10,7 @@ use provender_foundation::address::{ModuleSource, Tool};
 use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
 };
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 use provender_packages::module::ModulesManifest;
 use provender_protocols::registry::{AvailableModuleVersions, ModuleDownloadResponse};
@@ -157,7 +157,8 @@ pub(super) fn module_archive(input: &[u8]) {
         fs::write(&path, bytes).expect("it can be filled");
         fs::create_dir(&destination).expect("it can be made");
 
-        let _ = ok_or_render(unpack_module(&path, format, &RootedPath::new(&destination), limits));
+        let _ =
+            ok_or_render(unpack_module(&path, format, &ConfinedPath::new(&destination), limits));
 
         let names = fs::read_dir(directory.path()).expect("it is there");
         assert_eq!(names.count(), 2, "something beside the archive and its place");

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use provender_foundation::archive::{hash_directory, hash_zip, inspect, unpack};
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_protocols::signature::{SigningKey, verify_detached};
 
 use super::corpus::files_ending;
@@ -53,7 +53,7 @@ pub(super) fn archive(input: &[u8]) {
 
     let h1 = ok_or_render(hash_zip(&path));
     let inspected = ok_or_render(inspect(&path, "demo"));
-    let unpacked = ok_or_render(unpack(&path, &RootedPath::new(&destination), "demo"));
+    let unpacked = ok_or_render(unpack(&path, &ConfinedPath::new(&destination), "demo"));
     assert_eq!(inspected, unpacked);
 
     let names = fs::read_dir(directory.path()).expect("it is there");

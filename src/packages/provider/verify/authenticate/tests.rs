@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::archive::hash_zip;
-use provender_foundation::fs::RootedPath;
+use provender_foundation::fs::ConfinedPath;
 use provender_protocols::signature::SigningPolicy;
 
 use crate::provider::verify::authenticate::*;
@@ -19,16 +19,16 @@ fn digest(byte: u8) -> Sha256Digest {
     Sha256Digest([byte; 32])
 }
 
-fn fetched(path: PathBuf) -> FetchedPackage {
+fn fetched(path: PathBuf) -> UnverifiedPackage {
     let id = PackageId {
         addr: ProviderAddr::parse_canonical("registry.example.com/acme/net").unwrap(),
         version: "1.0.0".parse().unwrap(),
         platform: "linux_amd64".parse().unwrap(),
     };
-    FetchedPackage { id, path, digest: digest(1), size: 294 }
+    UnverifiedPackage { id, path, digest: digest(1), size: 294 }
 }
 
-fn missing_package() -> FetchedPackage {
+fn missing_package() -> UnverifiedPackage {
     fetched(PathBuf::from("/no/such/package.zip"))
 }
 
@@ -117,7 +117,7 @@ fn leak_reported(hashes: &[PackageHash], size: i64) -> ReportedEntry<'static> {
 }
 
 /// A package that exists, with its real digest.
-fn existing_package() -> (tempfile::TempDir, FetchedPackage, PackageHash) {
+fn existing_package() -> (tempfile::TempDir, UnverifiedPackage, PackageHash) {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("net.zip");
     let mut writer = zip::ZipWriter::new(fs::File::create(&path).unwrap());
@@ -203,7 +203,7 @@ fn unpacking_a_verified_package_computes_its_hashes() {
     let (directory, package, h1) = existing_package();
     let verified = authenticate(package, PackageExpectation::Nothing).unwrap();
 
-    let contents = verified.unpack(&RootedPath::new(directory.path()).join("target")).unwrap();
+    let contents = verified.unpack(&ConfinedPath::new(directory.path()).join("target")).unwrap();
     assert_eq!(contents.h1_zip, h1);
     assert_eq!(verified.hashes().len(), 2);
     assert_eq!(verified.inspect().unwrap(), contents);
