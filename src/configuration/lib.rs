@@ -7,7 +7,7 @@
 //! - `tool_choice` decides whether the rules of `terraform` or of `tofu` apply.
 //! - `scan` reads the `.tf` files of one module, and `module_walk` follows the module calls.
 //! - `eval` evaluates the `source` and `version` of module calls.
-//! - `unread_part` describes what is not understood, such as a block of a newer release.
+//! - `unresolved_part` describes what is not understood, such as a block of a newer release.
 //! - `backend_host` finds the host that `localterraform.com` stands for.
 //! - `terragrunt` reads the source and the generated files of a Terragrunt unit.
 //! - `state` reads the providers in a local state file.
@@ -28,7 +28,7 @@ mod state_address_mode;
 mod terragrunt;
 mod tfvars;
 mod tool_choice;
-mod unread_part;
+mod unresolved_part;
 mod working_copy;
 
 pub use backend_host::{find_backend_host, find_declared_backend_host};
@@ -58,7 +58,7 @@ pub use terragrunt::{
     generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ToolChoice, ToolChoiceOrigin};
-pub use unread_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};
+pub use unresolved_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};
 pub use working_copy::{
     COPY_MANIFEST_FILE, DownloadedSource, SOURCE_VERSION_FILE, enclosing_unit, is_working_copy,
 };

@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{
 
 use crate::eval::EvalError;
 use crate::scan::ScanError;
-use crate::unread_part::UnsupportedSyntax;
+use crate::unresolved_part::UnsupportedSyntax;
 
 /// A call whose module is not part of the tree, with the reason.
 #[derive(Debug, thiserror::Error)]

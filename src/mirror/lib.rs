@@ -13,7 +13,7 @@
 //! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, publish.
 //! Packages are written first and index files last, so clients can use the mirror at every moment.
 //! What another program has listed is added to the catalog first (`adopt`).
-//! `wanted` says what `add` stores, `verify` requires and `prune` keeps.
+//! `requirements` says what `add` stores, `verify` requires and `prune` keeps.
 //! `store` has the steps of that loop, and only `backend` knows where a mirror is stored.
 
 mod add;
@@ -26,18 +26,18 @@ pub mod index;
 pub mod layout;
 pub mod list;
 pub mod modules;
+mod omitted;
 mod plan;
 pub mod policy;
 pub mod providers;
 mod prune;
 pub mod publish;
-mod remainder;
+mod requirements;
 pub(crate) mod source;
 mod store;
 pub mod transfer;
 pub mod trust;
 pub mod verify;
-mod wanted;
 
 pub use add::command::{AddRequest, add};
 pub use add::destination::Destination;
@@ -46,9 +46,10 @@ pub use adopt::AdoptedProvider;
 pub use catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Status};
 pub use layout::{MirrorPath, PackageFile};
 pub use list::{ListRequest, list};
+pub use omitted::{MatchCount, OmissionGroup, OmissionReason, OmittedPackages, PackageName};
 pub use plan::{IndexCheck, MirrorPlan};
 pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
-pub use remainder::{MatchCount, OmissionGroup, OmissionReason, OmittedPackages, PackageName};
+pub use requirements::{LockFileRule, MirrorTargets, direct_summary};
 pub use store::mirror::Mirror;
 pub(crate) use store::mirror::today;
 pub(crate) use store::open::OpenMirrors;
@@ -63,4 +64,3 @@ pub use transfer::{
     ReceiptRequest, copy, export, import, receipt,
 };
 pub use verify::command::{VerifyRequest, VerifyScope, verify};
-pub use wanted::{LockFileRule, MirrorTargets, direct_summary};

@@ -16,7 +16,7 @@ use provender_foundation::version::Version;
 use provender_mirror::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror};
 
 use crate::error::RequestError;
-use crate::monitoring::attention::OperatorNotices;
+use crate::monitoring::notices::OperatorNotices;
 use crate::policy::{CatalogWithPolicy, ReloadablePolicy};
 use crate::routing::routes::ProviderList;
 use crate::settings::BaseUrl;

@@ -19,7 +19,7 @@ use provender_foundation::address::clean_path;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hcl::MAX_HCL_BYTES;
 
-use crate::eval::access_log::AccessedPaths;
+use crate::eval::accessed_paths::AccessedPaths;
 use crate::eval::error::EvalError;
 
 const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";

@@ -5,7 +5,7 @@
 //! expressions, and `functions` has the built-in functions. `value`, `types` and `conversion` are
 //! the type system. `cost_limit` and `file_access` restrict untrusted expressions.
 
-mod access_log;
+mod accessed_paths;
 mod conversion;
 mod cost_limit;
 mod error;
@@ -23,7 +23,7 @@ mod types;
 mod value;
 mod variable;
 
-pub(crate) use access_log::AccessedPaths;
+pub(crate) use accessed_paths::AccessedPaths;
 pub(crate) use cost_limit::CostLimit;
 pub use error::{EvalError, ValueRestriction};
 pub(crate) use evaluator::{Evaluator, ReferenceResolver, expect_string, select};

@@ -61,7 +61,7 @@ use crate::scan::{
     CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
     VALIDATE_HINT, is_stack_file,
 };
-use crate::unread_part::UnresolvedPart;
+use crate::unresolved_part::UnresolvedPart;
 
 pub use graph::{DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER};
 pub use reader::ParsedPackages;

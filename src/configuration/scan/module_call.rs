@@ -14,7 +14,7 @@ use crate::scan::problem::{
     invalid_constraint_message,
 };
 use crate::scan::syntax::{Attribute, Block};
-use crate::unread_part::UnsupportedSyntax;
+use crate::unresolved_part::UnsupportedSyntax;
 
 /// The `source` of a module call after static evaluation.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -14,7 +14,9 @@ use crate::scan::problem::{
     invalid_constraint_message,
 };
 use crate::scan::syntax::{Attribute, Block};
-use crate::unread_part::{UnresolvedPart, UnresolvedPartKind, UnresolvedReason, UnsupportedSyntax};
+use crate::unresolved_part::{
+    UnresolvedPart, UnresolvedPartKind, UnresolvedReason, UnsupportedSyntax,
+};
 
 /// The maximum length of a provider source in bytes. Each resource copies and compares the address
 /// of its provider, and no file system could store a longer address.

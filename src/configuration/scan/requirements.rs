@@ -15,7 +15,7 @@ use crate::scan::required_providers::{
     self, ProviderEntry, implied_provider, parse_provider_constraints,
 };
 use crate::scan::syntax::Attribute;
-use crate::unread_part::{UnresolvedPart, UnresolvedPartKind};
+use crate::unresolved_part::{UnresolvedPart, UnresolvedPartKind};
 
 /// One declaration in which a module requires a provider.
 #[derive(Debug, Clone, PartialEq, Eq)]

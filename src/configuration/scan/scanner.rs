@@ -30,7 +30,7 @@ use crate::scan::test_file::TestFile;
 use crate::scan::tool_versions::ToolVersions;
 use crate::scan::unknown_block::UnknownBlock;
 use crate::scan::{json, native, schema};
-use crate::unread_part::UnresolvedPart;
+use crate::unresolved_part::UnresolvedPart;
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
 const MAX_MODULE_BYTES: usize = 64 << 20;

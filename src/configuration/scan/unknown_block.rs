@@ -7,7 +7,7 @@ use provender_foundation::hcl::structure::Body;
 use provender_foundation::hcl::{Constant, parse_expression};
 
 use crate::scan::problem::escape_for_message;
-use crate::unread_part::{UnresolvedPart, UnresolvedPartKind};
+use crate::unresolved_part::{UnresolvedPart, UnresolvedPartKind};
 
 const SOURCE: &str = "source";
 

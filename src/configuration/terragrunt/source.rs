@@ -15,7 +15,7 @@ use provender_foundation::secret::redact_url;
 
 use crate::eval::EvalError;
 use crate::terragrunt::scope::UnitContext;
-use crate::unread_part::UnsupportedSyntax;
+use crate::unresolved_part::UnsupportedSyntax;
 
 /// The module that Terragrunt copies a unit's files into. `Display` prints it without secrets.
 #[derive(Debug, Clone, PartialEq, Eq)]

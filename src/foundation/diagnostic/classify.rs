@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::sync::Arc;
 
-use crate::diagnostic::exit_code::ExitCode;
+use crate::diagnostic::error_kind::ExitCode;
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::reason::{Reason, RequestFailure};
 use crate::diagnostic::value::Diagnostic;

@@ -4,13 +4,13 @@
 //! and its causes. An error has a type of its own only if a caller matches on it; that type
 //! implements [`Classify`].
 //!
-//! `value` has [`Diagnostic`], `exit_code` has [`ExitCode`], `hint` has the `hint!` macro, and
+//! `value` has [`Diagnostic`], `error_kind` has [`ExitCode`], `hint` has the `hint!` macro, and
 //! `source_text` finds the line of a file that an error shows. `user_path` shortens paths.
 //! `suggestion` has the commands in hints, and `reason` says which errors have one cause.
 
 mod causes;
 mod classify;
-mod exit_code;
+mod error_kind;
 mod hint;
 mod problems;
 mod reason;
@@ -22,7 +22,7 @@ mod value;
 
 pub use causes::with_causes;
 pub use classify::{Classification, Classify};
-pub use exit_code::ExitCode;
+pub use error_kind::ExitCode;
 pub use hint::{Hint, LoggedHint, Suggestions, hint};
 pub use problems::{Problem, Problems};
 pub use reason::{Reason, ReasonDetail, ReasonKind, RequestFailure};

@@ -6,7 +6,7 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::diagnostic::exit_code::ExitCode;
+use crate::diagnostic::error_kind::ExitCode;
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::problems::{Problem, Problems};
 use crate::diagnostic::reason::{Reason, ReasonKind, RequestFailure};

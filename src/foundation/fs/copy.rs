@@ -55,7 +55,7 @@ pub fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fs::path::rooted::ConfinedPath;
+    use crate::fs::path::confined::ConfinedPath;
     use crate::fs::read_buffer::ReadBuffer;
 
     #[test]

@@ -72,7 +72,7 @@ mod tests {
         use crate::fs::atomic::temp::TempFile;
         use crate::fs::copy::copy_hashed;
         use crate::fs::digest::sha256_file;
-        use crate::fs::path::rooted::ConfinedPath;
+        use crate::fs::path::confined::ConfinedPath;
 
         let from = tempfile::tempdir().unwrap();
         let to = tempfile::tempdir().unwrap();

@@ -20,7 +20,7 @@ use crate::add::update::MirrorUpdate;
 use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
 use crate::policy::PolicyRun;
 use crate::providers::mirrored_platforms;
-use crate::wanted::{
+use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
     TargetGroups, suggest_direct,
 };

@@ -5,6 +5,6 @@
 
 pub(super) mod command;
 pub(super) mod destination;
-mod subtraction;
+mod omissions;
 mod unrecorded;
 pub(super) mod update;

@@ -12,7 +12,7 @@ use provender_packages::report::format_names;
 use provender_settings::{ReleaseRules, RuleAction};
 
 use crate::policy::find_rule;
-use crate::wanted::TargetGroup;
+use crate::requirements::TargetGroup;
 use crate::{Catalog, CatalogId, CatalogSnapshot, EntryId, Mirror};
 
 /// The rules of one project file, and the names of the versions for which the mirror differs.

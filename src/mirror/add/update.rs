@@ -8,7 +8,7 @@ use provender_foundation::address::PackagePattern;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{Action, Summary, WriteMode};
 
-use crate::add::subtraction::{OmissionContext, SelectedByCatalog};
+use crate::add::omissions::{OmissionContext, SelectedByCatalog};
 use crate::adopt::{AdoptedProvider, Adoption};
 use crate::providers::MirroredProviders;
 use crate::{MatchCount, Mirror, OmissionReason, OmittedPackages};

@@ -14,7 +14,7 @@ use provender_packages::report::{Action, PackageOutcome, Reporter};
 use provender_protocols::signature::Verdict;
 
 use crate::adopt::misplaced_hashes::is_misplaced;
-use crate::adopt::survey::{ListedArchive, unread_file};
+use crate::adopt::scan::{ListedArchive, unread_file};
 use crate::adopt::{Layout, MirrorScan, UnindexedPackage};
 use crate::backend::LocalCopy;
 use crate::catalog::{ProviderPackage, ProviderRelease, contradicts};

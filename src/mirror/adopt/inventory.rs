@@ -7,7 +7,7 @@ use futures_util::{StreamExt, stream};
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, with_causes};
 
-use crate::adopt::survey::MirrorScan;
+use crate::adopt::scan::MirrorScan;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::catalog::UPGRADE_HINT;
 use crate::layout::CATALOGS_DIR;

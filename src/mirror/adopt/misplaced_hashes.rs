@@ -13,7 +13,7 @@ use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
 use provender_protocols::registry::VersionDocument;
 
-use crate::adopt::view::format_versions;
+use crate::adopt::preview::format_versions;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::catalog::{ProviderPackage, ProviderRelease};
 use crate::trust::{TrustPolicy, check_consistency};

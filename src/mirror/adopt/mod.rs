@@ -8,7 +8,7 @@
 //! All commands find such packages with the same survey:
 //!
 //! - `inventory` lists the catalogs and the directories of providers.
-//! - `survey` compares a provider's index files with its catalog, and reads no archive.
+//! - `scan` compares a provider's index files with its catalog, and reads no archive.
 //! - `location` resolves the addresses in these files.
 //! - `unindexed` adds the archives, directories and symlinks that no index lists.
 //!
@@ -16,7 +16,7 @@
 //!
 //! - `archives` reads the archives, and adds them to the catalog.
 //! - `misplaced_hashes` repairs the index files of `tofu providers mirror`.
-//! - `view` shows the packages to the commands that only read.
+//! - `preview` shows the packages to the commands that only read.
 //! - `source` offers them to transfers, for which `pack` makes archives of directories.
 
 mod archives;
@@ -24,10 +24,10 @@ mod inventory;
 mod location;
 mod misplaced_hashes;
 mod pack;
+mod preview;
+mod scan;
 mod source;
-mod survey;
 mod unindexed;
-mod view;
 
 use std::collections::BTreeSet;
 
@@ -37,10 +37,10 @@ use serde::Serialize;
 pub(crate) use archives::ReadArchive;
 pub(crate) use inventory::MirrorInventory;
 pub(crate) use location::archive_path;
+pub(crate) use preview::{PreviewScope, warn_about_external};
+pub(crate) use scan::{MirrorScan, unread_file};
 pub(crate) use source::SourceMirror;
-pub(crate) use survey::{MirrorScan, unread_file};
 pub(crate) use unindexed::{Layout, UnindexedPackage};
-pub(crate) use view::{PreviewScope, warn_about_external};
 
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};

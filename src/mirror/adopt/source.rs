@@ -20,14 +20,14 @@ use provender_settings::{ReleaseRules, RuleAction};
 
 use crate::adopt::archives::add_package;
 use crate::adopt::pack::link_error;
-use crate::adopt::survey::is_unpublished;
+use crate::adopt::scan::is_unpublished;
 use crate::adopt::{
     DEFAULT_JOBS, Layout, MirrorInventory, MirrorScan, UnindexedPackage, misplaced_hashes,
 };
 use crate::backend::LocalCopy;
 use crate::catalog::ProviderPackage;
+use crate::omitted::{OmissionReason, OmittedPackages, PackageName};
 use crate::policy::find_rule;
-use crate::remainder::{OmissionReason, OmittedPackages, PackageName};
 use crate::transfer::CopyFilter;
 use crate::{Catalog, CatalogId, Entry, EntryId, Mirror, MirrorPath, PackageFile};
 

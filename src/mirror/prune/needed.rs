@@ -12,7 +12,7 @@ use provender_packages::report::{SilentReporter, WriteMode};
 use provender_settings::display_path_in_repository;
 
 use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
-use crate::wanted::{
+use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
     TargetGroups, UnresolvedRequirement,
 };

@@ -2,8 +2,8 @@
 //!
 //! **files → [`Release`] → [`CheckedRelease`] → mirror**
 //!
-//! - `module_files` packs a module, by `checkout` and `ignore_file`, and names what is `left_out`.
-//! - `dist` finds the files of a provider, and `move_in` downloads those of another registry.
+//! - `module_files` packs a module, by `checkout` and `ignore_file`, and names what is `exclusion`.
+//! - `dist` finds the files of a provider, and `migrate` downloads those of another registry.
 //! - `release` checks them, with `module_check` and `provider_check`. A server repeats this.
 //! - `target` chooses between `store`, which adds the result to a mirror, and `client`, which sends
 //!   it to a server in the `wire` format.
@@ -14,13 +14,13 @@ mod command;
 mod delete;
 mod dist;
 mod error;
+mod exclusion;
 mod id;
 mod ignore_file;
-mod left_out;
 mod links;
+mod migrate;
 mod module_check;
 mod module_files;
-mod move_in;
 mod provider_check;
 mod release;
 mod store;
@@ -29,9 +29,9 @@ pub mod wire;
 
 pub use command::{PublishReport, PublishRequest, publish};
 pub use delete::{DeleteReport, DeleteRequest, delete};
+pub use exclusion::ExclusionReason;
 pub use id::ReleaseId;
-pub use left_out::ExclusionReason;
-pub use move_in::{
+pub use migrate::{
     KeyConfirmation, MigratedMatches, MigratedPackage, MigratedVersion, MigrationReport,
     MigrationRequest, SourceRegistryKey, move_in,
 };

@@ -19,8 +19,8 @@ use provender_packages::context::{RunContext, not_a_directory};
 use crate::catalog::ReleaseSource;
 use crate::publish::checkout::PublishedRepository;
 use crate::publish::error::invalid;
+use crate::publish::exclusion::{ExclusionReason, name_list, report_left_out};
 use crate::publish::ignore_file::IgnoreFile;
-use crate::publish::left_out::{ExclusionReason, name_list, report_left_out};
 use crate::publish::links::check_links;
 use crate::publish::module_check::{
     PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,

@@ -17,7 +17,7 @@ use crate::Entry;
 use crate::catalog::{PinnedKey, Provenance, ReleaseSource};
 use crate::publish::ReleaseId;
 use crate::publish::error::invalid;
-use crate::publish::left_out::ExclusionReason;
+use crate::publish::exclusion::ExclusionReason;
 use crate::publish::module_check::{ModuleManifest, check_module};
 use crate::publish::provider_check::{ProviderManifest, check_provider};
 

@@ -23,11 +23,11 @@ use crate::add::update::MirrorUpdate;
 use crate::adopt::SourceMirror;
 use crate::catalog::{ProviderPackage, ProviderRelease, ReservationState, VersionReservation};
 use crate::policy::{apply_rules, find_rule, outcome};
+use crate::transfer::diff::TransferDiff;
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::rules::{add_entry, deletion_advice, outgoing, transferred_files};
 use crate::transfer::stored::StoredPackages;
-use crate::transfer::subtraction::TransferDiff;
 use crate::transfer::unpacked::keep_archives;
 use crate::trust::{NewKeyPolicy, TrustError, TrustPolicy, verify_release};
 use crate::{

@@ -5,10 +5,11 @@
 //! - `export` writes what a receipt lacks to a file, whose format is in `export_file`.
 //! - `import` verifies such a file, or another mirror, and adds it.
 //! - `filter`, `rules` and `unpacked` decide which entries are transferred, and what they change.
-//! - `subtraction` names what the source serves and the destination does not.
+//! - `diff` names what the source serves and the destination does not.
 
 mod air_gap;
 mod copy;
+mod diff;
 mod export;
 mod export_file;
 mod filter;
@@ -16,7 +17,6 @@ mod import;
 mod receipt;
 mod rules;
 mod stored;
-mod subtraction;
 mod unpacked;
 
 pub use air_gap::{

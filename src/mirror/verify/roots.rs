@@ -17,13 +17,13 @@ use provender_packages::report::{
 use provender_project::{CachedModuleLoader, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
 
 use crate::modules::{MirroredModules, ModuleOptions, ModuleRun};
-use crate::source::MirrorReader;
-use crate::verify::selection::StoredProviders;
-use crate::verify::unusable::{CandidateEntries, exact_version, note_unusable};
-use crate::wanted::{
+use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
     TargetGroups,
 };
+use crate::source::MirrorReader;
+use crate::verify::selection::StoredProviders;
+use crate::verify::unusable::{CandidateEntries, exact_version, note_unusable};
 use crate::{CatalogId, EntryId, MirrorContext, MirrorTargets};
 
 const VERB: &str = "verify";

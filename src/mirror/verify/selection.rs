@@ -18,10 +18,10 @@ use provender_packages::provider::{
 use provender_packages::report::{Finding, FindingKind, FindingSubject};
 
 use crate::catalog::ProviderRelease;
+use crate::requirements::TargetGroup;
 use crate::source::MirrorReader;
 use crate::verify::roots::RequirementsCheck;
 use crate::verify::unusable::{CandidateEntries, note_unusable};
-use crate::wanted::TargetGroup;
 use crate::{Catalog, CatalogId, EntryContents};
 
 /// The providers of a mirror, as one group sees them.

@@ -7,7 +7,7 @@ use provender_foundation::fs::DiskError;
 use provender_protocols::git::GitError;
 use provender_settings::BlockedRelease;
 
-use crate::module::getter::ModuleDownloadError;
+use crate::module::download::ModuleDownloadError;
 use crate::module::lock::mismatch::ModuleMismatch;
 
 /// Why a module could not be installed or mirrored.

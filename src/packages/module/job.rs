@@ -8,7 +8,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{CommitScope, LockedCommit};
 use provender_protocols::registry::SpecifiedModule;
 
-use crate::module::getter::Subdir;
+use crate::module::download::Subdir;
 use crate::module::lock::entries::pins_package;
 
 /// A module call whose package has to be fetched.

@@ -14,7 +14,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit, Refs};
 use provender_protocols::registry::SpecifiedModule;
 
-use crate::module::getter::{ModuleDownloadError, ModuleDownloader};
+use crate::module::download::{ModuleDownloadError, ModuleDownloader};
 
 /// A version of a registry module in a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 //!
 //! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
 //! - `resolve` selects a version and asks the registry for the location of its package.
-//! - `fetch` takes a package from the cache, or downloads it with a `getter`.
+//! - `fetch` takes a package from the cache, or downloads it with a `download`.
 //! - `mirror` lets a mirror replace registries and getters, for `--mirror`.
 //! - `lock` compares calls and packages with the module lock.
 //! - `install` fills `.terraform/modules`, or a directory of its own.
@@ -10,9 +10,9 @@
 //! The hash of a module is computed in `archive/module/hash.rs`, next to the code that unpacks
 //! module archives. Git sources are fetched by `provender_protocols::git`.
 
+mod download;
 mod error;
 mod fetch;
-mod getter;
 mod install;
 mod job;
 mod lock;
@@ -20,14 +20,14 @@ mod mirror;
 mod resolve;
 mod visitor;
 
+pub use download::{
+    ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir, find_subdir, is_archive,
+    verify_checksum,
+};
 pub use error::ModuleInstallError;
 pub use fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 pub use fetch::package_source::ModulePackageSource;
 pub use fetch::scratch_dir::ScratchDir;
-pub use getter::{
-    ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir, find_subdir, is_archive,
-    verify_checksum,
-};
 pub use install::by_address::{InstallModuleRequest, copy_module, install_module};
 pub use install::changes::{ChangeFinder, ModuleChanges};
 pub use install::check::ModuleCheck;

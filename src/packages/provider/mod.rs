@@ -24,7 +24,7 @@ pub use explain::{
 };
 pub use fetch::cache_access::{tolerate_cache_error, warn_cache_unusable};
 pub use fetch::cached_fetcher::{CachedProviderFetcher, FetchedProviderPackage, LocatedPackage};
-pub use fetch::fetcher::{
+pub use fetch::downloader::{
     PackageSizes, ProviderDownloader, SignaturePolicy, VerifiedDownload, claim_download_file,
     open_download_file,
 };

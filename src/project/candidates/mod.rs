@@ -11,7 +11,7 @@
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
 //! | `resolution` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions, dates and platforms |
-//! | `files` | the characters of a version in a file; `other_roots` finds the file's other users |
+//! | `files` | the characters of a version in a file; `unselected_roots` finds the file's other users |
 //! | `report` | the result as rows; `document` serializes them |
 //!
 //! Nothing here writes to the checkout.
@@ -22,21 +22,21 @@ mod dependency;
 mod document;
 mod files;
 mod goals;
-mod other_roots;
 mod planner;
 mod release;
 mod report;
 mod resolution;
 mod rewrite;
 mod sources;
+mod unselected_roots;
 
 pub use choice::{HeldBackRelease, UpgradeBlocker};
 pub use dependency::UpgradeGoal;
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;
-pub(crate) use other_roots::{UnselectedRoot, UnselectedRoots};
 pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
 pub use release::{Release, VersionedSource};
 pub(crate) use report::ResolvedReleases;
 pub use report::UpgradeCandidates;
 pub(crate) use sources::ReleaseLists;
+pub(crate) use unselected_roots::{UnselectedRoot, UnselectedRoots};

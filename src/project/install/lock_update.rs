@@ -14,8 +14,8 @@ use provender_packages::module::is_tracked_file;
 use provender_packages::provider::{LockMode, ProviderDownloader};
 use provender_packages::report::{Summary, WriteMode};
 
+use crate::install::pending::{PendingInstall, difference};
 use crate::install::request::InstallRequest;
-use crate::install::root_install::{PendingInstall, difference};
 use crate::lock::{
     LockOptions, LockedPlatforms, NeededPackages, apply_module_changes, hash_packages,
     needed_packages,

@@ -1,7 +1,7 @@
 //! `install`: into root modules (`roots`), or into a filesystem mirror (`directory`). `run` and
 //! `addresses` start these with the settings of a run.
 //!
-//! `root_install` holds the state of one root module, `packages` schedules the packages of all of
+//! `pending` holds the state of one root module, `packages` schedules the packages of all of
 //! them, and `provider` observes one package and applies its `plan`. `installer` places the files,
 //! through `plugin_cache` if the user has one. `lock_update` keeps the lock files current.
 
@@ -12,11 +12,11 @@ mod lock_update;
 mod locked;
 mod modules;
 mod packages;
+mod pending;
 mod plan;
 mod plugin_cache;
 mod provider;
 mod request;
-mod root_install;
 mod roots;
 mod run;
 mod units;

@@ -21,9 +21,9 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{WriteMode, package_error, package_span};
 
+use crate::install::pending::PendingInstall;
 use crate::install::plan::ProviderPlan;
 use crate::install::provider::RequiredProvider;
-use crate::install::root_install::PendingInstall;
 use crate::roots::SourceId;
 
 /// The packages, each with the root modules that need it, in their order.

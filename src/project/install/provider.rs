@@ -17,9 +17,9 @@ use provender_packages::provider::{
 use provender_packages::report::{Action, PackageOutcome};
 
 use crate::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::install::pending::{PendingInstall, difference};
 use crate::install::plan::{LocalAvailability, ProviderPlan};
 use crate::install::plugin_cache::{self, PluginCacheEntry};
-use crate::install::root_install::{PendingInstall, difference};
 use crate::install::units::ProviderCacher;
 use crate::roots::{
     detect_replaced_release, hashes_after_install, hashes_after_link, unattributed_hashes,

@@ -20,8 +20,8 @@ use provender_packages::report::{Summary, WriteMode};
 use crate::install::lock_update::OtherPlatforms;
 use crate::install::modules::BatchInstaller;
 use crate::install::packages::{InstallResolution, install_packages};
+use crate::install::pending::PendingInstall;
 use crate::install::request::InstallRequest;
-use crate::install::root_install::PendingInstall;
 use crate::resolve::{
     Batch, BatchDriver, KeptProviders, LockDiff, ParsePurpose, ProviderSelection, select_providers,
 };

@@ -15,8 +15,8 @@ use provender_packages::provider::LockMode;
 use provender_packages::report::{Action, Summary, WriteMode};
 
 use crate::install::lock_update::LockUpdate;
+use crate::install::pending::difference;
 use crate::install::request::InstallRequest;
-use crate::install::root_install::difference;
 use crate::install::roots::{ensure_separate_data_dirs, install_roots};
 use crate::lock::LockDifference;
 use crate::resolve::UnusedEntries;

@@ -10,23 +10,23 @@
 mod command;
 mod hasher;
 mod ignored;
-mod keep;
 mod modules;
-mod moving;
 mod plan;
 mod platforms;
 mod providers;
 mod request;
 mod run;
+mod tolerated;
+mod unpinned;
 mod write;
 
 pub use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
 pub(crate) use hasher::HashedPackage;
 pub use hasher::PackageHasher;
-pub(crate) use keep::ToleratedFailures;
 pub(crate) use modules::apply_module_changes;
 pub(crate) use plan::{LockPlan, apply_plans};
 pub(crate) use platforms::LockedPlatforms;
 pub(crate) use providers::{NeededPackages, hash_packages, hash_providers, needed_packages};
 pub use request::LockOptions;
 pub(crate) use run::unlocked_provider_errors;
+pub(crate) use tolerated::ToleratedFailures;

@@ -9,8 +9,8 @@ use provender_foundation::diagnostic::{Diagnostic, ReasonDetail};
 use provender_foundation::fs;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
-use crate::lock::keep::ToleratedFailures;
 use crate::lock::modules::apply_module_changes;
+use crate::lock::tolerated::ToleratedFailures;
 use crate::lock::write::write_lock_file;
 use crate::resolve::{KeptProviders, LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
 use crate::roots::{

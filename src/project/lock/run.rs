@@ -11,12 +11,12 @@ use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, update_locks_hint};
 
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
-use crate::lock::keep::ToleratedFailures;
-use crate::lock::moving::warn_about_moving_sources;
 use crate::lock::plan::{LockPlan, apply_plans};
 use crate::lock::platforms::LockedPlatforms;
 use crate::lock::providers::hash_providers;
 use crate::lock::request::LockRequest;
+use crate::lock::tolerated::ToleratedFailures;
+use crate::lock::unpinned::warn_about_moving_sources;
 use crate::resolve::{
     ModuleFiles, ModuleSelector, ProviderConstraints, ResolveOptions, ResolvedRoot, Resolver,
     UnusedEntries,

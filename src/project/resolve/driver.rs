@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::{read_ahead, share_large_stack};
 use provender_packages::report::Reporter;
 
-use crate::resolve::root_files::{ParsePurpose, ParsedRoot};
+use crate::resolve::parsed_root::{ParsePurpose, ParsedRoot};
 use crate::roots::DependencyScope;
 
 /// The parsed files of a batch are in memory at once, and `install` holds a file lock for each of its

@@ -24,11 +24,11 @@ use provender_packages::module::{
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
 
+use crate::resolve::loader::ModuleLoader;
 use crate::resolve::options::ModuleFiles;
-use crate::resolve::pins::VersionOverrides;
+use crate::resolve::overrides::VersionOverrides;
+use crate::resolve::parsed_root::ParsedRoot;
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
-use crate::resolve::root_files::ParsedRoot;
-use crate::resolve::supplier::ModuleLoader;
 use crate::roots::{ConfigRequirements, DependencyScope};
 
 /// How module calls are followed.

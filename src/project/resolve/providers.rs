@@ -21,7 +21,7 @@ use provender_settings::ReleaseRules;
 
 use crate::resolve::conflict::{contradiction_error, explain_conflict};
 use crate::resolve::diff::ProviderChange;
-use crate::resolve::pins::{RejectedVersions, VersionOverrides};
+use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::{ConfiguredRoot, SourceId};
 

@@ -9,13 +9,13 @@ use provender_packages::module::CachedModuleFetcher;
 use provender_packages::report::WarningMode;
 
 use crate::resolve::driver::{Batch, BatchDriver};
+use crate::resolve::loader::CachedModuleLoader;
 use crate::resolve::modules::{ModuleReadOptions, ModuleTree, resolve_trees};
 use crate::resolve::options::{ModuleFiles, ResolveOptions};
-use crate::resolve::pins::VersionOverrides;
+use crate::resolve::overrides::VersionOverrides;
+use crate::resolve::parsed_root::ParsePurpose;
 use crate::resolve::providers::{ProviderSelection, select_providers};
 use crate::resolve::resolved::{LoadedLocks, ProviderConstraints, ResolvedRoot};
-use crate::resolve::root_files::ParsePurpose;
-use crate::resolve::supplier::CachedModuleLoader;
 use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirements};
 
 /// Resolves root modules, any number of times. It fetches and parses each module package once,

@@ -10,7 +10,7 @@ use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
 use crate::candidates::{UnselectedRoot, UnselectedRoots};
-use crate::roots::root_context::ConfiguredRoot;
+use crate::roots::configured_root::ConfiguredRoot;
 
 /// The root modules in the repository of `roots`, besides these. Blocks.
 pub(crate) fn find_other_roots(

@@ -6,7 +6,7 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{ErrorRow, Summary, SummaryDocument, Totals};
 
-use crate::roots::root_context::ConfiguredRoot;
+use crate::roots::configured_root::ConfiguredRoot;
 
 /// The results of a command for all of its root modules.
 #[derive(Debug, Default)]

@@ -24,7 +24,7 @@ use provender_packages::report::WarningMode;
 
 use crate::roots::lock_file::{adopt_terraform_locks, read_locks_leniently};
 use crate::roots::units::unreadable_unit_error;
-use crate::roots::unread::{UnknownSource, UnresolvedConfig};
+use crate::roots::unresolved::{UnknownSource, UnresolvedConfig};
 
 /// The providers that a root module requires, and how complete that list is.
 #[derive(Debug, Default)]

@@ -9,8 +9,8 @@ use provender_foundation::secret::Secret;
 
 use crate::http::access::{AccessLevel, host_and_port};
 use crate::http::client::Client;
-use crate::http::evidence::SentAuthentication;
 use crate::http::options::BasicCredentials;
+use crate::http::response_details::SentAuthentication;
 
 pub(crate) fn has_userinfo(url: &Url) -> bool {
     !url.username().is_empty() || url.password().is_some()

@@ -14,7 +14,7 @@ use provender_foundation::secret::RedactedUrl;
 
 use crate::http::access::host_and_port;
 use crate::http::download::renewal::may_be_expired;
-use crate::http::evidence::{RequestedResource, ResponseDetails};
+use crate::http::response_details::{RequestedResource, ResponseDetails};
 use crate::http::retry::policy::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 

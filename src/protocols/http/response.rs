@@ -6,7 +6,7 @@ use url::Url;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::error::HttpError;
-use crate::http::evidence::{ResponseDetails, starts_like_web_page};
+use crate::http::response_details::{ResponseDetails, starts_like_web_page};
 
 /// A response with any status, after following redirects. The body is complete and within the size
 /// limit.

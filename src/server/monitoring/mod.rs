@@ -1,10 +1,10 @@
 //! What the operator sees of a running server.
 //!
-//! `middleware` runs `metrics` and `access_log` for every request. `attention` logs and keeps the
+//! `middleware` runs `metrics` and `access_log` for every request. `notices` logs and keeps the
 //! problems with packages, each with its remedy.
 
 pub(super) mod access_log;
-pub(super) mod attention;
 pub(super) mod metrics;
 pub(super) mod middleware;
+pub(super) mod notices;
 pub(super) mod readiness;

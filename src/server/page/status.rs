@@ -12,7 +12,7 @@ use provender_packages::report::format_bytes;
 use provender_settings::format_utc_minute;
 
 use crate::capacity::{InsufficientSpace, StorageUsage};
-use crate::monitoring::attention::Notice;
+use crate::monitoring::notices::Notice;
 use crate::page::directory::NamedCatalog;
 use crate::page::widgets::prose;
 use crate::pull_through::UpstreamState;

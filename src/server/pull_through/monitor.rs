@@ -12,7 +12,7 @@ use provender_mirror::catalog::UpstreamChanges;
 use provender_mirror::{Catalog, CatalogId, EntryId};
 
 use crate::error::RequestError;
-use crate::monitoring::attention::{Notice, replace_remedy, subject};
+use crate::monitoring::notices::{Notice, replace_remedy, subject};
 use crate::pull_through::health::{HostFailure, RequestKind, UpstreamHealth};
 use crate::pull_through::modules::UpstreamModule;
 use crate::pull_through::providers::Provider;

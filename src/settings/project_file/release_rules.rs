@@ -9,8 +9,8 @@ use provender_foundation::version::{ModuleVersion, Version};
 use crate::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
 use crate::project_file::direct::DirectSources;
+use crate::project_file::partly_known_source::PartlyKnownSource;
 use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
-use crate::project_file::uncertain_source::PartlyKnownSource;
 
 /// Each rule is compared with all providers, and an untrusted file can have many rules.
 const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;

@@ -21,7 +21,7 @@ use crate::output::abbreviation::is_verbose;
 use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
 use crate::output::table::Table;
-use crate::output::text::remainder::{remainder_lines, skipped_match_lines};
+use crate::output::text::omitted::{remainder_lines, skipped_match_lines};
 use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};
 use crate::output::wrap::message_lines;
 use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};

@@ -10,7 +10,7 @@ use provender_mirror::publish::{
 use provender_packages::report::{format_bytes, pluralize};
 
 use crate::output::text::mirror::confirm;
-use crate::output::text::remainder::{remainder_lines, skipped_match_lines};
+use crate::output::text::omitted::{remainder_lines, skipped_match_lines};
 use crate::output::{Lines, Printer, Report};
 
 const DRY_RUN_NOTE: &str =

@@ -17,7 +17,7 @@ use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
 use crate::output::printer::Verbosity;
 use crate::output::table::Table;
-use crate::output::text::remainder::remainder_lines;
+use crate::output::text::omitted::remainder_lines;
 use crate::output::{format_list, format_roots};
 
 /// What a command counts in its summary.

@@ -5,10 +5,10 @@
 //! `subdir` and `package_dir` handle `//SUBDIR`, and `call_key` names a module call. `source_id` is
 //! the identity of a source in the module lock.
 
+mod author;
 mod call_key;
 mod detect;
 mod getter;
-mod origin;
 mod package_dir;
 mod pattern;
 mod registry;
@@ -20,10 +20,10 @@ mod source_error;
 mod source_id;
 mod subdir;
 
+pub use author::SourceAuthor;
 pub(crate) use call_key::identifier_length;
 pub use call_key::{CallKey, is_identifier};
 pub use getter::Getter;
-pub use origin::SourceAuthor;
 pub use package_dir::{OutsidePackageError, PackageDir};
 pub use pattern::ModulePattern;
 pub use registry::ModuleAddr;

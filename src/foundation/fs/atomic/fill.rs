@@ -8,8 +8,8 @@ use std::path::Path;
 use crate::fs::atomic::move_into_place::{move_entries, sync_dir};
 use crate::fs::atomic::retry::rename;
 use crate::fs::error::DiskError;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::tree::directory::TempDir;
 
 /// Whether `dir` is empty or missing.

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::fs::atomic::move_into_place::{Durability, move_into_place};
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::ConfinedPath;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::tree::directory::TempDir;
 
 /// Creates the symbolic link `link` to the directory `target`, and replaces what is there.

@@ -7,8 +7,8 @@ use std::path::Path;
 use crate::diagnostic::UserDisplay;
 use crate::fs::atomic::retry::{rename, retry_while_blocked};
 use crate::fs::error::DiskError;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::directory::{TempDir, remove_all};
 

@@ -14,8 +14,8 @@ use crate::fs::atomic::partial_guard::PartialFileGuard;
 use crate::fs::atomic::temp::TempFile;
 use crate::fs::atomic::temp_name::{PART_SUFFIX, TEMP_PREFIX};
 use crate::fs::error::DiskError;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::hash::Sha256Digest;
 

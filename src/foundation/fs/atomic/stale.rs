@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::fs::atomic::temp_name::{PART_SUFFIX, TEMP_PREFIX, TEMP_SUFFIX};
 use crate::fs::error::DiskError;
 use crate::fs::lock::file::FileLock;
-use crate::fs::path::rooted::ConfinedPath;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::directory::{TempDir, remove_dir_all};
 use crate::fs::tree::list::file_names;

@@ -7,8 +7,8 @@ use std::io::Write;
 use crate::fs::atomic::move_into_place::{Durability, sync_dir};
 use crate::fs::atomic::temp::TempFile;
 use crate::fs::error::DiskError;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 
 /// Replaces the file at `path` with one that contains `bytes`. An existing file keeps its mode, and

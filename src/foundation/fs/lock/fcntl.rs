@@ -13,8 +13,8 @@ use parking_lot::{Mutex, MutexGuard};
 
 use crate::fs::error::DiskError;
 use crate::fs::lock::file::{interpret_try_lock, open_lock_file};
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 
 /// The files that this process has locked or is about to lock.

@@ -7,7 +7,7 @@ use std::{io, thread};
 
 use crate::diagnostic::UserDisplay;
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::ConfinedPath;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::task::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 

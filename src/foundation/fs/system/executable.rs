@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::ConfinedPath;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 
 /// Whether the file at `path` has an executable bit. Follows links. Always true on systems without

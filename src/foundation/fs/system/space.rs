@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::fs::atomic::move_into_place::sync_file;
 use crate::fs::atomic::temp::TempFile;
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::ConfinedPath;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 
 /// A disk counts as full if it cannot take this many bytes.

@@ -9,7 +9,7 @@ use crate::fs::copy::copy_file;
 use crate::fs::error::{
     DiskError, SymlinkInPathError, not_regular_file_error, unsupported_file_type_error,
 };
-use crate::fs::path::rooted::ConfinedPath;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::digest::{TreeDigest, TreeHasher};
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};

@@ -130,7 +130,7 @@ impl TreeHasher {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::fs::path::rooted::ConfinedPath;
+    use crate::fs::path::confined::ConfinedPath;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     fn create_tree(root: &Path) {

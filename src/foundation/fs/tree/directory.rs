@@ -9,8 +9,8 @@ use crate::fs::atomic::retry::retry_while_blocked;
 use crate::fs::atomic::temp_name::temp_builder;
 use crate::fs::error::DiskError;
 use crate::fs::lock::file::{FileLock, InUseMarker};
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::normalize::parent_or_current_dir;
-use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 
 /// Creates `path` and its missing parents.

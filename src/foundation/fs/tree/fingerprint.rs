@@ -10,8 +10,8 @@ use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
 use serde::{Deserialize, Serialize};
 
 use crate::fs::error::{DiskError, not_regular_file_error};
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::resolved::to_slash_string;
-use crate::fs::path::rooted::ConfinedPath;
 use crate::fs::system;
 use crate::fs::system::types::FileIdentity;
 use crate::fs::tree::walk::{WalkLimits, walk};

@@ -3,7 +3,7 @@
 use crate::fs::atomic::retry::rename;
 use crate::fs::copy::copy_file;
 use crate::fs::error::DiskError;
-use crate::fs::path::rooted::ConfinedPath;
+use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::directory::TempDir;
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};

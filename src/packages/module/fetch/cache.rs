@@ -22,9 +22,9 @@ use provender_protocols::git::{GitError, GitSource};
 use provender_protocols::registry::SpecifiedModule;
 
 use crate::cache::{CacheError, ModuleCache, ModulePointer, PackageCache};
+use crate::module::download::ModuleDownloader;
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
-use crate::module::getter::ModuleDownloader;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock::verify::{UnverifiedModule, check_package};
 use crate::provider::tolerate_cache_error;

@@ -17,12 +17,12 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 
 use crate::cache::{ModuleReleaseIndex, PackageCache};
+use crate::module::download::{ModuleDownload, Subdir};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cache::ModuleCacheClient;
 use crate::module::fetch::in_place::InPlacePackages;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
-use crate::module::getter::{ModuleDownload, Subdir};
 use crate::module::install::persist::{copy_package, persist_package};
 use crate::module::job::{ModulePackage, ResolvedModuleJob};
 use crate::module::lock::verify::{UnverifiedModule, check_directory, check_package};

@@ -14,9 +14,9 @@ use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 
+use crate::module::download::{ModuleDownloadError, local_directory};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
-use crate::module::getter::{ModuleDownloadError, local_directory};
 use crate::module::job::ModuleJob;
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::provider::ProviderDownloader;

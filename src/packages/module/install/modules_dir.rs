@@ -11,7 +11,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock, ReadRoot, TempFile};
 use provender_foundation::task::{poll_until_ready, run_blocking};
 
-use crate::module::getter::local_directory;
+use crate::module::download::local_directory;
 use crate::module::install::manifest_format::{
     MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest,
 };

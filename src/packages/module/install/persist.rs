@@ -7,8 +7,8 @@ use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, CopyOptions, Durability, TempDir};
 use provender_foundation::task::run_blocking;
 
+use crate::module::download::ModuleDownload;
 use crate::module::error::ModuleInstallError;
-use crate::module::getter::ModuleDownload;
 use crate::module::lock::verify::{UnverifiedModule, check_package};
 
 /// Moves the package to `target`, if it is the `locked` one.

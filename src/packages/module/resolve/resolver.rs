@@ -28,9 +28,9 @@ use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient, Specif
 use provender_settings::{BlockedRelease, DirectSources, Environment, ReleaseName};
 
 use crate::cache::CacheLimitation;
+use crate::module::download::{ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
-use crate::module::getter::{ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir};
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::lock::mismatch::relock_command;
 use crate::module::mirror::ModuleMirror;

@@ -4,8 +4,8 @@ use provender_foundation::address::{ModuleAddr, ModuleRequest, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, Prereleases};
 
+use crate::module::download::ModuleDownloadError;
 use crate::module::error::ModuleInstallError;
-use crate::module::getter::ModuleDownloadError;
 use crate::module::resolve::releases::OfflineVersions;
 use crate::module::resolve::resolver::{
     ModuleResolver, no_matching_module_version, prerelease_syntax,

@@ -13,7 +13,9 @@ use provender_protocols::signature::GpgEnforcement;
 use crate::cache::{CacheEntry, CacheError, NeededContent, PackageCache};
 use crate::provider::error::PackageError;
 use crate::provider::fetch::cache_access::{lock_entry, tolerate_cache_error, warn_cache_unusable};
-use crate::provider::fetch::fetcher::{ProviderDownloader, VerifiedDownload, open_download_file};
+use crate::provider::fetch::downloader::{
+    ProviderDownloader, VerifiedDownload, open_download_file,
+};
 use crate::provider::fetch::scheduler::WorkerSlot;
 use crate::provider::fetch::streaming_unpack::UnpackMode;
 use crate::provider::locked_hashes::LockedHashes;

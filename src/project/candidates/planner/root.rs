@@ -13,11 +13,11 @@ use crate::candidates::choice::{RejectedReleases, UpgradeBlocker, UpgradeChoice}
 use crate::candidates::conflicts::{Conflict, ConflictSearch, UpgradedCalls};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{Edits, TextSpan};
-use crate::candidates::other_roots::ProtectedFiles;
 use crate::candidates::release::Release;
 use crate::candidates::resolution::{
     OriginalDeclarations, ResolvedDependencies, unread_constraints,
 };
+use crate::candidates::unselected_roots::ProtectedFiles;
 use crate::lock::ToleratedFailures;
 use crate::resolve::ResolvedRoot;
 use crate::roots::ConfiguredRoot;

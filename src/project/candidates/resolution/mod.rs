@@ -1,8 +1,8 @@
 //! The dependencies of a resolved root module, in the form that choices need.
 //!
-//! `draft` reads them from the resolution and the user's files. `versions` adds their releases.
+//! `declared` reads them from the resolution and the user's files. `versions` adds their releases.
 
-mod draft;
+mod declared;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use provender_foundation::version::ModuleVersion;
 
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId};
 
-pub(super) use draft::{
+pub(super) use declared::{
     DeclaredDependency, DependencyReader, OriginalDeclarations, unread_constraints,
 };
 pub(super) use versions::VersionLookup;

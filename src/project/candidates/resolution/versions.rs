@@ -12,7 +12,7 @@ use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::Dependency;
 use crate::candidates::release::{Release, VersionedSource};
-use crate::candidates::resolution::draft::{DeclaredDependency, DeclaredGitSource};
+use crate::candidates::resolution::declared::{DeclaredDependency, DeclaredGitSource};
 use crate::candidates::sources::{ReleaseLists, denial, newest_releases};
 use crate::list::installed_versions;
 use crate::roots::ConfiguredRoot;

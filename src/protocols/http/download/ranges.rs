@@ -36,7 +36,7 @@ use crate::http::attempt::{
 use crate::http::client::Client;
 use crate::http::download::resume::{ContentRange, Validator};
 use crate::http::download::speed_monitor::SpeedMonitor;
-use crate::http::evidence::SentAuthentication;
+use crate::http::response_details::SentAuthentication;
 use crate::http::retry::rate_limiter::RateLimiter;
 use crate::http::transport_error::TransportError;
 

@@ -12,7 +12,7 @@ use provender_packages::module::{ModuleDownloadError, module_versions_error};
 
 use crate::OmissionReason;
 use crate::modules::fetch_release;
-use crate::publish::move_in::{MigratedPackage, Migration, unfit};
+use crate::publish::migrate::{MigratedPackage, Migration, unfit};
 use crate::publish::release::LocalFiles;
 use crate::publish::{PublishAction, ReleaseId};
 

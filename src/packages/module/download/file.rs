@@ -15,8 +15,8 @@ use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::git::source_errors;
 
-use crate::module::getter::error::ModuleDownloadError;
-use crate::module::getter::http::{ArchiveFile, verify_checksum};
+use crate::module::download::error::ModuleDownloadError;
+use crate::module::download::http::{ArchiveFile, verify_checksum};
 
 #[derive(Debug)]
 pub(super) enum LocalModule {

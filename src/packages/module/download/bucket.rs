@@ -27,7 +27,7 @@ use provender_protocols::http::{AccessLevel, Client, SpecifiedBy, host_and_port}
 use provender_protocols::registry::SpecifiedModule;
 use provender_settings::{Environment, environment};
 
-use crate::module::getter::error::ModuleDownloadError;
+use crate::module::download::error::ModuleDownloadError;
 
 /// How many objects of a directory are fetched at once.
 const MAX_CONCURRENT_DOWNLOADS: usize = 16;

@@ -12,11 +12,11 @@ use crate::resolve::driver::{Batch, BatchDriver};
 use crate::resolve::modules::{
     HashedModule, ModuleReadOptions, ModuleResult, ModuleTree, resolve_trees,
 };
-use crate::resolve::needs::RequiredPackages;
-use crate::resolve::needs::rules::{RequirementRules, UnreachedModule};
-use crate::resolve::pins::VersionOverrides;
+use crate::resolve::overrides::VersionOverrides;
+use crate::resolve::parsed_root::ParsePurpose;
+use crate::resolve::required_packages::RequiredPackages;
+use crate::resolve::required_packages::rules::{RequirementRules, UnreachedModule};
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
-use crate::resolve::root_files::ParsePurpose;
 use crate::roots::{DependencyScope, UnresolvedConfig, unknown_source_error, unlocked_unit_error};
 
 const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";

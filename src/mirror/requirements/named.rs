@@ -19,7 +19,7 @@ use provender_settings::{LoadedProjectFile, display_path_in_repository};
 use crate::add::command::COPY_HINT;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::modules::ModuleMirrorRequirement;
-use crate::wanted::{
+use crate::requirements::{
     NameSource, PatternMatches, RequirementOptions, StoredNames, TargetGroup,
     warn_if_only_providers,
 };

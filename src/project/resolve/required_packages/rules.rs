@@ -9,7 +9,7 @@ use provender_packages::module::find_lock_entry;
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::diff::{LockDiff, ProviderChange, UnusedEntries};
-use crate::resolve::needs::RequiredProviderVersions;
+use crate::resolve::required_packages::RequiredProviderVersions;
 use crate::resolve::resolved::{ResolvedCall, ResolvedRoot};
 
 impl RequiredProviderVersions {

@@ -22,12 +22,12 @@ use provender_protocols::oci::OciClient;
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 use provender_settings::Environment;
 
-use crate::module::getter::bucket::BucketModuleDownloader;
-use crate::module::getter::error::ModuleDownloadError;
-use crate::module::getter::file::LocalModule;
-use crate::module::getter::http::HttpModuleDownloader;
-use crate::module::getter::subdir::find_subdir;
-use crate::module::getter::{file, http, oci};
+use crate::module::download::bucket::BucketModuleDownloader;
+use crate::module::download::error::ModuleDownloadError;
+use crate::module::download::file::LocalModule;
+use crate::module::download::http::HttpModuleDownloader;
+use crate::module::download::subdir::find_subdir;
+use crate::module::download::{file, http, oci};
 
 /// The maximum number of redirects (facts/modules 2.5).
 const MAX_REDIRECTS: usize = 10;

@@ -6,7 +6,7 @@ use provender_foundation::address::{ModuleSource, ProviderAddr, SourceAuthor, To
 use provender_foundation::diagnostic::ExitCode;
 use provender_packages::provider::VersionChoice;
 
-use crate::resolve::needs::rules::RequirementRules;
+use crate::resolve::required_packages::rules::RequirementRules;
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
 use crate::resolve::unused::{KeepReason, OtherProviderUsers};
 use crate::roots::{ConfigRequirements, DependencyScope, UnknownSource};

@@ -19,7 +19,7 @@ use provender_protocols::registry::AvailableVersion;
 use crate::catalog::{PinnedKey, ReleaseSource};
 use crate::providers::pinned_key;
 use crate::publish::error::invalid;
-use crate::publish::move_in::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
+use crate::publish::migrate::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
 use crate::publish::release::{LocalFiles, ReleaseManifest};
 use crate::publish::target::PublishTarget;

@@ -12,7 +12,7 @@ use provender_packages::report::pluralize;
 use provender_protocols::registry::{ListingClient, ListingError, ListingRequest};
 
 use crate::CatalogId;
-use crate::wanted::StoredNames;
+use crate::requirements::StoredNames;
 
 /// Where a command finds the matches of patterns.
 #[derive(Clone, Copy)]

@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, 
 use provender_packages::context::RunContext;
 use provender_packages::report::Summary;
 
-use crate::roots::root_context::ConfiguredRoot;
+use crate::roots::configured_root::ConfiguredRoot;
 
 /// Adds a hint to the differences in the `result` for `root`, if it is such a root module. Blocks.
 pub(crate) fn explain_other_tool(

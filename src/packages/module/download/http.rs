@@ -28,8 +28,8 @@ use provender_protocols::http::{
 };
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
-use crate::module::getter::bucket::BucketModuleDownloader;
-use crate::module::getter::error::ModuleDownloadError;
+use crate::module::download::bucket::BucketModuleDownloader;
+use crate::module::download::error::ModuleDownloadError;
 
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;

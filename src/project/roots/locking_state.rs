@@ -21,8 +21,8 @@ use provender_packages::report::{
 };
 
 use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
+use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::lock_file::read_locks_leniently;
-use crate::roots::root_context::ConfiguredRoot;
 
 /// The commands that track their root modules in a [`LockingState`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -20,8 +20,8 @@ use provender_protocols::http::SpecifiedBy;
 use provender_settings::display_path_in_repository;
 
 use crate::modules::ModuleMirrorRequirement;
-use crate::wanted::direct::is_direct;
-use crate::wanted::{MirrorRequirements, RequirementOptions, UnresolvedRequirement};
+use crate::requirements::direct::is_direct;
+use crate::requirements::{MirrorRequirements, RequirementOptions, UnresolvedRequirement};
 
 /// What the lock files of root modules mean to a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

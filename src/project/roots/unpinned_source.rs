@@ -10,7 +10,7 @@ use provender_foundation::version::{ModuleVersion, Prereleases};
 use provender_packages::module::{GitModule, OfflineVersions, RefsCache, prerelease_syntax};
 
 use crate::resolve::{CallPackage, ResolvedRoot};
-use crate::roots::root_context::ConfiguredRoot;
+use crate::roots::configured_root::ConfiguredRoot;
 
 /// What Terragrunt would download now for a source that can move.
 #[derive(Debug)]

@@ -11,11 +11,11 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_packages::report::{WriteMode, pluralize};
 
 use crate::publish::id::{ReleaseAddress, check_own_host};
-use crate::publish::move_in::providers::{SourceRegistryProvider, confirm_keys};
-use crate::publish::move_in::{
+use crate::publish::migrate::providers::{SourceRegistryProvider, confirm_keys};
+use crate::publish::migrate::{
     KeyConfirmation, MigratedPackage, Migration, MigrationRequest, MigrationRun, SourceRegistryKey,
 };
-use crate::wanted::{PatternMatches, warn_if_only_providers};
+use crate::requirements::{PatternMatches, warn_if_only_providers};
 use crate::{MatchCount, MirrorContext, OmissionReason, OmittedPackages};
 
 /// If the target fails for this many packages in a row, the rest of their namespace is not tried.

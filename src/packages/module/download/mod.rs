@@ -1,20 +1,20 @@
 //! Getters, which download the package of a remote module source.
 //!
-//! `fetcher` selects one by the source's scheme or `GETTER::` prefix: `http`, `bucket` (`s3::` and
+//! `downloader` selects one by the source's scheme or `GETTER::` prefix: `http`, `bucket` (`s3::` and
 //! `gcs::`), `oci`, `file`, or `provender_protocols::git`. A new getter is added to
 //! `ModuleDownloader::fetch_package`. `subdir` finds the module's directory in the package.
 
 mod bucket;
+mod downloader;
 mod error;
-mod fetcher;
 mod file;
 mod glob;
 mod http;
 mod oci;
 mod subdir;
 
+pub use downloader::{ModuleDownload, ModuleDownloader, is_archive};
 pub use error::ModuleDownloadError;
-pub use fetcher::{ModuleDownload, ModuleDownloader, is_archive};
 pub(crate) use file::local_directory;
 pub use http::verify_checksum;
 pub use subdir::{Subdir, find_subdir};

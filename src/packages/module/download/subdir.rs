@@ -11,8 +11,8 @@ use provender_foundation::diagnostic::ExitCode;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::task::run_blocking;
 
-use crate::module::getter::error::ModuleDownloadError;
-use crate::module::getter::glob::Glob;
+use crate::module::download::error::ModuleDownloadError;
+use crate::module::download::glob::Glob;
 
 /// The maximum number of directories that match a part of a pattern. Links can multiply them with
 /// each part.

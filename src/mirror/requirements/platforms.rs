@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use provender_foundation::address::Platform;
 use provender_packages::provider::PlatformChoice;
 
-use crate::wanted::{MirrorTargets, TargetGroup, TargetGroups};
+use crate::requirements::{MirrorTargets, TargetGroup, TargetGroups};
 
 impl MirrorTargets<'_> {
     /// Whether the platforms of any group depend on those that the mirror has.

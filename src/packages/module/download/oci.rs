@@ -9,7 +9,7 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_protocols::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
 
-use crate::module::getter::error::ModuleDownloadError;
+use crate::module::download::error::ModuleDownloadError;
 
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
