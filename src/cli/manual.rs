@@ -565,7 +565,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "`dry_run`, `packages` and `summary`. If the project file denies, holds back or allows \
          versions, `policy` is a list of objects with `address`, `version`, `decision` (`denied`, \
          `held_back`, `allowed` or `reserved`) and `message`. \
-         If the mirror does not serve all that was wanted, `remainder` is a list of objects with \
+         If the mirror does not serve all that was wanted, `omitted` is a list of objects with \
          `address`, `reason`, and if they apply, `version`, `platform` and `detail`. The reason \
          is `denied`, `held_back`, `pruned`, `deleted`, `filtered`, `unrunnable`, `unpublished`, \
          `blocked`, `built_in`, `unknown`, `no_release`, `direct`, \
@@ -596,14 +596,14 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          `action` (`published`, `kept`, `restored` or `would_publish`). With `--from`: `address`, \
          `from`, `dry_run`, `keys` (each with `fingerprint` and `versions`), `versions` (each with \
          `version` and `action`) and `failed`. For a pattern, `packages` is a list of such objects, \
-         `failed` has addresses, and `matches` and `remainder` are as for `mirror`. \
+         `failed` has addresses, and `matches` and `omitted` are as for `mirror`. \
          `mirror list` then has `published: true` and \
          `provenance` for the version.",
     ),
     (
         "mirror export",
         "`file`, `digest`, the numbers of `packages`, \
-         `provider_packages`, `modules` and `bytes`, and the `remainder` that cannot be exported.",
+         `provider_packages`, `modules` and `bytes`, and the `omitted` that cannot be exported.",
     ),
     ("mirror receipt", "The number of `packages`, and either the `file` or the `receipt` itself."),
     (

@@ -36,7 +36,7 @@ pub enum ModuleCallErrorKind {
         tool: Tool,
     },
     #[error(transparent)]
-    NotUnderstood(UnsupportedSyntax),
+    UnsupportedSyntax(UnsupportedSyntax),
     #[error(transparent)]
     Source(#[from] ModuleSourceError),
     #[error("it calls itself: `{}` is already one of its callers", .0.user_display())]
@@ -68,8 +68,8 @@ impl ModuleCallErrorKind {
     }
 
     /// Whether the call may be one of a newer release of the tools.
-    pub fn is_not_understood(&self) -> bool {
-        matches!(self, Self::NotUnderstood(_))
+    pub fn is_unsupported(&self) -> bool {
+        matches!(self, Self::UnsupportedSyntax(_))
     }
 }
 
@@ -94,7 +94,7 @@ impl Classify for ModuleCallErrorKind {
         match self {
             Self::Evaluation { problem, tool } => ExitCode::NotFound.hints(problem.hints(*tool)),
             Self::Source(source) => ExitCode::Local.hints(source.hints()),
-            Self::NotUnderstood(cause) => cause.classify(),
+            Self::UnsupportedSyntax(cause) => cause.classify(),
             Self::Scan(source) => source.classify(),
             Self::Other(error) => error.classify(),
             Self::Cycle(_) | Self::NoDirectory { .. } | Self::OutsidePackage { .. } => {

@@ -67,7 +67,7 @@ pub enum UnresolvedPartKind {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum UnresolvedReason {
-    NotUnderstood(UnsupportedSyntax),
+    UnsupportedSyntax(UnsupportedSyntax),
     /// The requirement with this local name has an expression without a value.
     Evaluation {
         name: String,
@@ -79,7 +79,7 @@ pub(crate) enum UnresolvedReason {
 impl UnresolvedPart {
     /// `subject` names the form. It is not quoted from a linked file outside the repository
     /// (promise 5).
-    pub(crate) fn not_understood(
+    pub(crate) fn unsupported(
         kind: UnresolvedPartKind,
         subject: String,
         location: &Location,
@@ -90,20 +90,20 @@ impl UnresolvedPart {
             subject
         };
 
-        let reason = UnresolvedReason::NotUnderstood(UnsupportedSyntax(subject));
+        let reason = UnresolvedReason::UnsupportedSyntax(UnsupportedSyntax(subject));
         Self { kind, reason, location: location.clone() }
     }
 
     /// Whether the part may belong to a newer release of the tools. Otherwise it lacks a value that
     /// the user can supply.
-    pub fn is_not_understood(&self) -> bool {
-        matches!(self.reason, UnresolvedReason::NotUnderstood(_))
+    pub fn is_unsupported(&self) -> bool {
+        matches!(self.reason, UnresolvedReason::UnsupportedSyntax(_))
     }
 
     /// Says why it was not read, and where it is.
     pub fn to_diagnostic(&self) -> Diagnostic {
         let error = match &self.reason {
-            UnresolvedReason::NotUnderstood(cause) => {
+            UnresolvedReason::UnsupportedSyntax(cause) => {
                 cause.to_diagnostic().context("cannot read a part of the configuration")
             }
             UnresolvedReason::Evaluation { name, error, tool } => ExitCode::NotFound

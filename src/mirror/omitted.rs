@@ -13,7 +13,7 @@ use provender_settings::ReleaseRules;
 use crate::{Catalog, EntryId, Status};
 
 /// The packages that were wanted and are not served, each with one reason. A package is either
-/// [excused](Self::excuse), or it [fails](Self::fail) the command after the rest is done.
+/// [excused](Self::omit), or it [fails](Self::fail) the command after the rest is done.
 #[derive(Debug, Default)]
 pub struct OmittedPackages {
     packages: BTreeMap<PackageName, Omission>,
@@ -75,7 +75,7 @@ pub struct MatchCount {
 /// The packages with one excuse, which take one line of a report.
 #[derive(Debug)]
 pub struct OmissionGroup<'r> {
-    pub excuse: OmissionReason,
+    pub reason: OmissionReason,
     /// Each with the reason of its denial, or the time until which it is held back.
     pub packages: Vec<(&'r PackageName, Option<&'r str>)>,
     pub hint: Option<&'r Hint>,
@@ -83,7 +83,7 @@ pub struct OmissionGroup<'r> {
 
 #[derive(Debug)]
 enum Omission {
-    Excused { excuse: OmissionReason, detail: Option<String> },
+    Allowed { reason: OmissionReason, detail: Option<String> },
     Failed(Diagnostic),
 }
 
@@ -98,14 +98,14 @@ struct OmissionRow<'r> {
 
 impl OmittedPackages {
     /// Adds a package that does not fail the command. The first excuse of a package counts.
-    pub fn excuse(&mut self, name: impl Into<PackageName>, excuse: OmissionReason) {
-        self.insert(name.into(), Omission::Excused { excuse, detail: None });
+    pub fn omit(&mut self, name: impl Into<PackageName>, reason: OmissionReason) {
+        self.insert(name.into(), Omission::Allowed { reason, detail: None });
     }
 
     /// Excuses all that has one of these addresses.
-    pub(crate) fn excuse_addresses(&mut self, addresses: &[String], excuse: OmissionReason) {
+    pub(crate) fn omit_addresses(&mut self, addresses: &[String], reason: OmissionReason) {
         for address in addresses {
-            self.excuse(PackageName::new(address), excuse);
+            self.omit(PackageName::new(address), reason);
         }
     }
 
@@ -123,7 +123,7 @@ impl OmittedPackages {
         matches: &[String],
     ) -> Option<Diagnostic> {
         let lacks_platform =
-            |address: &String| self.excuses(address).contains(&OmissionReason::Unpublished);
+            |address: &String| self.reasons(address).contains(&OmissionReason::Unpublished);
         let is_unavailable =
             |address: &String| lacks_platform(address) || self.lacks_release(address);
         if matches.is_empty() || !matches.iter().all(is_unavailable) {
@@ -143,43 +143,43 @@ impl OmittedPackages {
     }
 
     fn lacks_release(&self, address: &str) -> bool {
-        let excuses = self.excuses(address);
+        let reasons = self.reasons(address);
         let of_source = BTreeSet::from([
             OmissionReason::NoRelease,
             OmissionReason::Unknown,
             OmissionReason::Unrunnable,
         ]);
 
-        !excuses.is_empty() && excuses.is_subset(&of_source)
+        !reasons.is_empty() && reasons.is_subset(&of_source)
     }
 
-    fn excuses(&self, address: &str) -> BTreeSet<OmissionReason> {
+    fn reasons(&self, address: &str) -> BTreeSet<OmissionReason> {
         self.packages
             .range(PackageName::new(address)..)
             .take_while(|(name, _)| name.address == address)
             .filter_map(|(_, explanation)| match explanation {
-                Omission::Excused { excuse, .. } => Some(*excuse),
+                Omission::Allowed { reason, .. } => Some(*reason),
                 Omission::Failed(_) => None,
             })
             .collect()
     }
 
     /// Excuses a repository for which an export leaves out bundles that the mirror lacks.
-    pub(crate) fn excuse_commits(&mut self, name: PackageName) {
+    pub(crate) fn omit_commits(&mut self, name: PackageName) {
         let detail = Some("missing commits".to_owned());
-        self.insert(name, Omission::Excused { excuse: OmissionReason::NotExported, detail });
+        self.insert(name, Omission::Allowed { reason: OmissionReason::NotExported, detail });
     }
 
     /// Excuses a version that is denied, held back or pruned. Does nothing for a listed one.
-    pub fn excuse_status(&mut self, name: impl Into<PackageName>, status: &Status) {
-        let excuse = match status {
+    pub fn omit_for_status(&mut self, name: impl Into<PackageName>, status: &Status) {
+        let reason = match status {
             Status::Listed => return,
             Status::Denied { .. } => OmissionReason::Denied,
             Status::HeldBack { .. } => OmissionReason::HeldBack,
             Status::Pruned { .. } => OmissionReason::Pruned,
         };
 
-        self.insert(name.into(), Omission::Excused { excuse, detail: status.detail() });
+        self.insert(name.into(), Omission::Allowed { reason, detail: status.detail() });
     }
 
     /// Adds a package that fails the command. `error` has to name it, and needs a hint that makes
@@ -188,9 +188,9 @@ impl OmittedPackages {
         self.insert(name.into(), Omission::Failed(error));
     }
 
-    /// Says how to get the packages with `excuse`. The hint is shown only if there are any.
-    pub fn hint(&mut self, excuse: OmissionReason, hint: impl Into<Hint>) {
-        self.hints.insert(excuse, hint.into());
+    /// Says how to get the packages with `reason`. The hint is shown only if there are any.
+    pub fn hint(&mut self, reason: OmissionReason, hint: impl Into<Hint>) {
+        self.hints.insert(reason, hint.into());
     }
 
     /// Adds the remainder of another part of the run. A failure replaces an excuse.
@@ -215,25 +215,25 @@ impl OmittedPackages {
     }
 
     /// The excused packages, grouped by their excuse.
-    pub fn excused(&self) -> impl Iterator<Item = OmissionGroup<'_>> {
+    pub fn groups(&self) -> impl Iterator<Item = OmissionGroup<'_>> {
         let mut groups = BTreeMap::<OmissionReason, Vec<_>>::new();
         for (name, explanation) in &self.packages {
-            if let Omission::Excused { excuse, detail } = explanation {
-                groups.entry(*excuse).or_default().push((name, detail.as_deref()));
+            if let Omission::Allowed { reason, detail } = explanation {
+                groups.entry(*reason).or_default().push((name, detail.as_deref()));
             }
         }
 
-        groups.into_iter().map(|(excuse, packages)| OmissionGroup {
-            excuse,
+        groups.into_iter().map(|(reason, packages)| OmissionGroup {
+            reason,
             packages,
-            hint: self.hints.get(&excuse),
+            hint: self.hints.get(&reason),
         })
     }
 
     /// The errors of the packages that have no excuse.
     pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
         self.packages.values().filter_map(|explanation| match explanation {
-            Omission::Excused { .. } => None,
+            Omission::Allowed { .. } => None,
             Omission::Failed(error) => Some(error),
         })
     }
@@ -248,8 +248,8 @@ impl OmittedPackages {
 impl Serialize for OmittedPackages {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(self.packages.iter().map(|(name, explanation)| match explanation {
-            Omission::Excused { excuse, detail } => {
-                OmissionRow { name, reason: excuse.name(), detail: detail.clone() }
+            Omission::Allowed { reason, detail } => {
+                OmissionRow { name, reason: reason.name(), detail: detail.clone() }
             }
             Omission::Failed(error) => {
                 OmissionRow { name, reason: "missing", detail: Some(error.to_string()) }

@@ -120,7 +120,7 @@ impl MirrorPlan {
     }
 
     /// Whether publishing the catalog would change nothing.
-    pub(crate) fn is_published(&self) -> bool {
+    pub(crate) fn is_index_current(&self) -> bool {
         self.moves.is_empty() && self.writes.is_empty() && self.deletes.is_empty()
     }
 
@@ -251,7 +251,7 @@ mod tests {
     }
 
     /// The files of a catalog that is published.
-    fn published(catalog: &Catalog) -> ObservedFiles {
+    fn indexed(catalog: &Catalog) -> ObservedFiles {
         let packages = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
         let listed = catalog.entries().filter(|entry| entry.status.is_listed());
         let index = listed.flat_map(|entry| entry_files(catalog, entry)).chain(list_files(catalog));
@@ -293,7 +293,7 @@ mod tests {
             (denied(), &unlisted, unread(6), "damaged unlisted/ZIP"),
             (denied(), "1.0.0.json", unread(1), "delete 1.0.0.json"),
         ] {
-            let mut observed = published(&catalog);
+            let mut observed = indexed(&catalog);
             let path = MirrorPath::new(&format!("{DIR}{name}")).unwrap();
             observed.remove(&path);
             observed.extend(found.map(|found| (path, found)));
@@ -306,7 +306,7 @@ mod tests {
 
     #[test]
     fn index_file_of_the_right_size_is_compared_by_digest() {
-        let mut observed = published(&listed());
+        let mut observed = indexed(&listed());
         let path = MirrorPath::new(&format!("{DIR}1.0.0.json")).unwrap();
         observed.get_mut(&path).unwrap().sha256 = Some(Sha256Digest::compute(b"other"));
 
@@ -327,9 +327,9 @@ mod tests {
                 "move to ZIP, create 1.0.0.json, replace catalog.json, create index.json, delete versions",
             ),
         ] {
-            let plan = MirrorPlan::new(&after, published(&before));
+            let plan = MirrorPlan::new(&after, indexed(&before));
             assert_eq!(describe(&plan), expected);
-            assert!(!plan.is_published());
+            assert!(!plan.is_index_current());
         }
     }
 }

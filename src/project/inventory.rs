@@ -109,7 +109,7 @@ fn warn_about_differences(differences: &[(&ConfiguredRoot<'_>, String)]) {
 
 impl PackageInventory {
     fn new(name: Option<String>, resolved: &ResolvedRoot, diff: &LockDiff) -> Self {
-        let is_complete = resolved.required().unread.is_empty();
+        let is_complete = resolved.required().unresolved.is_empty();
 
         let mut addrs: Vec<_> = resolved.providers().map(|(addr, _)| addr).collect();
         if !is_complete {

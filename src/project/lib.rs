@@ -44,7 +44,8 @@ pub use lock::{
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub use resolve::{
     CachedModuleLoader, CallPackage, LoadedPackage, ModuleFiles, ModuleLoader, ModuleReadOptions,
-    NamedRoot, RequiredPackages, RequiredProviderVersions, ResolvedCall, UnusedEntries, find_needs,
+    NamedRoot, RequiredPackages, RequiredProviderVersions, ResolvedCall, UnusedEntries,
+    find_required_packages,
 };
 pub(crate) use roots::discover_root_modules;
 pub use roots::{

@@ -70,10 +70,10 @@ pub async fn outdated(
 
     let reporter = context.reporter();
     let cache = context.writable_cache();
-    let fetcher = found.fetcher(&*reporter, cache.as_ref());
+    let downloader = found.downloader(&*reporter, cache.as_ref());
 
     let files = ModuleFiles::PackagesOrInstalled;
-    let mut planner = Box::pin(UpgradePlanner::new(&fetcher, &request, files)).await?;
+    let mut planner = Box::pin(UpgradePlanner::new(&downloader, &request, files)).await?;
     Box::pin(planner.plan()).await;
 
     Ok(OutdatedReport::new(&planner.roots, options))

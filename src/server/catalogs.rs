@@ -29,7 +29,7 @@ const MAX_DOCUMENTS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 pub(super) struct CatalogCache {
     mirror: Mirror,
     policy: ReloadablePolicy,
-    attention: OperatorNotices,
+    notices: OperatorNotices,
     slots: Mutex<HashMap<CatalogId, Arc<tokio::sync::Mutex<CatalogSlot>>>>,
 }
 
@@ -62,12 +62,8 @@ pub(super) enum DocumentKey {
 }
 
 impl CatalogCache {
-    pub(super) fn new(
-        mirror: Mirror,
-        policy: ReloadablePolicy,
-        attention: OperatorNotices,
-    ) -> Self {
-        Self { mirror, policy, attention, slots: Mutex::default() }
+    pub(super) fn new(mirror: Mirror, policy: ReloadablePolicy, notices: OperatorNotices) -> Self {
+        Self { mirror, policy, notices, slots: Mutex::default() }
     }
 
     /// The catalog as it is now. Concurrent requests share one comparison. If that fails, the last
@@ -130,7 +126,7 @@ impl CatalogCache {
     /// Applies the policy to a new revision, and updates the operator's notices.
     fn accept(&self, snapshot: &CatalogSnapshot) -> Arc<CachedCatalog> {
         let cached = CachedCatalog::new(&snapshot.catalog, &self.policy);
-        self.attention.observe(&cached.catalog);
+        self.notices.observe(&cached.catalog);
         cached
     }
 

@@ -37,7 +37,7 @@ pub(super) struct ServerState {
     pub(super) directory: CatalogDirectory,
     pub(super) documentation: DocumentationCache,
     pub(super) activity: ActivityRecorder,
-    pub(super) attention: OperatorNotices,
+    pub(super) notices: OperatorNotices,
     pub(super) policy: ReloadablePolicy,
     pub(super) access_log: Option<LogFormat>,
     pub(super) public_url: Option<BaseUrl>,
@@ -57,8 +57,8 @@ impl ServerState {
         let metrics = Metrics::default();
         let capacity =
             StorageCapacity::new(options.pull_through.as_ref().and_then(|pull| pull.max_size));
-        let attention = OperatorNotices::default();
-        let catalogs = CatalogCache::new(mirror.clone(), options.policy.clone(), attention.clone());
+        let notices = OperatorNotices::default();
+        let catalogs = CatalogCache::new(mirror.clone(), options.policy.clone(), notices.clone());
 
         Self {
             access: options.access,
@@ -75,7 +75,7 @@ impl ServerState {
             public_url: options.public_url,
             port,
             publishing: options.publishing,
-            attention,
+            notices,
             capacity,
             catalogs,
             repositories: Repositories::new(options.git),

@@ -8,7 +8,7 @@ use clap::{ArgGroup, Args};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::publish::{
     KeyConfirmation, MigrationReport, MigrationRequest, PublishReport, PublishRequest,
-    SourceRegistryKey, move_in, publish,
+    SourceRegistryKey, migrate, publish,
 };
 use provender_mirror::trust::NewKeyPolicy;
 use provender_packages::report::WriteMode;
@@ -65,7 +65,7 @@ pub(crate) struct PublishArgs {
 impl PublishArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
         match &self.from {
-            Some(from) => Box::pin(self.move_in(session, from)).await.map(AnyReport::new),
+            Some(from) => Box::pin(self.migrate(session, from)).await.map(AnyReport::new),
             None => Box::pin(self.publish(session)).await.map(AnyReport::new),
         }
     }
@@ -74,7 +74,7 @@ impl PublishArgs {
         if self.dry_run { WriteMode::DryRun } else { WriteMode::Write }
     }
 
-    async fn move_in(
+    async fn migrate(
         &self,
         session: &Session<'_>,
         from: &str,
@@ -91,7 +91,7 @@ impl PublishArgs {
         let mirror = self.mirror.as_deref();
         let request =
             MigrationRequest { address: &self.release, from, mirror, keys, mode: self.mode() };
-        move_in(session, &request).await
+        migrate(session, &request).await
     }
 
     async fn publish(&self, session: &Session<'_>) -> Result<PublishReport, Diagnostic> {

@@ -78,9 +78,9 @@ impl PackageChanges {
             verdict: verdict.as_ref().filter(is_notable).map(describe_verdict),
         };
 
-        let places = self.0.entry(change).or_default();
-        places.platforms.insert(id.platform.clone());
-        places.roots.extend(root.clone());
+        let locations = self.0.entry(change).or_default();
+        locations.platforms.insert(id.platform.clone());
+        locations.roots.extend(root.clone());
     }
 
     /// With `is_recursive`, the calls of one package share a line.
@@ -112,13 +112,13 @@ impl PackageChanges {
     }
 
     pub(super) fn into_lines(self) -> Vec<String> {
-        self.0.iter().filter_map(|(change, places)| change.line(places)).collect()
+        self.0.iter().filter_map(|(change, locations)| change.line(locations)).collect()
     }
 }
 
 impl PackageChange {
     /// `None` for what the summary only counts, and for failures, which have their errors.
-    fn line(&self, places: &ChangeLocations) -> Option<String> {
+    fn line(&self, locations: &ChangeLocations) -> Option<String> {
         let sign = match self.action {
             Action::Kept | Action::Verified | Action::Failed => return None,
             Action::Skipped => "skipped",
@@ -149,16 +149,16 @@ impl PackageChange {
         }
         words.extend((!version.is_empty()).then(|| version.clone()));
 
-        let details = self.details(places);
+        let details = self.details(locations);
         words.extend((!details.is_empty()).then(|| format!("({})", details.join("; "))));
         Some(words.join(" "))
     }
 
     /// What differs from the usual case: this machine's platform, one root module, and a signature.
-    fn details(&self, places: &ChangeLocations) -> Vec<String> {
+    fn details(&self, locations: &ChangeLocations) -> Vec<String> {
         let mut details = Vec::new();
-        if places.platforms.iter().any(|platform| *platform != Platform::current()) {
-            let platforms: Vec<_> = places.platforms.iter().map(ToString::to_string).collect();
+        if locations.platforms.iter().any(|platform| *platform != Platform::current()) {
+            let platforms: Vec<_> = locations.platforms.iter().map(ToString::to_string).collect();
             details.push(platforms.join(", "));
         }
 
@@ -166,9 +166,10 @@ impl PackageChange {
         details.extend(
             (self.action == Action::WouldInstall && !self.is_module).then(|| "cached".to_owned()),
         );
-        details
-            .extend((places.roots.len() > 1).then(|| pluralize(places.roots.len(), "root module")));
-        details.extend((places.calls > 1).then(|| pluralize(places.calls, "call")));
+        details.extend(
+            (locations.roots.len() > 1).then(|| pluralize(locations.roots.len(), "root module")),
+        );
+        details.extend((locations.calls > 1).then(|| pluralize(locations.calls, "call")));
         details
     }
 }

@@ -173,8 +173,9 @@ impl<'c> CallGraph<'c> {
         let reached = self.reachable(&BTreeSet::from([index]), TestScope::RootsOnly);
 
         reached.into_keys().chain([index]).any(|index| {
-            let LocalCalls { non_local, signs, .. } = self.nodes[index].candidate.calls;
-            non_local.in_configuration || signs.is_some_and(|signs| signs.requires_providers)
+            let LocalCalls { non_local, evidence, .. } = self.nodes[index].candidate.calls;
+            non_local.in_configuration
+                || evidence.is_some_and(|evidence| evidence.requires_providers)
         })
     }
 

@@ -605,10 +605,10 @@ struct DirEntries {
 impl DirEntries {
     /// The strongest reason to take the directory for a root module.
     fn root_reason(&self, calls: &LocalCalls, has_data_dir: bool) -> RootModuleReason {
-        self.marker.unwrap_or(match calls.signs {
-            Some(signs) if signs.has_backend => RootModuleReason::Backend,
+        self.marker.unwrap_or(match calls.evidence {
+            Some(evidence) if evidence.has_backend => RootModuleReason::Backend,
             _ if self.has_lock_file => RootModuleReason::LockFile,
-            Some(signs) if signs.has_provider_block => RootModuleReason::ProviderBlock,
+            Some(evidence) if evidence.has_provider_block => RootModuleReason::ProviderBlock,
             Some(_) if has_data_dir => RootModuleReason::DataDir,
             Some(_) => RootModuleReason::Uncalled,
             None => RootModuleReason::Invalid,

@@ -365,10 +365,10 @@ impl ModuleWalk {
     }
 
     /// The blocks, files and provider requirements that were not read, each once.
-    pub fn unread_parts(&self) -> Vec<UnresolvedPart> {
+    pub fn unresolved_parts(&self) -> Vec<UnresolvedPart> {
         let mut parts = BTreeMap::new();
         for declared in self.declarations(|_| true) {
-            for part in declared.unread.iter().chain(&declared.requirements.unread) {
+            for part in declared.unresolved.iter().chain(&declared.requirements.unresolved) {
                 let location = self.graph_location(&part.location);
                 parts
                     .entry(part.location.clone())
@@ -750,8 +750,8 @@ fn parse_call(
 ) -> Result<(ModuleSource, Option<ModuleConstraints>), ModuleCallErrorKind> {
     let text = match &call.source {
         CallSource::Literal(text) => text,
-        CallSource::NotUnderstood(cause) => {
-            return Err(ModuleCallErrorKind::NotUnderstood(cause.clone()));
+        CallSource::UnsupportedSyntax(cause) => {
+            return Err(ModuleCallErrorKind::UnsupportedSyntax(cause.clone()));
         }
         CallSource::Unknown(problem) => {
             let problem = problem.clone();

@@ -21,7 +21,7 @@ pub(crate) struct LocalCalls {
     /// Whether there are calls whose source is not local, or is unknown.
     pub(crate) non_local: NonLocalCalls,
     /// What the configuration declares, or `None` if it is invalid.
-    pub(crate) signs: Option<RootModuleEvidence>,
+    pub(crate) evidence: Option<RootModuleEvidence>,
 }
 
 /// The parts of a configuration that suggest a root module.
@@ -49,12 +49,12 @@ impl LocalCalls {
             Ok(module) if !module.has_files() => Ok(None),
             Ok(module) => {
                 let declarations = module.declarations();
-                let signs = Some(RootModuleEvidence {
+                let evidence = Some(RootModuleEvidence {
                     has_backend: declarations.state.is_some(),
                     has_provider_block: declarations.has_provider_block,
                     requires_providers: !declarations.requirements.providers.is_empty(),
                 });
-                Ok(Some(Self { signs, ..Self::from_sources(module.literal_sources()) }))
+                Ok(Some(Self { evidence, ..Self::from_sources(module.literal_sources()) }))
             }
             Err(ScanError::Invalid { .. }) => Self::search_text(directory, tool),
             Err(error) => Err(error),
@@ -101,7 +101,7 @@ impl LocalCalls {
             ),
             tests: sources(&mut files.tests.iter()),
             non_local: NonLocalCalls { in_configuration: true, in_tests: !files.tests.is_empty() },
-            signs: None,
+            evidence: None,
         };
         Ok((!files.is_empty()).then_some(calls))
     }

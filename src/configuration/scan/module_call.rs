@@ -24,7 +24,7 @@ pub enum CallSource {
     /// The source or version is not known before `plan`.
     Unknown(EvalError),
     /// The source may be one of a newer release.
-    NotUnderstood(UnsupportedSyntax),
+    UnsupportedSyntax(UnsupportedSyntax),
 }
 
 /// A module call, with override files applied.
@@ -66,7 +66,7 @@ impl ModuleCall {
     pub(crate) fn local_path(&self) -> Option<&str> {
         match &self.source {
             CallSource::Literal(source) => ModuleSource::is_local(source).then_some(source),
-            CallSource::Unknown(_) | CallSource::NotUnderstood(_) => None,
+            CallSource::Unknown(_) | CallSource::UnsupportedSyntax(_) => None,
         }
     }
 }
@@ -211,7 +211,7 @@ impl ModuleBlock {
             Ok(values) => values,
             Err(problem) => {
                 let source = UnsupportedSyntax::from_evaluation(&problem)
-                    .map_or(CallSource::Unknown(problem), CallSource::NotUnderstood);
+                    .map_or(CallSource::Unknown(problem), CallSource::UnsupportedSyntax);
                 return Ok((source, None));
             }
         };
@@ -221,7 +221,7 @@ impl ModuleBlock {
             return Err(problem(&source.location, text));
         };
         if let Some(kind) = unknown_kind(&address, source.location.is_external) {
-            return Ok((CallSource::NotUnderstood(kind), None));
+            return Ok((CallSource::UnsupportedSyntax(kind), None));
         }
         if self.test_file.is_some()
             && !ModuleSource::is_local(&address)

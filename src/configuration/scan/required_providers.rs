@@ -61,7 +61,7 @@ pub(super) fn read(
     for nested in &block.content.unknown_blocks {
         let subject =
             format!("the form of the requirement of `{}`", escape_for_message(&nested.kind));
-        entries.insert(nested.kind.clone(), not_understood(None, subject, &nested.location));
+        entries.insert(nested.kind.clone(), unsupported(None, subject, &nested.location));
     }
 
     entries
@@ -92,7 +92,7 @@ fn parse_entry(entry: &Attribute, tool: Tool) -> Result<ProviderEntry, String> {
         }
         Constant::List(_) | Constant::Reference(_) | Constant::Dynamic => {
             let subject = format!("the form of the requirement of `{name}`");
-            Ok(not_understood(None, subject, &entry.location))
+            Ok(unsupported(None, subject, &entry.location))
         }
         Constant::Null => Err(format!("the requirement of `{name}` must be a string or an object")),
     }
@@ -135,7 +135,7 @@ fn without_value(
     tool: Tool,
 ) -> ProviderEntry {
     let reason = match UnsupportedSyntax::from_evaluation(&error) {
-        Some(cause) => UnresolvedReason::NotUnderstood(cause),
+        Some(cause) => UnresolvedReason::UnsupportedSyntax(cause),
         None => UnresolvedReason::Evaluation { name: escape_for_message(&entry.name), error, tool },
     };
 
@@ -144,13 +144,13 @@ fn without_value(
     ProviderEntry::Unread(UnresolvedPart { kind, reason, location: entry.location.clone() })
 }
 
-fn not_understood(
+fn unsupported(
     source: Option<ProviderSource>,
     subject: String,
     location: &Location,
 ) -> ProviderEntry {
     let kind = UnresolvedPartKind::Requirement(installable(source));
-    ProviderEntry::Unread(UnresolvedPart::not_understood(kind, subject, location))
+    ProviderEntry::Unread(UnresolvedPart::unsupported(kind, subject, location))
 }
 
 fn installable(source: Option<ProviderSource>) -> Option<ProviderAddr> {
@@ -174,7 +174,7 @@ fn parse_object_form(
 
     if member(members, SOURCE).and_then(Constant::to_text).is_some_and(|text| is_new_kind(&text)) {
         let subject = format!("the kind of source of the provider `{name}`");
-        return Ok(not_understood(None, subject, &entry.location));
+        return Ok(unsupported(None, subject, &entry.location));
     }
     let source = parse_source(&entry.name, members, tool)?;
 
@@ -183,7 +183,7 @@ fn parse_object_form(
     if let Some(key) = members.iter().map(|(key, _)| key).find(|key| !is_known(key)) {
         let key = escape_for_message(key);
         let subject = format!("the argument `{key}` in the requirement of `{name}`");
-        return Ok(not_understood(Some(source), subject, &entry.location));
+        return Ok(unsupported(Some(source), subject, &entry.location));
     }
 
     let constraints = match member(members, VERSION) {

@@ -39,7 +39,7 @@ pub struct Requirements {
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
     /// The entries of `required_providers` that were not read.
-    pub(crate) unread: Vec<UnresolvedPart>,
+    pub(crate) unresolved: Vec<UnresolvedPart>,
 }
 
 /// An entry of `required_providers` that is evaluated for each call of its module.
@@ -83,7 +83,7 @@ impl Requirements {
                     let source = ProviderSource::Installable(addr.clone());
                     self.add(&source, &VersionConstraints::default(), &part.location);
                 }
-                self.unread.push(part.clone());
+                self.unresolved.push(part.clone());
             }
             ProviderEntry::Computed(_) => {}
         }

@@ -50,7 +50,7 @@ pub struct Declarations {
     pub requirements: Requirements,
     pub(crate) tool_versions: ToolVersions,
     /// The blocks and files that are not understood, and may name packages.
-    pub(crate) unread: Vec<UnresolvedPart>,
+    pub(crate) unresolved: Vec<UnresolvedPart>,
     /// Whether it has any block of an unknown type, which may require providers.
     pub(crate) has_unknown_blocks: bool,
     /// Where the state is, if there is a backend.
@@ -229,9 +229,9 @@ impl Scanner<'_> {
         let tests = self.read_tests(&files.tests);
         let stack = self.read_stack(&files.stack);
 
-        let mut unread: Vec<_> =
+        let mut unresolved: Vec<_> =
             module.unknown_blocks.iter().filter_map(UnknownBlock::to_part).collect();
-        unread.extend(files.unknown.iter().filter_map(|file| self.read_unknown_file(file)));
+        unresolved.extend(files.unknown.iter().filter_map(|file| self.read_unknown_file(file)));
 
         let mut collector = RequirementCollector::new(&module, self.tool, &mut self.problems);
         for provider in tests.iter().flat_map(|test| &test.providers) {
@@ -250,7 +250,7 @@ impl Scanner<'_> {
             declarations: Arc::new(Declarations {
                 requirements,
                 tool_versions: module.tool_versions,
-                unread,
+                unresolved,
                 has_unknown_blocks: !module.unknown_blocks.is_empty(),
                 state: module.state,
                 has_provider_block: !module.providers.is_empty(),
@@ -299,7 +299,7 @@ impl Scanner<'_> {
         let sources = content.unknown_blocks.iter().map(|block| block.sources).max()?;
 
         let subject = "this kind of file".to_owned();
-        Some(UnresolvedPart::not_understood(sources.part_kind(), subject, &source.location(0)))
+        Some(UnresolvedPart::unsupported(sources.part_kind(), subject, &source.location(0)))
     }
 
     fn read_stack(&mut self, files: &[ConfigFile]) -> Stack {

@@ -35,8 +35,7 @@ impl UnknownBlock {
     /// `None` for a block without a `source`. Most new blocks have nothing to do with packages.
     pub(super) fn to_part(&self) -> Option<UnresolvedPart> {
         let subject = format!("the block type `{}`", escape_for_message(&self.kind));
-        let part =
-            UnresolvedPart::not_understood(self.sources.part_kind(), subject, &self.location);
+        let part = UnresolvedPart::unsupported(self.sources.part_kind(), subject, &self.location);
         (self.sources != SourceArguments::None).then_some(part)
     }
 }

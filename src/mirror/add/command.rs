@@ -127,7 +127,7 @@ impl AddRequest<'_> {
         let policy = PolicyRun::start(mirror, policy, mode.write_mode()).await?;
 
         let mut update = MirrorUpdate::from_adoption(adoption);
-        update.summary.failures.extend(all.gaps.iter().cloned());
+        update.summary.failures.extend(all.unresolved.iter().cloned());
 
         let from = context.settings.source_mirror().map(|from| StoredNames::new(context, from));
         for group in &all.groups {
@@ -148,14 +148,14 @@ impl AddRequest<'_> {
         let warned = Box::pin(warn_about_unrecorded_rules(context, &all.groups, mirror)).await;
         update.summary.failures.extend(warned.err());
 
-        Box::pin(update.subtract(mirror, mode.write_mode())).await;
+        Box::pin(update.find_omitted(mirror, mode.write_mode())).await;
         update.check_patterns();
         if all.groups.iter().any(|group| !group.roots.is_empty() || !group.lock_files.is_empty()) {
             suggest_direct(&mut update.summary);
         }
 
-        let has_unread_modules = update.summary.count_modules(Action::WouldFetch) > 0;
-        Ok(UpdateReport { has_unread_modules, ..update.into_report(mirror, mode).await })
+        let has_unresolved_modules = update.summary.count_modules(Action::WouldFetch) > 0;
+        Ok(UpdateReport { has_unresolved_modules, ..update.into_report(mirror, mode).await })
     }
 
     async fn add_group(
@@ -167,7 +167,7 @@ impl AddRequest<'_> {
         update: &mut MirrorUpdate,
     ) -> Result<(), Diagnostic> {
         let context = &group.context;
-        let options = self.wanted_options(context);
+        let options = self.requirement_options(context);
         let writer = ProviderWriter::new(context, self.destination, mirror)?;
 
         let source = from.map_or(NameSource::Registries(&writer.clients), NameSource::SourceMirror);
@@ -179,25 +179,26 @@ impl AddRequest<'_> {
         let origins = &writer.clients.modules;
         let offered = OfferedVersions::ListedOrPruned;
         let run = ModuleRun::new(origins, mirror, offered, &*reporter, &module_options);
-        let mut wanted =
+        let mut requirements =
             Box::pin(MirrorRequirements::find(group, named.clone(), options, run)).await;
 
-        update.remainder.merge(omitted_packages(&wanted, &named, options));
+        update.omitted.merge(omitted_packages(&requirements, &named, options));
         if !reads_registries(context) && !self.targets.providers_only {
             update
-                .remainder
+                .omitted
                 .hint(OmissionReason::Filtered, format!("`--from` takes no modules; {COPY_HINT}"));
         }
 
         record_matches(&named, update);
-        update.remainder.merge(std::mem::take(&mut wanted.modules.skipped));
-        update.summary.merge(take_module_results(&mut wanted, options));
-        update.selected.add_modules(&wanted.modules.entries);
+        update.omitted.merge(std::mem::take(&mut requirements.modules.skipped));
+        update.summary.merge(take_module_results(&mut requirements, options));
+        update.selected.add_modules(&requirements.modules.entries);
 
-        let mut providers = Box::pin(writer.add(&wanted.providers, selection, &*reporter)).await;
+        let mut providers =
+            Box::pin(writer.add(&requirements.providers, selection, &*reporter)).await;
         update.summary.failures.extend(providers.summary.unusable_module_errors());
         for refused in providers.refused.drain(..) {
-            update.summary.failures.push(refusal_error(refused, &group.roots, &wanted));
+            update.summary.failures.push(refusal_error(refused, &group.roots, &requirements));
         }
         update.add_providers(providers);
 
@@ -211,7 +212,7 @@ impl AddRequest<'_> {
         Ok(())
     }
 
-    fn wanted_options(&self, context: &RunContext<'_>) -> RequirementOptions {
+    fn requirement_options(&self, context: &RunContext<'_>) -> RequirementOptions {
         RequirementOptions {
             verb: "mirror",
             limit: self.limit,
@@ -235,10 +236,10 @@ impl AddRequest<'_> {
 fn refusal_error(
     refused: BlockedRelease,
     roots: &[NamedRoot],
-    wanted: &MirrorRequirements<'_>,
+    requirements: &MirrorRequirements<'_>,
 ) -> Diagnostic {
     let mut dirs = BTreeSet::new();
-    for required in &wanted.providers {
+    for required in &requirements.providers {
         if let Some(locked) = &required.previous
             && refused.name == ReleaseName::provider(&required.addr, locked)
         {
@@ -256,60 +257,60 @@ fn record_matches(named: &NamedPackages, update: &mut MirrorUpdate) {
     update.patterns.extend(named.patterns.iter().cloned());
 
     let providers =
-        named.providers.iter().filter(|required| required.necessity == RequirementKind::Matched);
+        named.providers.iter().filter(|required| required.kind == RequirementKind::Matched);
     update.matched.extend(providers.map(|required| required.addr.to_string()));
 
     let modules = named.modules.iter().filter(|module| module.is_matched);
     update.matched.extend(modules.map(|module| module.request.addr.to_string()));
 
-    for (addresses, excuse) in
+    for (addresses, reason) in
         [(&named.blocked, OmissionReason::Blocked), (&named.built_in, OmissionReason::BuiltIn)]
     {
         update.matched.extend(addresses.iter().cloned());
-        update.remainder.excuse_addresses(addresses, excuse);
+        update.omitted.omit_addresses(addresses, reason);
     }
 }
 
 /// The modules on this machine's disk, and the packages that `direct` or the options leave out.
 fn omitted_packages(
-    wanted: &MirrorRequirements<'_>,
+    requirements: &MirrorRequirements<'_>,
     named: &NamedPackages,
     options: RequirementOptions,
 ) -> OmittedPackages {
-    let mut remainder = OmittedPackages::default();
-    for local in wanted.modules.outcomes.iter().filter(|row| row.action == Action::Skipped) {
-        remainder.excuse(PackageName::new(&local.source), OmissionReason::Local);
+    let mut omitted = OmittedPackages::default();
+    for local in requirements.modules.outcomes.iter().filter(|row| row.action == Action::Skipped) {
+        omitted.omit(PackageName::new(&local.source), OmissionReason::Local);
     }
 
-    for name in &wanted.direct {
-        remainder.excuse(PackageName::new(name), OmissionReason::Direct);
+    for name in &requirements.direct {
+        omitted.omit(PackageName::new(name), OmissionReason::Direct);
     }
     for addr in &named.filtered {
-        remainder.excuse(PackageName::new(addr), OmissionReason::Filtered);
+        omitted.omit(PackageName::new(addr), OmissionReason::Filtered);
     }
     if options.providers_only {
-        for (_, ResolvedCall { call, version, .. }) in &wanted.calls {
+        for (_, ResolvedCall { call, version, .. }) in &requirements.calls {
             let version = version.as_ref().map(ToString::to_string);
             let name = PackageName { version, ..PackageName::new(call.source.redacted()) };
-            remainder.excuse(name, OmissionReason::Filtered);
+            omitted.omit(name, OmissionReason::Filtered);
         }
     }
 
-    remainder
+    omitted
 }
 
 /// The gaps, and the outcomes of the modules.
 fn take_module_results(
-    wanted: &mut MirrorRequirements<'_>,
+    requirements: &mut MirrorRequirements<'_>,
     options: RequirementOptions,
 ) -> Summary {
     let mut summary = Summary::default();
-    summary.failures.extend(wanted.gap_errors(options));
-    summary.failures.extend(wanted.modules.unselected.drain(..).map(|(_, error)| error));
-    summary.failures.append(&mut wanted.modules.failures);
-    summary.modules.append(&mut wanted.modules.outcomes);
+    summary.failures.extend(requirements.unresolved_errors(options));
+    summary.failures.extend(requirements.modules.unselected.drain(..).map(|(_, error)| error));
+    summary.failures.append(&mut requirements.modules.failures);
+    summary.modules.append(&mut requirements.modules.outcomes);
 
-    for (root, ResolvedCall { call, version, package, .. }) in &wanted.calls {
+    for (root, ResolvedCall { call, version, package, .. }) in &requirements.calls {
         if !options.providers_only
             && let Some(error) = package.error()
         {

@@ -128,9 +128,9 @@ impl<'a> ProviderWriter<'a> {
         let Self { context, destination, mirror, trust, clients } = self;
 
         let cache = context.existing_cache();
-        let fetcher = &ProviderDownloader {
+        let downloader = &ProviderDownloader {
             signatures: destination.signatures,
-            ..clients.fetcher(reporter, cache.as_ref())
+            ..clients.downloader(reporter, cache.as_ref())
         };
         let options = ProviderOptions {
             check: destination.check,
@@ -142,7 +142,7 @@ impl<'a> ProviderWriter<'a> {
         };
 
         let providers =
-            ProviderMirror { mirror, source: &*clients.source, fetcher, trust, options };
+            ProviderMirror { mirror, source: &*clients.source, downloader, trust, options };
         let (mut mirrored, signers) = providers
             .mirror_requirements(
                 requirements,

@@ -63,12 +63,12 @@ impl SelectedByCatalog {
     }
 
     /// What the catalogs do not list, now that the run has written them.
-    pub(crate) async fn subtract(
+    pub(crate) async fn find_omitted(
         &self,
         mirror: &Mirror,
         run: OmissionContext,
     ) -> Result<OmittedPackages, Diagnostic> {
-        let mut remainder = OmittedPackages::default();
+        let mut omitted = OmittedPackages::default();
 
         let mut catalogs = self.read(mirror);
         while let Some(result) = catalogs.next().await {
@@ -77,13 +77,13 @@ impl SelectedByCatalog {
                 result => result?,
             };
 
-            entries.excuse_skipped(&snapshot.catalog, &mut remainder);
+            entries.omit_skipped(&snapshot.catalog, &mut omitted);
             if run.mode == WriteMode::Write && !run.has_failed {
-                entries.fail_unlisted(&snapshot.catalog, &mut remainder);
+                entries.fail_unlisted(&snapshot.catalog, &mut omitted);
             }
         }
 
-        Ok(remainder)
+        Ok(omitted)
     }
 
     /// Whether both the catalogs and the index files list all selected packages.
@@ -96,7 +96,7 @@ impl SelectedByCatalog {
                 return Ok(false);
             }
             if !entries.taken.is_empty()
-                && !mirror.backend().plan(&catalog, &check).await?.is_published()
+                && !mirror.backend().plan(&catalog, &check).await?.is_index_current()
             {
                 return Ok(false);
             }
@@ -116,27 +116,27 @@ impl SelectedByCatalog {
 }
 
 impl SelectedEntries {
-    fn excuse_skipped(&self, catalog: &Catalog, remainder: &mut OmittedPackages) {
+    fn omit_skipped(&self, catalog: &Catalog, omitted: &mut OmittedPackages) {
         for (id, status) in &self.skipped {
             let name = PackageName::for_entry(catalog, id);
             let is_listed = catalog.get(id).is_some_and(|entry| entry.status.is_listed());
 
             if catalog.is_deleted(id) {
-                remainder.excuse(name, OmissionReason::Deleted);
+                omitted.omit(name, OmissionReason::Deleted);
             } else if !is_listed && !self.taken.contains_key(id) {
-                remainder.excuse_status(name, status);
+                omitted.omit_for_status(name, status);
             }
         }
     }
 
-    fn fail_unlisted(&self, catalog: &Catalog, remainder: &mut OmittedPackages) {
+    fn fail_unlisted(&self, catalog: &Catalog, omitted: &mut OmittedPackages) {
         for (id, platform) in self.unlisted(catalog) {
             let name =
                 PackageName { platform: platform.cloned(), ..PackageName::for_entry(catalog, id) };
             let error = ExitCode::NotFound
                 .error(format!("the mirror still lacks {name}"))
                 .hint("another process may have changed the mirror; run the command again");
-            remainder.fail(name, error);
+            omitted.fail(name, error);
         }
     }
 
@@ -185,9 +185,9 @@ mod tests {
             let mut catalog = Catalog::new("modules/example.com/acme/vpc/aws".parse().unwrap());
             catalog.insert(from_value(entry.clone()).unwrap());
 
-            let mut remainder = OmittedPackages::default();
-            selected.fail_unlisted(&catalog, &mut remainder);
-            assert_eq!(remainder.errors().count(), errors, "{entry}");
+            let mut omitted = OmittedPackages::default();
+            selected.fail_unlisted(&catalog, &mut omitted);
+            assert_eq!(omitted.errors().count(), errors, "{entry}");
         }
     }
 }

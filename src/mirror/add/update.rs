@@ -41,13 +41,13 @@ pub struct UpdateReport {
     #[serde(flatten)]
     pub summary: Summary,
     #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
-    pub remainder: OmittedPackages,
+    pub omitted: OmittedPackages,
     /// `None` if no pattern has a match.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub matches: Option<MatchCount>,
     /// Whether a preview lacks the dependencies of modules, because it has not downloaded them.
     #[serde(skip)]
-    pub has_unread_modules: bool,
+    pub has_unresolved_modules: bool,
     /// The error of `--check`.
     #[serde(skip)]
     pub difference: Option<Diagnostic>,
@@ -57,7 +57,7 @@ pub struct UpdateReport {
 #[derive(Default)]
 pub(crate) struct MirrorUpdate {
     pub(crate) summary: Summary,
-    pub(crate) remainder: OmittedPackages,
+    pub(crate) omitted: OmittedPackages,
     adopted: Vec<AdoptedProvider>,
     pub(super) selected: SelectedByCatalog,
     /// The addresses that patterns have matched.
@@ -75,23 +75,23 @@ impl MirrorUpdate {
     }
 
     /// The results of an importer, which reports only the statuses that it changes.
-    pub(crate) fn from_transfer(summary: Summary, remainder: OmittedPackages) -> Self {
+    pub(crate) fn from_transfer(summary: Summary, omitted: OmittedPackages) -> Self {
         let mut selected = SelectedByCatalog::default();
         for kept in summary.packages.iter().filter(|row| row.action == Action::Kept) {
             selected.add_package(kept.id.clone());
         }
 
         let changes_status = !summary.policy.is_empty();
-        Self { summary, remainder, selected, changes_status, ..Self::default() }
+        Self { summary, omitted, selected, changes_status, ..Self::default() }
     }
 
     pub(super) fn add_providers(&mut self, providers: MirroredProviders) {
-        let MirroredProviders { summary, mut selected, remainder, .. } = providers;
+        let MirroredProviders { summary, mut selected, omitted, .. } = providers;
 
-        self.remainder.merge(remainder);
+        self.omitted.merge(omitted);
         for skipped in summary.packages.iter().filter(|row| row.action == Action::Skipped) {
             selected.remove(&skipped.id);
-            self.remainder.excuse(&skipped.id, OmissionReason::Unpublished);
+            self.omitted.omit(&skipped.id, OmissionReason::Unpublished);
         }
 
         for id in selected {
@@ -101,11 +101,11 @@ impl MirrorUpdate {
     }
 
     /// Adds what the run has selected or passed over, and the mirror does not list, to the remainder.
-    pub(super) async fn subtract(&mut self, mirror: &Mirror, mode: WriteMode) {
+    pub(super) async fn find_omitted(&mut self, mirror: &Mirror, mode: WriteMode) {
         let run = OmissionContext { mode, has_failed: self.has_failed() };
 
-        match self.selected.subtract(mirror, run).await {
-            Ok(remainder) => self.remainder.merge(remainder),
+        match self.selected.find_omitted(mirror, run).await {
+            Ok(omitted) => self.omitted.merge(omitted),
             Err(error) => self.summary.failures.push(error),
         }
     }
@@ -116,13 +116,13 @@ impl MirrorUpdate {
 
         for (pattern, matches) in &self.patterns {
             if !matches.iter().any(|address| taken.contains(address)) {
-                self.summary.failures.extend(self.remainder.pattern_error(pattern, matches));
+                self.summary.failures.extend(self.omitted.pattern_error(pattern, matches));
             }
         }
     }
 
     fn has_failed(&self) -> bool {
-        self.summary.errors().chain(self.remainder.errors()).next().is_some()
+        self.summary.errors().chain(self.omitted.errors()).next().is_some()
     }
 
     /// Adds the error of `--check` if the run would change what clients get.
@@ -137,8 +137,8 @@ impl MirrorUpdate {
             matches: self.count_matches(),
             adopted: self.adopted,
             summary: self.summary,
-            remainder: self.remainder,
-            has_unread_modules: false,
+            omitted: self.omitted,
+            has_unresolved_modules: false,
             difference,
         }
     }
@@ -153,9 +153,8 @@ impl MirrorUpdate {
 
     fn count_matches(&self) -> Option<MatchCount> {
         let passed_over = self.selected.skipped_addresses();
-        let has_reason = |address: &&String| {
-            passed_over.contains(*address) || self.remainder.has_address(address)
-        };
+        let has_reason =
+            |address: &&String| passed_over.contains(*address) || self.omitted.has_address(address);
 
         let skipped = self.matched.difference(&self.taken_addresses()).filter(has_reason).count();
         (!self.matched.is_empty()).then_some(MatchCount { total: self.matched.len(), skipped })

@@ -54,24 +54,24 @@ impl ReadArchive {
 }
 
 impl Mirror {
-    /// Adds the packages of `survey` to its catalog, in batches, so that an interrupted run keeps most
+    /// Adds the packages of `scan` to its catalog, in batches, so that an interrupted run keeps most
     /// of its work. Publishes nothing. Returns the errors.
     pub(super) async fn store(
         &self,
-        survey: &MirrorScan,
+        scan: &MirrorScan,
         snapshot: &mut CatalogSnapshot,
         reporter: &dyn Reporter,
         jobs: usize,
     ) -> Vec<Diagnostic> {
         let mut failures = Vec::new();
-        if !survey.has_packages() {
+        if !scan.has_packages() {
             return failures;
         }
 
         let mut pending = Vec::new();
         let mut mismatched = Vec::new();
         let mut stored = 0;
-        let mut results = self.read_archives(survey, reporter, jobs);
+        let mut results = self.read_archives(scan, reporter, jobs);
         while let Some(result) = results.next().await {
             match result {
                 Ok(Some(archive)) if !archive.matches_index() => mismatched.push(archive),
@@ -82,7 +82,7 @@ impl Mirror {
             // Writing a catalog takes time in proportion to its size.
             if pending.len() >= MIN_BATCH_LEN.max(stored / 4) {
                 stored += pending.len();
-                match self.commit(survey, snapshot, &mem::take(&mut pending)).await {
+                match self.commit(scan, snapshot, &mem::take(&mut pending)).await {
                     Ok(conflicts) => failures.extend(conflicts),
                     Err(error) => return vec![error],
                 }
@@ -90,7 +90,7 @@ impl Mirror {
         }
 
         pending.append(&mut mismatched);
-        match self.commit(survey, snapshot, &pending).await {
+        match self.commit(scan, snapshot, &pending).await {
             Ok(conflicts) => failures.extend(conflicts),
             Err(error) => failures.push(error),
         }
@@ -101,18 +101,18 @@ impl Mirror {
     /// Returns the errors for the packages that contradict the catalog.
     async fn commit(
         &self,
-        survey: &MirrorScan,
+        scan: &MirrorScan,
         snapshot: &mut CatalogSnapshot,
         archives: &[ReadArchive],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let mut add = |catalog: &mut Catalog, _: &Catalog| Ok(self.add(survey, archives, catalog));
+        let mut add = |catalog: &mut Catalog, _: &Catalog| Ok(self.add(scan, archives, catalog));
         Ok(self.swap(snapshot, &mut add).await?.result)
     }
 
-    /// Adds `archives`, and the packages of `survey` that need no reading. Returns the errors.
+    /// Adds `archives`, and the packages of `scan` that need no reading. Returns the errors.
     pub(crate) fn add(
         &self,
-        survey: &MirrorScan,
+        scan: &MirrorScan,
         archives: &[ReadArchive],
         catalog: &mut Catalog,
     ) -> Vec<Diagnostic> {
@@ -134,14 +134,14 @@ impl Mirror {
             }
         }
 
-        survey.add_unread(catalog);
+        scan.add_unread(catalog);
         failures
     }
 
     /// An archive that another writer has moved since the survey yields `None`.
     pub(super) fn read_archives<'a>(
         &'a self,
-        survey: &MirrorScan,
+        scan: &MirrorScan,
         reporter: &'a dyn Reporter,
         jobs: usize,
     ) -> BoxStream<'a, Result<Option<ReadArchive>, Diagnostic>> {
@@ -168,7 +168,7 @@ impl Mirror {
             result.map(Some)
         };
 
-        stream::iter(survey.archives.clone()).map(read).buffer_unordered(jobs).boxed()
+        stream::iter(scan.archives.clone()).map(read).buffer_unordered(jobs).boxed()
     }
 
     pub(crate) async fn inspect_archive(

@@ -66,8 +66,8 @@ impl Mirror {
 
         // Many paths can be read as `HOST/NAMESPACE/TYPE`, such as `1.0.0/download/linux`.
         for id in inventory.ids() {
-            let survey = self.survey_fully(inventory, self.read(&id).await?).await?;
-            if survey.as_ref().is_some_and(is_provider) {
+            let scan = self.scan_fully(inventory, self.read(&id).await?).await?;
+            if scan.as_ref().is_some_and(is_provider) {
                 return Ok(true);
             }
         }

@@ -75,7 +75,7 @@ impl Mirror {
         .await?;
 
         let changed = versions.into_iter().map(EntryId::Provider).collect();
-        self.publish(snapshot, changed).await.map(drop)
+        self.write_index(snapshot, changed).await.map(drop)
     }
 
     async fn find_misplaced(

@@ -81,38 +81,38 @@ impl Mirror {
     /// files another program has rewritten. A failure does not stop the other providers.
     pub(crate) async fn adopt_all(&self, context: &RunContext<'_>, mode: WriteMode) -> Adoption {
         let mut adoption = Adoption::default();
-        let (surveys, failures) = self.survey_all().await;
+        let (scans, failures) = self.scan_all().await;
         adoption.failures = failures;
-        if surveys.is_empty() {
+        if scans.is_empty() {
             return adoption;
         }
 
         adoption.has_foreign_files = true;
 
         let reporter = context.reporter();
-        let archives = surveys.iter().map(|survey| survey.archives.len()).sum();
+        let archives = scans.iter().map(|scan| scan.archives.len()).sum();
         if mode == WriteMode::Write && archives > 0 {
             reporter.on_plan(archives);
         }
 
-        for survey in surveys {
-            survey.warn();
-            self.warn_about_unindexed(&survey);
-            adoption.platforms.extend(survey.platforms());
+        for scan in scans {
+            scan.warn();
+            self.warn_about_unindexed(&scan);
+            adoption.platforms.extend(scan.platforms());
 
             if mode == WriteMode::Write {
-                let mut snapshot = survey.snapshot.clone();
+                let mut snapshot = scan.snapshot.clone();
                 let jobs = context.settings.jobs;
-                let failures = self.store(&survey, &mut snapshot, &*reporter, jobs).await;
+                let failures = self.store(&scan, &mut snapshot, &*reporter, jobs).await;
                 if !failures.is_empty() {
                     adoption.failures.extend(failures);
                     continue;
                 }
 
-                adoption.failures.extend(self.republish(&survey, &mut snapshot).await.err());
+                adoption.failures.extend(self.rewrite_index(&scan, &mut snapshot).await.err());
             }
 
-            adoption.providers.extend(survey.summary());
+            adoption.providers.extend(scan.summary());
         }
 
         adoption
@@ -125,7 +125,7 @@ impl Mirror {
     pub async fn adopt_provider(&self, addr: &ProviderAddr) -> Result<(), Diagnostic> {
         let mut snapshot = self.read(&CatalogId::Provider(addr.clone())).await?;
         if self.adopt(&mut snapshot).await? {
-            self.finish_publishing(&mut snapshot).await?;
+            self.finish_index(&mut snapshot).await?;
         }
 
         Ok(())
@@ -138,15 +138,15 @@ impl Mirror {
         snapshot: &'a mut CatalogSnapshot,
     ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
         Box::pin(async move {
-            let Some(survey) = self.survey(snapshot.clone()).await? else { return Ok(false) };
-            survey.warn();
+            let Some(scan) = self.scan(snapshot.clone()).await? else { return Ok(false) };
+            scan.warn();
 
-            let Some(AdoptedProvider { address, packages, .. }) = survey.summary() else {
+            let Some(AdoptedProvider { address, packages, .. }) = scan.summary() else {
                 return Ok(false);
             };
 
-            *snapshot = survey.snapshot.clone();
-            let failures = self.store(&survey, snapshot, &SilentReporter, DEFAULT_JOBS).await;
+            *snapshot = scan.snapshot.clone();
+            let failures = self.store(&scan, snapshot, &SilentReporter, DEFAULT_JOBS).await;
             if let Some(error) = failures.into_iter().next() {
                 return Err(error);
             }
@@ -159,21 +159,21 @@ impl Mirror {
         })
     }
 
-    async fn republish(
+    async fn rewrite_index(
         &self,
-        survey: &MirrorScan,
+        scan: &MirrorScan,
         snapshot: &mut CatalogSnapshot,
     ) -> Result<(), Diagnostic> {
-        if survey.has_packages() || survey.is_stale {
+        if scan.has_packages() || scan.is_stale {
             self.repair_hashes(snapshot).await?;
         }
-        if survey.has_packages() {
-            return self.finish_publishing(snapshot).await.map(drop);
+        if scan.has_packages() {
+            return self.finish_index(snapshot).await.map(drop);
         }
 
         // A catalog that contradicts its signature is left to the run that requests and repairs it.
-        if survey.is_stale
-            && let Err(error) = self.finish_publishing(snapshot).await
+        if scan.is_stale
+            && let Err(error) = self.finish_index(snapshot).await
         {
             tracing::info!("{}", with_causes(&error));
         }

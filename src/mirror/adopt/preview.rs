@@ -52,18 +52,18 @@ impl Mirror {
         preview: PreviewScope,
     ) -> Result<Option<Arc<Catalog>>, Diagnostic> {
         let snapshot = self.read(&id).await?;
-        let survey = match preview {
-            PreviewScope::Indexed => self.survey(snapshot.clone()).await?,
-            PreviewScope::All => self.survey_fully(&inventory, snapshot.clone()).await?,
+        let scan = match preview {
+            PreviewScope::Indexed => self.scan(snapshot.clone()).await?,
+            PreviewScope::All => self.scan_fully(&inventory, snapshot.clone()).await?,
         };
-        let Some(survey) = survey else { return Ok(Some(snapshot.catalog)) };
+        let Some(scan) = scan else { return Ok(Some(snapshot.catalog)) };
 
-        survey.check_index()?;
-        survey.warn();
-        self.warn_about_unindexed(&survey);
+        scan.check_index()?;
+        scan.warn();
+        self.warn_about_unindexed(&scan);
 
-        let catalog = survey.preview();
-        let exists = survey.snapshot.revision.is_some() || !catalog.is_empty();
+        let catalog = scan.preview();
+        let exists = scan.snapshot.revision.is_some() || !catalog.is_empty();
         Ok(exists.then(|| Arc::new(catalog)))
     }
 
@@ -81,22 +81,22 @@ impl Mirror {
     /// does not adopt them.
     pub async fn warn_about_unadopted(&self) {
         let location = self.backend().location();
-        let (surveys, _) = self.survey_all().await;
+        let (scans, _) = self.scan_all().await;
 
-        for survey in surveys.iter().filter(|survey| survey.has_packages()) {
-            let packages = pluralize(survey.packages().count(), "package");
+        for scan in scans.iter().filter(|scan| scan.has_packages()) {
+            let packages = pluralize(scan.packages().count(), "package");
             tracing::warn!(
                 "not serving {packages} of `{}` that another program has added; run `provender mirror --to {location}` to adopt such packages",
-                survey.addr
+                scan.addr
             );
         }
     }
 
     /// Names the packages that clients of a web server do not get.
-    pub(super) fn warn_about_unindexed(&self, survey: &MirrorScan) {
+    pub(super) fn warn_about_unindexed(&self, scan: &MirrorScan) {
         let mut packed = BTreeSet::new();
         let mut unpacked = BTreeSet::new();
-        for UnindexedPackage { id, layout, link, .. } in &survey.unindexed {
+        for UnindexedPackage { id, layout, link, .. } in &scan.unindexed {
             match (link, layout) {
                 (Some(link), _) => {
                     let link = self.backend().display_path(link);
@@ -111,7 +111,7 @@ impl Mirror {
             if !versions.is_empty() {
                 tracing::warn!(
                     "no index lists the {form} of `{}` {}; only a filesystem mirror offers them",
-                    survey.addr,
+                    scan.addr,
                     format_versions(&versions)
                 );
             }

@@ -38,7 +38,7 @@ pub(crate) struct MirrorScan {
     pub(crate) external: Vec<(PackageId, ExternalArchive)>,
     /// The packages of pruned versions that the other program has stored again.
     pub(super) restored: Vec<PackageId>,
-    /// The archives, directories and symlinks that no index lists. Empty after [`Mirror::survey`].
+    /// The archives, directories and symlinks that no index lists. Empty after [`Mirror::scan`].
     pub(crate) unindexed: Vec<UnindexedPackage>,
     /// The listed files that do not exist, for messages.
     pub(crate) missing: Vec<(FindingSubject, String)>,
@@ -93,52 +93,52 @@ struct StoredFiles {
 
 impl Mirror {
     /// Compares the index files of a provider with its catalog. `None` for other catalogs.
-    pub(crate) async fn survey(
+    pub(crate) async fn scan(
         &self,
         snapshot: CatalogSnapshot,
     ) -> Result<Option<MirrorScan>, Diagnostic> {
-        let survey = self.survey_index(snapshot).await?;
-        survey.as_ref().map_or(Ok(()), MirrorScan::check_index)?;
-        Ok(survey)
+        let scan = self.scan_index(snapshot).await?;
+        scan.as_ref().map_or(Ok(()), MirrorScan::check_index)?;
+        Ok(scan)
     }
 
-    /// Like [`Self::survey`], but also finds the unindexed packages, and leaves
+    /// Like [`Self::scan`], but also finds the unindexed packages, and leaves
     /// [`MirrorScan::check_index`] to the caller.
-    pub(crate) async fn survey_fully(
+    pub(crate) async fn scan_fully(
         &self,
         inventory: &MirrorInventory,
         snapshot: CatalogSnapshot,
     ) -> Result<Option<MirrorScan>, Diagnostic> {
-        let Some(mut survey) = self.survey_index(snapshot).await? else { return Ok(None) };
+        let Some(mut scan) = self.scan_index(snapshot).await? else { return Ok(None) };
 
-        self.add_unindexed(&mut survey, inventory, UnpackedSearch::AllVersions).await?;
-        Ok(Some(survey))
+        self.add_unindexed(&mut scan, inventory, UnpackedSearch::AllVersions).await?;
+        Ok(Some(scan))
     }
 
-    async fn survey_index(
+    async fn scan_index(
         &self,
         snapshot: CatalogSnapshot,
     ) -> Result<Option<MirrorScan>, Diagnostic> {
         let id = snapshot.catalog.id.clone();
         let CatalogId::Provider(addr) = &id else { return Ok(None) };
 
-        let mut survey = MirrorScan::new(addr.clone(), snapshot);
+        let mut scan = MirrorScan::new(addr.clone(), snapshot);
         let mut documents = Vec::new();
         // The tools write the index of a non-ASCII host beside its packages.
         for dir in id.dirs() {
             let listing = self.backend().list_dir(Some(&dir)).await?;
-            documents.extend(self.read_documents(&mut survey, &dir, &listing).await?);
-            survey.listings.insert(dir, listing);
+            documents.extend(self.read_documents(&mut scan, &dir, &listing).await?);
+            scan.listings.insert(dir, listing);
         }
         if documents.is_empty() {
-            return Ok(Some(survey));
+            return Ok(Some(scan));
         }
 
         // Writers change the catalog first, so it now has all that they have listed.
         let sizes = self.backend().list_files(&id.package_dir()).await?;
-        self.refresh(&mut survey.snapshot).await?;
+        self.refresh(&mut scan.snapshot).await?;
 
-        let cataloged = survey.snapshot.catalog.entries().flat_map(|entry| entry.files(&id));
+        let cataloged = scan.snapshot.catalog.entries().flat_map(|entry| entry.files(&id));
         let claimed = cataloged.flat_map(|file| [file.other_path(), file.path]).collect();
         let mut files = StoredFiles { sizes, claimed };
 
@@ -146,38 +146,38 @@ impl Mirror {
             for (platform, listed) in archives {
                 let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
                 let path = archive_path(&dir, &listed.url);
-                survey.indexed_files.extend(path.clone());
-                self.classify(&mut survey, &mut files, id, path, listed).await?;
+                scan.indexed_files.extend(path.clone());
+                self.classify(&mut scan, &mut files, id, path, listed).await?;
             }
         }
 
-        Ok(Some(survey))
+        Ok(Some(scan))
     }
 
     /// Reads each `VERSION.json` in `dir` that differs from the catalog.
     async fn read_documents(
         &self,
-        survey: &mut MirrorScan,
+        scan: &mut MirrorScan,
         dir: &MirrorPath,
         listing: &DirListing,
     ) -> Result<Vec<ForeignIndexFile>, Diagnostic> {
-        let catalog = survey.snapshot.catalog.clone();
+        let catalog = scan.snapshot.catalog.clone();
         let (mut versions, unknown): (Vec<_>, Vec<_>) = changed_versions(&catalog, dir, listing)
             .into_iter()
             .partition(|version| is_listed(&catalog, version));
 
         let index_size = listing.documents.get(INDEX_FILE).copied();
         let own_size = mirror_index(&catalog).map(|bytes| bytes.len() as u64);
-        survey.is_stale |=
+        scan.is_stale |=
             !versions.is_empty() || (*dir == catalog.id.index_dir() && index_size != own_size);
 
         // An operator withdraws a version by removing it from `index.json`.
-        if index_size.is_some() && (!unknown.is_empty() || survey.snapshot.revision.is_none()) {
-            let index = match self.read_index(survey, dir).await? {
+        if index_size.is_some() && (!unknown.is_empty() || scan.snapshot.revision.is_none()) {
+            let index = match self.read_index(scan, dir).await? {
                 Ok(index) => index,
                 Err(invalid) => {
                     // Without versions beside it, the file may have another purpose.
-                    survey.invalid.extend((!unknown.is_empty()).then_some(invalid));
+                    scan.invalid.extend((!unknown.is_empty()).then_some(invalid));
                     MirrorIndex::default()
                 }
             };
@@ -185,19 +185,19 @@ impl Mirror {
             for version in &index.versions {
                 let name = format!("{version}.json");
                 if !listing.documents.contains_key(&name) && !is_listed(&catalog, version) {
-                    let subject = FindingSubject::version(&survey.addr, version);
-                    survey.missing.push((subject, self.backend().display_path(&dir.join(name))));
+                    let subject = FindingSubject::version(&scan.addr, version);
+                    scan.missing.push((subject, self.backend().display_path(&dir.join(name))));
                 }
             }
             versions.extend(unknown.into_iter().filter(|version| index.versions.contains(version)));
         }
 
-        self.read_versions(survey, dir, versions).await
+        self.read_versions(scan, dir, versions).await
     }
 
     async fn read_index(
         &self,
-        survey: &mut MirrorScan,
+        scan: &mut MirrorScan,
         dir: &MirrorPath,
     ) -> Result<Result<MirrorIndex, InvalidIndex>, Diagnostic> {
         let path = dir.join(INDEX_FILE);
@@ -205,17 +205,17 @@ impl Mirror {
             return Ok(Ok(MirrorIndex::default()));
         };
 
-        let subject = FindingSubject::provider(&survey.addr);
+        let subject = FindingSubject::provider(&scan.addr);
         let index =
             MirrorIndex::parse(&bytes).map_err(|error| self.invalid(subject, &path, &error));
-        survey.indexed_files.extend(index.is_ok().then_some(path));
+        scan.indexed_files.extend(index.is_ok().then_some(path));
         Ok(index)
     }
 
     /// A damaged document is skipped if the catalog has its version, and so can replace it.
     async fn read_versions(
         &self,
-        survey: &mut MirrorScan,
+        scan: &mut MirrorScan,
         dir: &MirrorPath,
         versions: Vec<Version>,
     ) -> Result<Vec<ForeignIndexFile>, Diagnostic> {
@@ -234,13 +234,13 @@ impl Mirror {
                 Some(Ok(VersionDocument { archives })) => {
                     documents.push(ForeignIndexFile { dir: dir.clone(), version, archives });
                 }
-                Some(Err(error)) if survey.snapshot.catalog.get(&entry).is_none() => {
-                    let subject = FindingSubject::version(&survey.addr, &version);
-                    survey.invalid.push(self.invalid(subject, &path, &error));
+                Some(Err(error)) if scan.snapshot.catalog.get(&entry).is_none() => {
+                    let subject = FindingSubject::version(&scan.addr, &version);
+                    scan.invalid.push(self.invalid(subject, &path, &error));
                 }
                 Some(Err(_)) | None => {}
             }
-            survey.indexed_files.push(path);
+            scan.indexed_files.push(path);
         }
 
         Ok(documents)
@@ -259,16 +259,16 @@ impl Mirror {
         }
     }
 
-    /// Adds to `survey` what an index says about the package `id`, whose address leads to `path`.
+    /// Adds to `scan` what an index says about the package `id`, whose address leads to `path`.
     async fn classify(
         &self,
-        survey: &mut MirrorScan,
+        scan: &mut MirrorScan,
         files: &mut StoredFiles,
         id: PackageId,
         path: Option<MirrorPath>,
         listed: ArchiveEntry,
     ) -> Result<(), Diagnostic> {
-        let catalog = survey.snapshot.catalog.clone();
+        let catalog = scan.snapshot.catalog.clone();
         if is_accounted_for(&catalog, &id, &listed) {
             return Ok(());
         }
@@ -276,7 +276,7 @@ impl Mirror {
         let is_moved = path.as_ref().is_some_and(|path| files.is_moved(&catalog, &id, path));
         if find_package(&catalog, &id).is_some() && !is_moved {
             if path.is_some_and(|path| files.is_restored(&catalog, &id, &path)) {
-                survey.restored.push(id);
+                scan.restored.push(id);
             }
             return Ok(());
         }
@@ -290,15 +290,15 @@ impl Mirror {
         match managed {
             Some((name, path)) if !self.is_behind_link(files, &id, &path).await? => {
                 let Some(&size) = files.sizes.get(&path) else {
-                    survey.missing.push(((&id).into(), self.backend().display_path(&path)));
+                    scan.missing.push(((&id).into(), self.backend().display_path(&path)));
                     return Ok(());
                 };
 
                 files.claimed.insert(path.clone());
                 let foreign_name = name.into_foreign();
-                survey.archives.push(ListedArchive { id, path, foreign_name, size, hashes });
+                scan.archives.push(ListedArchive { id, path, foreign_name, size, hashes });
             }
-            Some(_) | None => survey.external.push((id, ExternalArchive { url, hashes })),
+            Some(_) | None => scan.external.push((id, ExternalArchive { url, hashes })),
         }
 
         Ok(())
@@ -331,7 +331,7 @@ impl Mirror {
     }
 
     /// The providers whose files differ from their catalogs, and the errors for unreadable indexes.
-    pub(crate) async fn survey_all(&self) -> (Vec<MirrorScan>, Vec<Diagnostic>) {
+    pub(crate) async fn scan_all(&self) -> (Vec<MirrorScan>, Vec<Diagnostic>) {
         const READ_AHEAD: usize = 8;
 
         let mut inventory = match self.find_provider_dirs().await {
@@ -349,22 +349,22 @@ impl Mirror {
         inventory.warn();
 
         let inventory = &inventory;
-        let survey = |id: CatalogId| self.survey_for_adoption(inventory, id);
+        let scan = |id: CatalogId| self.scan_for_adoption(inventory, id);
 
-        let mut surveys = Vec::new();
+        let mut scans = Vec::new();
         let mut failures = Vec::new();
-        let mut results = stream::iter(ids).map(survey).buffered(READ_AHEAD).boxed();
+        let mut results = stream::iter(ids).map(scan).buffered(READ_AHEAD).boxed();
         while let Some(result) = results.next().await {
             match result {
-                Ok(survey) => surveys.extend(survey.filter(MirrorScan::has_difference)),
+                Ok(scan) => scans.extend(scan.filter(MirrorScan::has_difference)),
                 Err(error) => failures.push(error),
             }
         }
 
-        (surveys, failures)
+        (scans, failures)
     }
 
-    async fn survey_for_adoption(
+    async fn scan_for_adoption(
         &self,
         inventory: &MirrorInventory,
         id: CatalogId,
@@ -372,14 +372,14 @@ impl Mirror {
         // Whatever needs this provider fails with the same error.
         let snapshot = self.read(&id).await.inspect_err(|error| tracing::info!("{error}"));
         let Ok(snapshot) = snapshot else { return Ok(None) };
-        let Some(mut survey) = self.survey(snapshot).await? else { return Ok(None) };
+        let Some(mut scan) = self.scan(snapshot).await? else { return Ok(None) };
 
-        self.add_unindexed(&mut survey, inventory, UnpackedSearch::UnsignedVersions).await?;
-        if !survey.is_stale {
-            survey.is_stale = self.has_misplaced_hashes(&survey.snapshot.catalog).await?;
+        self.add_unindexed(&mut scan, inventory, UnpackedSearch::UnsignedVersions).await?;
+        if !scan.is_stale {
+            scan.is_stale = self.has_misplaced_hashes(&scan.snapshot.catalog).await?;
         }
 
-        Ok(Some(survey))
+        Ok(Some(scan))
     }
 }
 

@@ -41,7 +41,7 @@ pub(crate) struct SourceMirror {
     temp_dir: PathBuf,
     /// The packages of the catalogs read so far that no index lists.
     unindexed: Mutex<BTreeMap<PackageId, UnindexedPackage>>,
-    remainder: Mutex<OmittedPackages>,
+    omitted: Mutex<OmittedPackages>,
 }
 
 impl Deref for SourceMirror {
@@ -64,23 +64,23 @@ impl SourceMirror {
         let inventory = Box::pin(mirror.existing_inventory()).await?;
         inventory.warn_about_links();
 
-        let mut remainder = OmittedPackages::default();
+        let mut omitted = OmittedPackages::default();
         for (path, error) in inventory.later_catalogs() {
             if filter.providers_only {
-                remainder.excuse(PackageName::new(path), OmissionReason::Filtered);
+                omitted.omit(PackageName::new(path), OmissionReason::Filtered);
             } else {
-                remainder.fail(PackageName::new(path), error);
+                omitted.fail(PackageName::new(path), error);
             }
         }
         for (path, error) in &inventory.unreadable {
-            remainder.fail(PackageName::new(path), error.clone());
+            omitted.fail(PackageName::new(path), error.clone());
         }
         for (link, path) in &inventory.links {
             // A mirror may share its directory, but others rarely use the name of a host.
             let is_host =
                 link.as_str().contains(['.', ':']) || link.as_str().starts_with("localhost");
             if is_host && !is_alias(&mirror, &inventory, link) {
-                remainder.fail(PackageName::new(path), link_error(path));
+                omitted.fail(PackageName::new(path), link_error(path));
             }
         }
 
@@ -91,7 +91,7 @@ impl SourceMirror {
             rules: ReleaseRules::clone(&context.policy().rules),
             temp_dir: context.temp_dir(),
             unindexed: Mutex::default(),
-            remainder: Mutex::new(remainder),
+            omitted: Mutex::new(omitted),
         })
     }
 
@@ -101,8 +101,8 @@ impl SourceMirror {
     }
 
     /// What the mirror has, but the catalogs read so far leave out.
-    pub(crate) fn take_remainder(&self) -> OmittedPackages {
-        mem::take(&mut self.remainder.lock())
+    pub(crate) fn take_omitted(&self) -> OmittedPackages {
+        mem::take(&mut self.omitted.lock())
     }
 
     /// Reads a catalog with all the packages that another mirror can get. Hashes those that the
@@ -112,18 +112,18 @@ impl SourceMirror {
         id: &CatalogId,
     ) -> Result<Arc<Catalog>, Diagnostic> {
         let snapshot = self.read(id).await?;
-        let Some(survey) = self.survey_fully(&self.inventory, snapshot.clone()).await? else {
+        let Some(scan) = self.scan_fully(&self.inventory, snapshot.clone()).await? else {
             return Ok(snapshot.catalog);
         };
 
-        survey.check_index()?;
-        survey.warn();
+        scan.check_index()?;
+        scan.warn();
 
-        let mut catalog = Box::pin(self.with_indexed(&survey)).await?;
-        Box::pin(self.add_unindexed_packages(&survey, &mut catalog)).await;
+        let mut catalog = Box::pin(self.with_indexed(&scan)).await?;
+        Box::pin(self.add_unindexed_packages(&scan, &mut catalog)).await;
 
-        self.fail_linked_versions(&survey, &catalog);
-        self.excuse_external(&survey, &catalog);
+        self.fail_linked_versions(&scan, &catalog);
+        self.omit_external(&scan, &catalog);
         Ok(Arc::new(catalog.without_external()))
     }
 
@@ -160,13 +160,13 @@ impl SourceMirror {
         }
     }
 
-    async fn with_indexed(&self, survey: &MirrorScan) -> Result<Catalog, Diagnostic> {
-        let archives = self.read_archives(survey, &SilentReporter, DEFAULT_JOBS);
+    async fn with_indexed(&self, scan: &MirrorScan) -> Result<Catalog, Diagnostic> {
+        let archives = self.read_archives(scan, &SilentReporter, DEFAULT_JOBS);
         let archives: Vec<_> = archives.try_collect().await?;
         let archives: Vec<_> = archives.into_iter().flatten().collect();
 
-        let mut catalog = Catalog::clone(&survey.snapshot.catalog);
-        if let Some(error) = self.add(survey, &archives, &mut catalog).into_iter().next() {
+        let mut catalog = Catalog::clone(&scan.snapshot.catalog);
+        if let Some(error) = self.add(scan, &archives, &mut catalog).into_iter().next() {
             return Err(error);
         }
 
@@ -181,21 +181,21 @@ impl SourceMirror {
         Ok(catalog)
     }
 
-    async fn add_unindexed_packages(&self, survey: &MirrorScan, catalog: &mut Catalog) {
-        let mut wanted = Vec::new();
-        for package in &survey.unindexed {
-            match self.find_excuse(catalog, &package.id) {
-                Some(excuse) => self.remainder.lock().excuse(&package.id, excuse),
-                None => wanted.push(package.clone()),
+    async fn add_unindexed_packages(&self, scan: &MirrorScan, catalog: &mut Catalog) {
+        let mut requested = Vec::new();
+        for package in &scan.unindexed {
+            match self.omission_reason(catalog, &package.id) {
+                Some(reason) => self.omitted.lock().omit(&package.id, reason),
+                None => requested.push(package.clone()),
             }
         }
 
         let read = |package: UnindexedPackage| async move {
-            let result = self.describe(survey, &package).await;
+            let result = self.describe(scan, &package).await;
             (package, result)
         };
 
-        let mut results = stream::iter(wanted).map(read).buffered(DEFAULT_JOBS);
+        let mut results = stream::iter(requested).map(read).buffered(DEFAULT_JOBS);
         while let Some((package, described)) = results.next().await {
             let id = package.id.clone();
             let added = described.and_then(|described| {
@@ -204,14 +204,14 @@ impl SourceMirror {
             });
 
             if let Err(error) = added {
-                self.remainder.lock().fail(&id, error.context(format!("cannot transfer {id}")));
+                self.omitted.lock().fail(&id, error.context(format!("cannot transfer {id}")));
             } else {
                 self.unindexed.lock().insert(id, package);
             }
         }
     }
 
-    fn find_excuse(&self, catalog: &Catalog, id: &PackageId) -> Option<OmissionReason> {
+    fn omission_reason(&self, catalog: &Catalog, id: &PackageId) -> Option<OmissionReason> {
         let platforms = self.filter.platforms.as_ref();
         if platforms.is_some_and(|platforms| !platforms.contains(&id.platform)) {
             return Some(OmissionReason::Filtered);
@@ -228,11 +228,11 @@ impl SourceMirror {
 
     async fn describe(
         &self,
-        survey: &MirrorScan,
+        scan: &MirrorScan,
         package: &UnindexedPackage,
     ) -> Result<ProviderPackage, Diagnostic> {
         let PackageId { addr, version, platform } = &package.id;
-        if package.layout == Layout::Unpacked && survey.has_checksums(version) {
+        if package.layout == Layout::Unpacked && scan.has_checksums(version) {
             let release = format!("{addr}@{version}");
             let location = self.backend().location();
 
@@ -251,27 +251,27 @@ impl SourceMirror {
         self.read_unindexed(package, &self.temp_dir).await
     }
 
-    fn fail_linked_versions(&self, survey: &MirrorScan, catalog: &Catalog) {
-        for (version, link) in &survey.linked_versions {
+    fn fail_linked_versions(&self, scan: &MirrorScan, catalog: &Catalog) {
+        for (version, link) in &scan.linked_versions {
             let entry = catalog.get(&EntryId::Provider(version.clone()));
-            let is_excused = self.rules.check_provider(&survey.addr, version).is_err()
+            let may_be_omitted = self.rules.check_provider(&scan.addr, version).is_err()
                 || entry.is_some_and(|entry| !entry.status.is_listed() || entry.has_external());
 
-            if !is_excused && !is_alias(self, &self.inventory, link) {
+            if !may_be_omitted && !is_alias(self, &self.inventory, link) {
                 let path = self.backend().display_path(link);
-                self.remainder.lock().fail(PackageName::new(&path), link_error(&path));
+                self.omitted.lock().fail(PackageName::new(&path), link_error(&path));
             }
         }
     }
 
-    fn excuse_external(&self, survey: &MirrorScan, catalog: &Catalog) {
+    fn omit_external(&self, scan: &MirrorScan, catalog: &Catalog) {
         let listed = catalog.entries().filter(|entry| entry.status.is_listed());
 
         for release in listed.filter_map(Entry::release) {
             for platform in release.external.keys().cloned() {
                 let version = release.version.clone();
-                let id = PackageId { addr: survey.addr.clone(), version, platform };
-                self.remainder.lock().excuse(&id, OmissionReason::External);
+                let id = PackageId { addr: scan.addr.clone(), version, platform };
+                self.omitted.lock().omit(&id, OmissionReason::External);
             }
         }
     }

@@ -44,48 +44,48 @@ pub(super) enum UnpackedSearch {
 impl Mirror {
     /// The unindexed packages of all providers that can be searched. Transfers report the others.
     pub(crate) async fn unindexed_packages(&self) -> Vec<UnindexedPackage> {
-        let (surveys, _) = Box::pin(self.survey_all()).await;
-        surveys.into_iter().flat_map(|survey| survey.unindexed).collect()
+        let (scans, _) = Box::pin(self.scan_all()).await;
+        scans.into_iter().flat_map(|scan| scan.unindexed).collect()
     }
 
-    /// Adds the packages that neither the catalog nor an index has to `survey`.
+    /// Adds the packages that neither the catalog nor an index has to `scan`.
     pub(super) async fn add_unindexed(
         &self,
-        survey: &mut MirrorScan,
+        scan: &mut MirrorScan,
         inventory: &MirrorInventory,
         search: UnpackedSearch,
     ) -> Result<(), Diagnostic> {
-        let dirs = inventory.provider_dirs.get(&survey.snapshot.catalog.id);
+        let dirs = inventory.provider_dirs.get(&scan.snapshot.catalog.id);
 
         let mut found = Vec::new();
         for dir in dirs.map(Vec::as_slice).unwrap_or_default() {
-            let listing = match survey.listings.remove(dir) {
+            let listing = match scan.listings.remove(dir) {
                 Some(listing) => listing,
                 None => self.backend().list_dir(Some(dir)).await?,
             };
 
             for name in &listing.linked_dirs {
                 let link = self.backend().display_path(&dir.join(name));
-                survey.ignored.push(format!("not following the symlink `{link}`"));
+                scan.ignored.push(format!("not following the symlink `{link}`"));
                 if let Ok(version) = name.parse() {
-                    survey.linked_versions.push((version, dir.join(name)));
+                    scan.linked_versions.push((version, dir.join(name)));
                 }
             }
-            if survey.may_have_unindexed(&listing, search) {
-                found.extend(self.find_by_path(&survey.addr, dir).await?);
+            if scan.may_have_unindexed(&listing, search) {
+                found.extend(self.find_by_path(&scan.addr, dir).await?);
             }
         }
 
-        if found.iter().any(|package| !survey.is_cataloged(&package.id)) {
-            self.refresh(&mut survey.snapshot).await?;
+        if found.iter().any(|package| !scan.is_cataloged(&package.id)) {
+            self.refresh(&mut scan.snapshot).await?;
         }
-        self.select_unindexed(survey, found);
+        self.select_unindexed(scan, found);
         Ok(())
     }
 
     /// Keeps one form of each unknown package. A directory never takes the place of an archive.
-    fn select_unindexed(&self, survey: &mut MirrorScan, mut found: Vec<UnindexedPackage>) {
-        let mut seen: BTreeSet<_> = survey.packages().cloned().collect();
+    fn select_unindexed(&self, scan: &mut MirrorScan, mut found: Vec<UnindexedPackage>) {
+        let mut seen: BTreeSet<_> = scan.packages().cloned().collect();
         found.sort_by_key(|package| (package.layout, package.link.is_some()));
 
         for package in found {
@@ -93,11 +93,11 @@ impl Mirror {
             // See `backend::unpacked`.
             let is_own_copy = id.version.to_string().contains(char::is_uppercase);
 
-            if !survey.is_cataloged(id) && seen.insert(id.clone()) {
-                survey.unindexed.push(package);
+            if !scan.is_cataloged(id) && seen.insert(id.clone()) {
+                scan.unindexed.push(package);
             } else if package.layout == Layout::Unpacked && !is_own_copy {
                 let path = self.backend().display_path(&package.path);
-                survey.ignored.push(format!(
+                scan.ignored.push(format!(
                     "ignoring `{path}`, since the mirror has an archive or a status for this package"
                 ));
             }

@@ -349,7 +349,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         })
     }
 
-    fn publish<'a>(
+    fn write_index<'a>(
         &'a self,
         catalog: &'a Arc<Catalog>,
         plan: &'a MirrorPlan,

@@ -231,7 +231,7 @@ pub trait MirrorWrite: MirrorRead {
     /// mirror at every moment.
     ///
     /// Fails if a file cannot be moved, written or deleted. Earlier steps are not undone.
-    fn publish<'a>(
+    fn write_index<'a>(
         &'a self,
         catalog: &'a Arc<Catalog>,
         plan: &'a MirrorPlan,

@@ -56,9 +56,9 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
                 Ok(SelectedModuleVersions::Versions(selected)) => {
                     self.add_trees(module, selected, offline).await;
                 }
-                Ok(SelectedModuleVersions::Skipped(excuse)) => {
+                Ok(SelectedModuleVersions::Skipped(reason)) => {
                     let name = PackageName::new(module.request.addr.to_string());
-                    self.run.results.skipped.excuse(name, excuse);
+                    self.run.results.skipped.omit(name, reason);
                 }
                 Err(source) => {
                     let error = module_versions_error(&module.request.addr, source);
@@ -127,8 +127,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         let offered = match origins.available_versions(addr, offline).await {
             Err(error) if may_skip => {
                 let rules = &origins.policy.rules;
-                let excuse = OmissionReason::from_module_error(&error.to_diagnostic(), addr, rules);
-                return excuse.map(SelectedModuleVersions::Skipped).ok_or(error);
+                let reason = OmissionReason::from_module_error(&error.to_diagnostic(), addr, rules);
+                return reason.map(SelectedModuleVersions::Skipped).ok_or(error);
             }
             offered => offered?,
         };
@@ -232,7 +232,7 @@ impl ModuleVisitor for AddressWalk<'_, '_> {
     }
 
     async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, LoadedPackage)> {
-        self.run.access.supply(calls, &self.trees).await
+        self.run.access.load(calls, &self.trees).await
     }
 
     async fn record(&mut self, job: ModuleJob, result: LoadedPackage) {

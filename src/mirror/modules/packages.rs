@@ -121,7 +121,7 @@ impl<'r> ModulePackages<'r> {
     }
 
     /// Stores the package that all `calls` need unless the mirror has it, and records their requests.
-    pub(super) async fn supply(
+    pub(super) async fn load(
         &self,
         calls: Vec<ResolvedModuleJob>,
         trees: &dyn CallTrees,

@@ -18,7 +18,7 @@ use provender_packages::provider::ProviderRequirement;
 use provender_packages::report::{ModuleOutcome, Reporter};
 use provender_project::{
     CachedModuleLoader, LoadedPackage, ModuleFiles, ModuleLoader, ModuleReadOptions, NamedRoot,
-    RequiredPackages, find_needs,
+    RequiredPackages, find_required_packages,
 };
 use provender_settings::{BlockedRelease, ReleaseRules, display_path_in_repository};
 
@@ -96,13 +96,13 @@ impl<'r> ModuleRun<'r> {
         Self { origins, options, access, results: MirroredModules::default() }
     }
 
-    /// A run that stores nothing, and gets from `supplier` what the clients of a mirror get.
+    /// A run that stores nothing, and gets from `loader` what the clients of a mirror get.
     pub(crate) fn for_client(
-        supplier: &'r CachedModuleLoader<'r>,
+        loader: &'r CachedModuleLoader<'r>,
         options: &'r ModuleOptions,
     ) -> Self {
-        let access = PackageAccess::Client(supplier);
-        Self { origins: supplier.resolver(), options, access, results: MirroredModules::default() }
+        let access = PackageAccess::Client(loader);
+        Self { origins: loader.resolver(), options, access, results: MirroredModules::default() }
     }
 
     pub(crate) fn resolver(&self) -> &ModuleResolver {
@@ -116,11 +116,11 @@ impl<'r> ModuleRun<'r> {
         verb: &'static str,
     ) -> Vec<RequiredPackages> {
         let names = roots.iter().map(|root| display_path_in_repository(&root.module.dir));
-        let supplier = &MirroringModuleLoader { run: self, names: names.collect() };
+        let loader = &MirroringModuleLoader { run: self, names: names.collect() };
 
         let jobs = self.options.jobs;
-        let reading = ModuleReadOptions { supplier, files: ModuleFiles::Mirrored, verb, jobs };
-        Box::pin(find_needs(roots, reading)).await
+        let reading = ModuleReadOptions { loader, files: ModuleFiles::Mirrored, verb, jobs };
+        Box::pin(find_required_packages(roots, reading)).await
     }
 
     /// Finds the needs of `roots` without storing their modules, which may also be installed ones.
@@ -135,11 +135,12 @@ impl<'r> ModuleRun<'r> {
             PackageAccess::Client(_) => None,
         };
         let jobs = self.options.jobs;
-        let supplier =
+        let loader =
             &CachedModuleLoader::new(self.origins, cache.as_ref(), &self.options.temp_dir, jobs);
 
         let files = ModuleFiles::PackagesOrInstalled;
-        Box::pin(find_needs(roots, ModuleReadOptions { supplier, files, verb, jobs })).await
+        Box::pin(find_required_packages(roots, ModuleReadOptions { loader, files, verb, jobs }))
+            .await
     }
 
     /// Stores the requested versions of `modules`.
@@ -150,7 +151,7 @@ impl<'r> ModuleRun<'r> {
                 stored = versions;
                 OfflineVersions::Mirror(&stored)
             }
-            PackageAccess::Client(supplier) => supplier.offline_versions(),
+            PackageAccess::Client(loader) => loader.offline_versions(),
         };
 
         Box::pin(AddressWalk::new(self).add(modules, offline)).await;
@@ -178,7 +179,7 @@ impl PackageAccess<'_> {
     pub(super) fn scratch(&self) -> &ScratchDir {
         match self {
             Self::Storage(packages, _) => packages.scratch(),
-            Self::Client(supplier) => supplier.scratch(),
+            Self::Client(loader) => loader.scratch(),
         }
     }
 
@@ -190,14 +191,14 @@ impl PackageAccess<'_> {
         }
     }
 
-    pub(super) async fn supply(
+    pub(super) async fn load(
         &self,
         calls: Vec<ResolvedModuleJob>,
         trees: &dyn CallTrees,
     ) -> Vec<(ModuleJob, LoadedPackage)> {
         match self {
-            Self::Storage(packages, _) => packages.supply(calls, trees).await,
-            Self::Client(supplier) => supplier.supply(calls).await,
+            Self::Storage(packages, _) => packages.load(calls, trees).await,
+            Self::Client(loader) => loader.load(calls).await,
         }
     }
 }
@@ -217,7 +218,7 @@ impl ModuleLoader for MirroringModuleLoader<'_, '_> {
     fn offline_versions(&self) -> OfflineVersions<'_> {
         match &self.run.access {
             PackageAccess::Storage(_, versions) => OfflineVersions::Mirror(versions),
-            PackageAccess::Client(supplier) => supplier.offline_versions(),
+            PackageAccess::Client(loader) => loader.offline_versions(),
         }
     }
 
@@ -225,11 +226,11 @@ impl ModuleLoader for MirroringModuleLoader<'_, '_> {
         self.run.access.scratch()
     }
 
-    fn supply(
+    fn load(
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> LocalBoxFuture<'_, Vec<(ModuleJob, LoadedPackage)>> {
-        self.run.access.supply(calls, self).boxed_local()
+        self.run.access.load(calls, self).boxed_local()
     }
 }
 

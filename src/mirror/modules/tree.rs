@@ -208,7 +208,7 @@ impl MirroredModuleTree {
         let mut fail = |error: Diagnostic| failures.push(error.with_hints(hint.clone()));
 
         let required = self.walk.requirements();
-        for part in self.walk.unread_parts() {
+        for part in self.walk.unresolved_parts() {
             if part.kind == UnresolvedPartKind::Local {
                 tracing::warn!("{}", with_causes(&part.to_diagnostic()));
             } else {
@@ -217,7 +217,7 @@ impl MirroredModuleTree {
         }
         self.walk.failures.into_iter().map(Diagnostic::from).for_each(fail);
 
-        let necessity = match hint {
+        let kind = match hint {
             Some(hint) if self.is_matched => RequirementKind::ForMatchedModule { hint },
             Some(hint) => RequirementKind::ForExtraModule { hint },
             None => RequirementKind::IfUsable,
@@ -230,7 +230,7 @@ impl MirroredModuleTree {
             locked: Vec::new(),
             by: Some(format!("{} {}", self.addr, self.version)),
             host_by: SpecifiedBy::ThirdParty,
-            necessity: necessity.clone(),
+            kind: kind.clone(),
         };
         required.into_iter().map(requirement).collect()
     }

@@ -83,7 +83,7 @@ impl ProviderRun<'_> {
         job: &PackageJob,
         meta: &PackageMeta,
     ) -> Result<Option<PendingPackage>, Diagnostic> {
-        let ProviderMirror { fetcher, options, .. } = self.context;
+        let ProviderMirror { downloader, options, .. } = self.context;
         let PackageExpectation::Registry(expected) = meta.expectation() else { return Ok(None) };
         let Some((_, stored)) = find_package(&job.provider.catalog, &job.id) else {
             return Ok(None);
@@ -98,7 +98,7 @@ impl ProviderRun<'_> {
         }
 
         let verdict = expected.verdict()?;
-        fetcher.enforce_verdict(&job.id, &verdict)?;
+        downloader.enforce_verdict(&job.id, &verdict)?;
 
         let addition = addition(meta, stored.sha256, stored.size, stored.h1.clone(), verdict);
         self.check(job, meta, addition, stored.h1.clone()).map(Some)
@@ -110,11 +110,11 @@ impl ProviderRun<'_> {
         meta: &PackageMeta,
         slot: &WorkerSlot,
     ) -> Result<MirroredOutcome, Diagnostic> {
-        let ProviderMirror { mirror, fetcher, .. } = self.context;
+        let ProviderMirror { mirror, downloader, .. } = self.context;
 
         let staging = mirror.backend().staging_path(&provider_archive(&job.id));
         // Waits while another process downloads the package, which may then be there.
-        let partial = claim_download_file(meta, &staging, fetcher.reporter).await?;
+        let partial = claim_download_file(meta, &staging, downloader.reporter).await?;
 
         Ok(if let Some(stored) = self.verify_stored(job, meta).await.transpose() {
             partial.discard();
@@ -123,7 +123,7 @@ impl ProviderRun<'_> {
         } else {
             let unpack_mode =
                 self.reported_h1(meta).map_or(UnpackMode::HashesOnly, |_| UnpackMode::Nothing);
-            let download = fetcher.fetch(meta, &staging, partial, slot, unpack_mode);
+            let download = downloader.fetch(meta, &staging, partial, slot, unpack_mode);
             finished(self.store(job, meta, download.await?).await?, Action::Mirrored)
         })
     }
@@ -190,7 +190,7 @@ impl ProviderRun<'_> {
         }
 
         let package = authenticate(fetched, meta.expectation())?;
-        self.context.fetcher.enforce_signature_policy(&package)?;
+        self.context.downloader.enforce_signature_policy(&package)?;
         self.inspect(job, meta, package).await.map(Some)
     }
 
@@ -243,8 +243,8 @@ impl ProviderRun<'_> {
         meta: &PackageMeta,
         VerifiedDownload { package, file: content }: VerifiedDownload,
     ) -> Result<PendingPackage, Diagnostic> {
-        let ProviderMirror { mirror, fetcher, options, .. } = self.context;
-        fetcher.reporter.on_stage(&job.id, PackageStage::Verifying);
+        let ProviderMirror { mirror, downloader, options, .. } = self.context;
+        downloader.reporter.on_stage(&job.id, PackageStage::Verifying);
 
         let file = package_file(job, package.digest(), package.size());
         let addition = match self.inspect(job, meta, package).await {
@@ -319,7 +319,7 @@ impl ProviderRun<'_> {
     /// Whether the version has an adopted archive for a platform that its publisher does not offer. An
     /// entry's SHA256SUMS lists all its packages, so the version stays unsigned, if it may.
     fn has_own_build(&self, job: &PackageJob, meta: &PackageMeta) -> bool {
-        let ProviderMirror { fetcher, options, trust, .. } = self.context;
+        let ProviderMirror { downloader, options, trust, .. } = self.context;
         let entry = job.provider.catalog.get(&EntryId::Provider(job.id.version.clone()));
         let (Some(release), Some(sums)) = (entry.and_then(Entry::release), meta.shasums()) else {
             return false;
@@ -334,14 +334,14 @@ impl ProviderRun<'_> {
 
         release.checksums.is_none()
             && options.overwrite == Overwrite::Refuse
-            && fetcher.accepts(&Verdict::Unauthenticated)
+            && downloader.accepts(&Verdict::Unauthenticated)
             && trust.named.fingerprints(&job.id.addr).is_empty()
             && release.packages.iter().any(is_own_build)
     }
 
     /// The `h1:` that `tofu` would take from the registry, so that the package need not be unpacked.
     fn reported_h1<'m>(&self, meta: &'m PackageMeta) -> Option<&'m PackageHash> {
-        if self.context.fetcher.enforcement == GpgEnforcement::Lenient
+        if self.context.downloader.enforcement == GpgEnforcement::Lenient
             && meta.is_from_registry()
             && !self.locked.needs_h1(&meta.id, meta.announced_digest()?)
         {

@@ -85,7 +85,7 @@ impl Default for ProviderOptions {
 pub struct ProviderMirror<'a> {
     pub mirror: &'a Mirror,
     pub source: &'a dyn PackageSource,
-    pub fetcher: &'a ProviderDownloader<'a>,
+    pub downloader: &'a ProviderDownloader<'a>,
     pub trust: &'a TrustPolicy,
     pub options: ProviderOptions,
 }
@@ -95,7 +95,7 @@ pub(crate) struct MirroredProviders {
     pub(crate) summary: Summary,
     pub(crate) selected: BTreeSet<PackageId>,
     /// What the selection has passed over, apart from the releases that the rules block.
-    pub(crate) remainder: OmittedPackages,
+    pub(crate) omitted: OmittedPackages,
     /// The required releases that the rules or the mirror refuse. `summary` lacks their errors.
     pub(crate) refused: Vec<BlockedRelease>,
 }
@@ -165,12 +165,12 @@ impl ProviderMirror<'_> {
         let warned = warn_about_typos(self.mirror, rules, &resolution.offered).await;
         resolution.failures.extend(warned.err());
 
-        let hasher = PackageHasher::new(self.source, self.fetcher, temp_dir);
+        let hasher = PackageHasher::new(self.source, self.downloader, temp_dir);
         let may_download = self.options.mode == WriteMode::Write;
         let locked = HashesByVersion::new(requirements, may_download.then_some(hasher));
 
         let mut selected = resolution.packages.clone();
-        let remainder = passed_over(&resolution);
+        let omitted = passed_over(&resolution);
         let matched = std::mem::take(&mut resolution.matched);
         let optional = std::mem::take(&mut resolution.optional);
 
@@ -187,11 +187,11 @@ impl ProviderMirror<'_> {
         let mut summary = Summary { optional, matched: run.matched, ..summary };
         summary.suggest_denials();
 
-        let source = CachedProviderFetcher { source: self.source, fetcher: self.fetcher };
+        let source = CachedProviderFetcher { source: self.source, downloader: self.downloader };
         summary.failures.extend(locked.find_errors(source, self.options.tool).await);
 
         let refused = run.refused.into_inner();
-        (MirroredProviders { summary, selected, remainder, refused }, run.signers.into_inner())
+        (MirroredProviders { summary, selected, omitted, refused }, run.signers.into_inner())
     }
 
     /// Makes open selections pass over the versions that the mirror does not take, as its clients do.
@@ -248,7 +248,7 @@ impl<'a> ProviderRun<'a> {
         self.refused.lock().append(&mut resolution.refused);
         self.summary.lock().failures.append(&mut resolution.failures);
         if mode == WriteMode::Write {
-            self.context.fetcher.reporter.on_plan(resolution.packages.len());
+            self.context.downloader.reporter.on_plan(resolution.packages.len());
         }
 
         let unlisted = std::mem::take(&mut resolution.unlisted);
@@ -361,7 +361,10 @@ impl<'a> ProviderRun<'a> {
             self.adopt(snapshot, &check, &mut plan).await?;
         }
 
-        if options.mode == WriteMode::DryRun || snapshot.revision.is_none() || plan.is_published() {
+        if options.mode == WriteMode::DryRun
+            || snapshot.revision.is_none()
+            || plan.is_index_current()
+        {
             return Ok((plan, Vec::new()));
         }
 
@@ -375,7 +378,7 @@ impl<'a> ProviderRun<'a> {
         .await;
 
         let plan =
-            if damaged.is_empty() { mirror.publish(snapshot, compared).await? } else { plan };
+            if damaged.is_empty() { mirror.write_index(snapshot, compared).await? } else { plan };
         Ok((plan, damaged))
     }
 
@@ -390,8 +393,8 @@ impl<'a> ProviderRun<'a> {
         let ProviderMirror { mirror, options, .. } = self.context;
 
         if options.mode == WriteMode::DryRun {
-            if let Some(survey) = mirror.survey(snapshot.clone()).await? {
-                plan.strays.extend(survey.stored_packages().map(provider_archive));
+            if let Some(scan) = mirror.scan(snapshot.clone()).await? {
+                plan.strays.extend(scan.stored_packages().map(provider_archive));
             }
         } else if mirror.adopt(snapshot).await? {
             *plan = mirror.backend().plan(&snapshot.catalog, check).await?;
@@ -484,7 +487,7 @@ impl<'a> ProviderRun<'a> {
             named.fingerprints(&id.addr).is_empty() && !enforcement.applies_to(id.addr.hostname())
         };
 
-        is_trusted && self.context.fetcher.accepts(&package.verdict)
+        is_trusted && self.context.downloader.accepts(&package.verdict)
     }
 
     /// The outcome for a package whose file stays. A dry run names it if clients do not get it yet.
@@ -509,7 +512,7 @@ impl<'a> ProviderRun<'a> {
         let prepare = |job: PackageJob| async move {
             match self.context.source.package_meta(&job.id).await {
                 Ok(meta) => {
-                    let size = self.context.fetcher.estimated_size(&meta);
+                    let size = self.context.downloader.estimated_size(&meta);
                     PreparedWork::Work { size, work: (job, Box::new(meta)) }
                 }
                 Err(error) => {
@@ -621,7 +624,7 @@ impl<'a> ProviderRun<'a> {
         }
 
         let size = match meta {
-            Ok(meta) => self.context.fetcher.announced_size(&meta).await,
+            Ok(meta) => self.context.downloader.announced_size(&meta).await,
             Err(SourceError::Unsupported(error)) => {
                 return PackageOutcome::failed("mirror", id, error);
             }
@@ -672,7 +675,7 @@ impl<'a> ProviderRun<'a> {
 
     fn report(&self, outcome: PackageOutcome) {
         if self.context.options.mode == WriteMode::Write {
-            self.context.fetcher.reporter.on_finish(&outcome);
+            self.context.downloader.reporter.on_finish(&outcome);
         }
         self.summary.lock().packages.push(outcome);
     }
@@ -695,18 +698,18 @@ pub(crate) async fn mirrored_platforms(mirror: &Mirror) -> Result<BTreeSet<Platf
 
 /// The releases that neither tool can run, and the matches that are left out as a whole.
 fn passed_over(resolution: &Resolution) -> OmittedPackages {
-    let mut remainder = OmittedPackages::default();
+    let mut omitted = OmittedPackages::default();
 
     for (addr, version) in &resolution.unsupported {
         let version = Some(version.to_string());
         let name = PackageName { version, ..PackageName::new(addr.to_string()) };
-        remainder.excuse(name, OmissionReason::Unrunnable);
+        omitted.omit(name, OmissionReason::Unrunnable);
     }
     for (addr, reason) in &resolution.skipped {
-        remainder.excuse(PackageName::new(addr.to_string()), OmissionReason::from(*reason));
+        omitted.omit(PackageName::new(addr.to_string()), OmissionReason::from(*reason));
     }
 
-    remainder
+    omitted
 }
 
 fn group_by_provider(

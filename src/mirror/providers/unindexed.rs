@@ -61,6 +61,6 @@ impl ProviderRun<'_> {
 
     pub(super) fn accepts_unsigned(&self, job: &PackageJob) -> bool {
         job.provider.trust.check_signer(&job.id.addr, None).is_ok()
-            && self.context.fetcher.accepts(&Verdict::Unauthenticated)
+            && self.context.downloader.accepts(&Verdict::Unauthenticated)
     }
 }

@@ -42,8 +42,8 @@ impl PackagesToKeep {
         mirror: &Mirror,
         targets: MirrorTargets<'_>,
     ) -> Result<Self, Diagnostic> {
-        let TargetGroups { groups, gaps } = targets.groups_to_keep(context, location).await?;
-        if let Some(error) = gaps.into_iter().next() {
+        let TargetGroups { groups, unresolved } = targets.groups_to_keep(context, location).await?;
+        if let Some(error) = unresolved.into_iter().next() {
             return Err(error);
         }
 
@@ -53,14 +53,17 @@ impl PackagesToKeep {
             needed.has_targets |= !group.is_empty();
 
             let named = &named_packages(group, &stored).await?;
-            let mut wanted = needed.add(group, named, mirror, OfferedVersions::Listed).await;
-            if !module_errors(&wanted).is_empty() || !wanted.modules.unselected.is_empty() {
+            let mut requirements = needed.add(group, named, mirror, OfferedVersions::Listed).await;
+            if !module_errors(&requirements).is_empty()
+                || !requirements.modules.unselected.is_empty()
+            {
                 // The files of a pruned version stay if a call matches nothing else.
-                wanted = needed.add(group, named, mirror, OfferedVersions::ListedOrPruned).await;
+                requirements =
+                    needed.add(group, named, mirror, OfferedVersions::ListedOrPruned).await;
             }
 
-            require_complete(&wanted, targets)?;
-            needed.add_unknown_calls(&wanted);
+            require_complete(&requirements, targets)?;
+            needed.add_unknown_calls(&requirements);
 
             // With a minimum age, calls select older versions, which have their own needs.
             let rules = &group.context.policy().rules;
@@ -98,17 +101,19 @@ impl PackagesToKeep {
         let run = ModuleRun::new(&origins, mirror, offered, &SilentReporter, &module_options);
 
         let options = RequirementOptions::new(VERB);
-        let mut wanted =
+        let mut requirements =
             Box::pin(MirrorRequirements::find(group, named.clone(), options, run)).await;
 
         let policy = context.policy();
-        self.providers.extend(wanted.providers.drain(..).map(|need| (need, Arc::clone(&policy))));
-        self.modules.append(&mut wanted.modules.entries);
-        wanted
+        self.providers.extend(
+            requirements.providers.drain(..).map(|provider| (provider, Arc::clone(&policy))),
+        );
+        self.modules.append(&mut requirements.modules.entries);
+        requirements
     }
 
-    fn add_unknown_calls(&mut self, wanted: &MirrorRequirements<'_>) {
-        if let Some(root) = wanted.may_call_any_module.first()
+    fn add_unknown_calls(&mut self, requirements: &MirrorRequirements<'_>) {
+        if let Some(root) = requirements.may_call_any_module.first()
             && !mem::replace(&mut self.has_all_modules, true)
         {
             let name = display_path_in_repository(&root.module.dir);
@@ -133,11 +138,11 @@ async fn named_packages(
 
 /// Fails with the first reason for which more may be wanted.
 fn require_complete(
-    wanted: &MirrorRequirements<'_>,
+    requirements: &MirrorRequirements<'_>,
     targets: MirrorTargets<'_>,
 ) -> Result<(), Diagnostic> {
-    let mut errors = unreadable_modules(wanted);
-    errors.extend(wanted.gaps.iter().filter_map(|gap| match gap {
+    let mut errors = unreadable_modules(requirements);
+    errors.extend(requirements.unresolved.iter().filter_map(|requirement| match requirement {
         UnresolvedRequirement::Packages(error) | UnresolvedRequirement::Providers(error) => {
             Some(error.clone())
         }
@@ -147,16 +152,16 @@ fn require_complete(
 }
 
 /// A mirror need not have all modules. But one that it has and cannot read may need anything.
-fn unreadable_modules(wanted: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
-    let mut errors = module_errors(wanted);
+fn unreadable_modules(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
+    let mut errors = module_errors(requirements);
     errors.retain(|error| error.exit_code() != ExitCode::NotFound);
     errors
 }
 
 /// Why the packages of modules were not available.
-fn module_errors(wanted: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
-    let named = wanted.modules.outcomes.iter().filter_map(|outcome| outcome.error.clone());
-    let called = wanted
+fn module_errors(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
+    let named = requirements.modules.outcomes.iter().filter_map(|outcome| outcome.error.clone());
+    let called = requirements
         .calls
         .iter()
         .filter_map(|(root, call)| Some(root.error(VERB, call.package.error()?.clone())));

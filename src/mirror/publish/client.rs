@@ -168,7 +168,7 @@ fn parse_response<T: DeserializeOwned>(
     Err(match status {
         401 => ExitCode::Authentication.error(message).hint(token_hint(host, discovery)),
         403 if response.reject_web_page().is_err() => {
-            ExitCode::Authentication.error(message).hint(response.evidence.web_page_hint())
+            ExitCode::Authentication.error(message).hint(response.details.web_page_hint())
         }
         403 => ExitCode::Authentication.error(message),
         413 => ExitCode::Remote

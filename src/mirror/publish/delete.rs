@@ -70,8 +70,8 @@ pub async fn delete(
     let mut entries = Vec::new();
     for (catalog, id) in find_candidates(&mirror, request.release).await? {
         let snapshot = mirror.read_for_update(&catalog).await?;
-        let mut preview = match mirror.survey_fully(&inventory, snapshot.clone()).await? {
-            Some(survey) => survey.preview(),
+        let mut preview = match mirror.scan_fully(&inventory, snapshot.clone()).await? {
+            Some(scan) => scan.preview(),
             None => Catalog::clone(&snapshot.catalog),
         };
 

@@ -33,7 +33,7 @@ pub use exclusion::ExclusionReason;
 pub use id::ReleaseId;
 pub use migrate::{
     KeyConfirmation, MigratedMatches, MigratedPackage, MigratedVersion, MigrationReport,
-    MigrationRequest, SourceRegistryKey, move_in,
+    MigrationRequest, SourceRegistryKey, migrate,
 };
 pub use release::{CheckedRelease, Release};
 pub use store::{PublishAction, StoreError};

@@ -52,7 +52,7 @@ pub(crate) struct MirrorRequirements<'g> {
     pub(crate) may_call_any_module: Vec<&'g NamedRoot>,
     /// The addresses and sources that are left out because `direct` matches them.
     pub(crate) direct: BTreeSet<String>,
-    pub(crate) gaps: Vec<UnresolvedRequirement>,
+    pub(crate) unresolved: Vec<UnresolvedRequirement>,
 }
 
 /// Why more may be wanted than is known.
@@ -100,46 +100,46 @@ impl<'g> MirrorRequirements<'g> {
         mut run: ModuleRun<'_>,
     ) -> Self {
         let NamedPackages { providers, mut modules, errors, .. } = named;
-        let gaps = errors.into_iter().map(UnresolvedRequirement::Packages).collect();
-        let mut wanted = Self { providers, gaps, ..Self::default() };
+        let unresolved = errors.into_iter().map(UnresolvedRequirement::Packages).collect();
+        let mut requirements = Self { providers, unresolved, ..Self::default() };
 
         for file in &group.lock_files {
-            let added = wanted.add_lock_file(&group.context, file);
-            wanted.gaps.extend(added.err().map(UnresolvedRequirement::Packages));
+            let added = requirements.add_lock_file(&group.context, file);
+            requirements.unresolved.extend(added.err().map(UnresolvedRequirement::Packages));
         }
 
-        trust_named_hosts(run.resolver(), &wanted.providers, &modules);
-        let all_needs = if options.providers_only {
+        trust_named_hosts(run.resolver(), &requirements.providers, &modules);
+        let all_required = if options.providers_only {
             run.read_roots(&group.roots, &group.context, options.verb).await
         } else {
             run.add_roots(&group.roots, options.verb).await
         };
-        for (root, needs) in group.roots.iter().zip(all_needs) {
-            modules.extend(options.newer_modules(root, &needs));
-            wanted.add_root(&group.context, root, needs, options);
+        for (root, required_packages) in group.roots.iter().zip(all_required) {
+            modules.extend(options.newer_modules(root, &required_packages));
+            requirements.add_root(&group.context, root, required_packages, options);
         }
 
-        trust_named_hosts(run.resolver(), &wanted.providers, &modules);
+        trust_named_hosts(run.resolver(), &requirements.providers, &modules);
         run.add_addresses(&modules).await;
 
-        wanted.modules = run.finish().await;
-        wanted.providers.append(&mut wanted.modules.providers);
+        requirements.modules = run.finish().await;
+        requirements.providers.append(&mut requirements.modules.providers);
 
         // A package that an argument or a block names is mirrored even if `direct` matches it.
-        wanted.direct.retain(|name| {
-            wanted.providers.iter().all(|provider| provider.addr.to_string() != *name)
+        requirements.direct.retain(|name| {
+            requirements.providers.iter().all(|provider| provider.addr.to_string() != *name)
                 && modules.iter().all(|module| module.request.addr.to_string() != *name)
         });
-        wanted
+        requirements
     }
 
     /// The gaps that fail a command which stores or requires the packages. If that includes
     /// modules, it reports a missing one itself.
-    pub(crate) fn gap_errors(
+    pub(crate) fn unresolved_errors(
         &self,
         options: RequirementOptions,
     ) -> impl Iterator<Item = Diagnostic> {
-        self.gaps.iter().filter_map(move |gap| match gap {
+        self.unresolved.iter().filter_map(move |requirement| match requirement {
             UnresolvedRequirement::Packages(error) => Some(error.clone()),
             UnresolvedRequirement::Modules(error) => {
                 (!options.providers_only).then(|| error.clone())

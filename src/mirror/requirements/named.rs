@@ -269,7 +269,7 @@ impl NamedPackageCollector<'_> {
             CatalogId::Provider(addr) => {
                 let constraints = request.provider_constraints.clone();
                 self.named.providers.push(ProviderRequirement {
-                    necessity: RequirementKind::Matched,
+                    kind: RequirementKind::Matched,
                     ..selection.provider(ProviderRequest { addr, constraints })
                 });
             }
@@ -298,7 +298,7 @@ impl VersionSelector<'_> {
         let is_named_version = self.file.is_none() && request.constraints.exact_version().is_some();
 
         ProviderRequirement {
-            necessity: if is_named_version {
+            kind: if is_named_version {
                 RequirementKind::Required
             } else {
                 RequirementKind::IfUsable

@@ -39,46 +39,51 @@ impl<'g> MirrorRequirements<'g> {
         &mut self,
         context: &RunContext<'_>,
         root: &'g NamedRoot,
-        needs: RequiredPackages,
+        required_packages: RequiredPackages,
         options: RequirementOptions,
     ) {
         if options.providers_only {
-            warn_about_unread_modules(root, &needs);
+            warn_about_unresolved_modules(root, &required_packages);
         }
         if options.lock_files == LockFileRule::Add {
-            warn_if_stale(context, root, &needs);
+            warn_if_stale(context, root, &required_packages);
         }
 
-        if options.lock_files == LockFileRule::Require && !needs.stale_providers.is_empty() {
-            self.gaps.push(UnresolvedRequirement::Packages(
-                root.error(options.verb, stale_error(&needs)),
+        if options.lock_files == LockFileRule::Require
+            && !required_packages.stale_providers.is_empty()
+        {
+            self.unresolved.push(UnresolvedRequirement::Packages(
+                root.error(options.verb, stale_error(&required_packages)),
             ));
         } else {
-            self.add_providers(context, root, &needs, options);
+            self.add_providers(context, root, &required_packages, options);
         }
 
-        let unknown_providers = unknown_provider_errors(root, &needs, options.verb);
-        self.gaps.extend(needs.unknown.into_iter().map(UnresolvedRequirement::Packages));
-        self.gaps.extend(needs.unknown_modules.into_iter().map(UnresolvedRequirement::Modules));
-        self.gaps.extend(unknown_providers.into_iter().map(UnresolvedRequirement::Providers));
+        let unknown_providers = unknown_provider_errors(root, &required_packages, options.verb);
+        self.unresolved
+            .extend(required_packages.unknown.into_iter().map(UnresolvedRequirement::Packages));
+        self.unresolved.extend(
+            required_packages.unknown_modules.into_iter().map(UnresolvedRequirement::Modules),
+        );
+        self.unresolved.extend(unknown_providers.into_iter().map(UnresolvedRequirement::Providers));
 
-        self.may_call_any_module.extend(needs.may_call_any_module.then_some(root));
-        self.direct.extend(needs.direct_modules);
-        self.calls.extend(needs.modules.into_iter().map(|call| (root, call)));
+        self.may_call_any_module.extend(required_packages.may_call_any_module.then_some(root));
+        self.direct.extend(required_packages.direct_modules);
+        self.calls.extend(required_packages.modules.into_iter().map(|call| (root, call)));
     }
 
     fn add_providers(
         &mut self,
         context: &RunContext<'_>,
         root: &NamedRoot,
-        needs: &RequiredPackages,
+        required_packages: &RequiredPackages,
         options: RequirementOptions,
     ) {
         let by = display_path_in_repository(&root.module.dir);
         let policy = context.policy();
         let mut locks = Locks::default();
 
-        for provider in &needs.providers {
+        for provider in &required_packages.providers {
             let locked = provider.lock.as_ref().map(|lock| &lock.version);
             if is_direct(&policy.rules, &provider.addr, locked) {
                 self.direct.insert(provider.addr.to_string());
@@ -134,7 +139,7 @@ impl<'g> MirrorRequirements<'g> {
                 locked: hashes,
                 by: Some(display_path_in_repository(&file.path)),
                 host_by: SpecifiedBy::User,
-                necessity: RequirementKind::Required,
+                kind: RequirementKind::Required,
             });
         }
 
@@ -148,14 +153,14 @@ impl RequirementOptions {
     pub(super) fn newer_modules(
         self,
         root: &NamedRoot,
-        needs: &RequiredPackages,
+        required_packages: &RequiredPackages,
     ) -> Vec<ModuleMirrorRequirement> {
         if self.providers_only || !self.wants_newest() {
             return Vec::new();
         }
 
         let by = display_path_in_repository(&root.module.dir);
-        needs.modules.iter().filter_map(|module| self.newer(module, &by)).collect()
+        required_packages.modules.iter().filter_map(|module| self.newer(module, &by)).collect()
     }
 
     /// Whether the options ask for the newest versions, besides those that are needed.
@@ -189,7 +194,7 @@ impl RequirementOptions {
 /// The errors for the modules that were not available, if no lock file lists their providers.
 fn unknown_provider_errors(
     root: &NamedRoot,
-    needs: &RequiredPackages,
+    required_packages: &RequiredPackages,
     verb: &'static str,
 ) -> Vec<Diagnostic> {
     let error = |module: &ResolvedCall| {
@@ -204,21 +209,22 @@ fn unknown_provider_errors(
         root.unknown_error(verb, error.hint(hint!("run ", Suggestion::lock(), " first")))
     };
 
-    needs.modules_with_unknown_providers().into_iter().map(error).collect()
+    required_packages.modules_with_unknown_providers().into_iter().map(error).collect()
 }
 
 /// Warns about the first module that has failed, if the lock file stands in for it.
-fn warn_about_unread_modules(root: &NamedRoot, needs: &RequiredPackages) {
-    if needs.modules_with_unknown_providers().is_empty()
-        && let Some(error) = needs.modules.iter().find_map(|module| module.package.error())
+fn warn_about_unresolved_modules(root: &NamedRoot, required_packages: &RequiredPackages) {
+    if required_packages.modules_with_unknown_providers().is_empty()
+        && let Some(error) =
+            required_packages.modules.iter().find_map(|module| module.package.error())
     {
         let dir = root.module.dir.user_display();
         tracing::warn!("using the lock file in `{dir}`: {}", with_causes(error));
     }
 }
 
-fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, needs: &RequiredPackages) {
-    let stale = [&needs.stale_providers[..], &needs.stale_modules].concat();
+fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, required_packages: &RequiredPackages) {
+    let stale = [&required_packages.stale_providers[..], &required_packages.stale_modules].concat();
 
     if !stale.is_empty() {
         let dir = &root.module.dir;
@@ -235,8 +241,8 @@ fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, needs: &RequiredPac
     }
 }
 
-fn stale_error(needs: &RequiredPackages) -> Diagnostic {
-    let changes = needs.stale_providers.join("; ");
+fn stale_error(required_packages: &RequiredPackages) -> Diagnostic {
+    let changes = required_packages.stale_providers.join("; ");
 
     ExitCode::Difference
         .error(format!("the lock file does not match the configuration: {changes}"))

@@ -33,8 +33,8 @@ impl<'a> StoredNames<'a> {
     pub(super) async fn versions(&self, id: &CatalogId) -> Result<Vec<EntryId>, Diagnostic> {
         let (mirror, inventory) = self.listed().await?;
         let snapshot = mirror.read(id).await?;
-        let survey = mirror.survey_fully(inventory, snapshot.clone()).await?;
-        let catalog = survey.map_or(snapshot.catalog, |survey| survey.preview().into());
+        let scan = mirror.scan_fully(inventory, snapshot.clone()).await?;
+        let catalog = scan.map_or(snapshot.catalog, |scan| scan.preview().into());
 
         let deleted = catalog.reserved_entries(ReservationState::Deleted);
         Ok(catalog.entries().chain(deleted).map(Entry::id).collect())

@@ -45,7 +45,7 @@ pub(crate) struct TargetGroup<'a> {
 pub(crate) struct TargetGroups<'a> {
     pub(crate) groups: Vec<TargetGroup<'a>>,
     /// The errors for directories that cannot be read, and may hold further root modules.
-    pub(crate) gaps: Vec<Diagnostic>,
+    pub(crate) unresolved: Vec<Diagnostic>,
 }
 
 impl<'a> MirrorTargets<'a> {
@@ -87,7 +87,7 @@ impl<'a> MirrorTargets<'a> {
         let roots = add_root_dirs(context, found.roots, self.roots)?;
         let has_names = is_search || roots.len() > 1 || !context.settings.roots.is_empty();
 
-        all.gaps.extend(found.unreadable);
+        all.unresolved.extend(found.unreadable);
         all.add_roots(context, roots, has_names)?;
         all.add_lock_files(context, self.lock_files)?;
         Ok(all.finish(context).await)
@@ -249,7 +249,7 @@ impl<'a> TargetGroups<'a> {
             self.add_projects(&nested, nested.project.files());
         }
 
-        self.gaps.extend(found.unreadable);
+        self.unresolved.extend(found.unreadable);
         self.add_roots(context, found.roots, true)
     }
 

@@ -100,7 +100,7 @@ impl Mirror {
     ///
     /// Fails if the storage cannot be read or written, or if an entry contradicts its signature. In
     /// the second case nothing is written, since the index files may have the only intact copy.
-    pub async fn finish_publishing(
+    pub async fn finish_index(
         &self,
         snapshot: &mut CatalogSnapshot,
     ) -> Result<Vec<PackageFile>, Diagnostic> {
@@ -112,16 +112,16 @@ impl Mirror {
         let check = IndexCheck::Entries(BTreeSet::new());
         let mut plan = self.backend().plan(&snapshot.catalog, &check).await?;
 
-        let is_adopted = plan.is_published()
-            || !self.survey(snapshot.clone()).await?.is_some_and(|survey| survey.has_packages());
-        if !plan.is_published() && is_adopted {
+        let is_adopted = plan.is_index_current()
+            || !self.scan(snapshot.clone()).await?.is_some_and(|scan| scan.has_packages());
+        if !plan.is_index_current() && is_adopted {
             let catalog = Arc::clone(&snapshot.catalog);
             run_cpu_bound(move || {
                 check_consistency(&catalog, catalog.entries(), &TrustPolicy::default())
             })
             .await?;
 
-            plan = self.publish(snapshot, BTreeSet::new()).await?;
+            plan = self.write_index(snapshot, BTreeSet::new()).await?;
         }
 
         let catalog = &snapshot.catalog;

@@ -127,7 +127,7 @@ impl Mirror {
 
         // The index files of a newer version's catalog are left to that version, too.
         if snapshot.catalog.check_understood().is_ok() {
-            self.publish(snapshot, swapped.changed).await?;
+            self.write_index(snapshot, swapped.changed).await?;
         }
         Ok(swapped.result)
     }
@@ -206,7 +206,7 @@ impl Mirror {
         let (mut snapshot, mut plan) = self.read_and_plan(id).await?;
 
         for _ in 0..MAX_ATTEMPTS {
-            if plan.is_published() {
+            if plan.is_index_current() {
                 return Ok((snapshot, plan));
             }
             if let Some(_lock) = self.backend.exclude_writers().await {
@@ -237,7 +237,7 @@ impl Mirror {
     /// Makes the index files agree with a catalog, comparing the files of the `changed` entries by
     /// content. Repeats if another writer has changed the catalog meanwhile, so the last writer
     /// leaves the latest state. Returns the last plan. Call [`Self::adopt`] first.
-    pub(crate) async fn publish(
+    pub(crate) async fn write_index(
         &self,
         snapshot: &mut CatalogSnapshot,
         mut changed: BTreeSet<EntryId>,
@@ -250,13 +250,13 @@ impl Mirror {
             }
 
             let plan = self.backend.plan(&catalog, &IndexCheck::Entries(changed)).await?;
-            if plan.is_published() {
+            if plan.is_index_current() {
                 return Ok(plan);
             }
 
             catalog.check_understood()?;
             _lock = self.backend.lock_for_writing().await?;
-            self.backend.publish(&catalog, &plan).await?;
+            self.backend.write_index(&catalog, &plan).await?;
             if !self.refresh(snapshot).await? {
                 return Ok(plan);
             }

@@ -177,7 +177,7 @@ pub async fn import(
     let mut update = Box::pin(importer.import(file, scratch.path())).await;
 
     if let Some(receipt) = &receipt {
-        warn_about_lacking(&update.remainder, receipt, &location.to_string());
+        warn_about_lacking(&update.omitted, receipt, &location.to_string());
     }
 
     if update.summary.exit_code().is_none() {
@@ -190,9 +190,8 @@ pub async fn import(
 }
 
 /// Not an error, because the mirror may have pruned these packages.
-fn warn_about_lacking(remainder: &OmittedPackages, receipt: &ReceiptLabel, location: &str) {
-    let Some(lacking) =
-        remainder.excused().find(|group| group.excuse == OmissionReason::NotExported)
+fn warn_about_lacking(omitted: &OmittedPackages, receipt: &ReceiptLabel, location: &str) {
+    let Some(lacking) = omitted.groups().find(|group| group.reason == OmissionReason::NotExported)
     else {
         return;
     };

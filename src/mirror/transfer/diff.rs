@@ -25,73 +25,73 @@ pub(super) struct TransferDiff<'a> {
 impl TransferDiff<'_> {
     /// The remainder of a catalog that the options exclude as a whole.
     pub(super) fn filtered(source: &Catalog) -> OmittedPackages {
-        let mut remainder = OmittedPackages::default();
+        let mut omitted = OmittedPackages::default();
         for entry in source.entries().filter(|entry| entry.status.is_listed()) {
-            remainder.excuse(PackageName::for_entry(source, &entry.id()), OmissionReason::Filtered);
+            omitted.omit(PackageName::for_entry(source, &entry.id()), OmissionReason::Filtered);
         }
 
-        remainder
+        omitted
     }
 
-    pub(super) fn remainder(&self) -> OmittedPackages {
-        let mut remainder = OmittedPackages::default();
+    pub(super) fn omitted(&self) -> OmittedPackages {
+        let mut omitted = OmittedPackages::default();
         for entry in self.source.entries() {
             if entry.status.is_listed() && !self.failed.contains(&entry.id()) {
-                self.subtract(entry, &mut remainder);
+                self.find_omitted(entry, &mut omitted);
             }
         }
 
-        remainder
+        omitted
     }
 
-    fn subtract(&self, entry: &Entry, remainder: &mut OmittedPackages) {
+    fn find_omitted(&self, entry: &Entry, omitted: &mut OmittedPackages) {
         let id = entry.id();
         let name = PackageName::for_entry(self.source, &id);
         if self.destination.is_deleted(&id) {
-            return remainder.excuse(name, OmissionReason::Deleted);
+            return omitted.omit(name, OmissionReason::Deleted);
         }
 
         let stored = self.destination.get(&id);
         if let Some(stored) = stored.filter(|stored| stored.status.is_denied()) {
-            remainder.hint(OmissionReason::Denied, DENIED_HINT);
-            return remainder.excuse_status(name, &stored.status);
+            omitted.hint(OmissionReason::Denied, DENIED_HINT);
+            return omitted.omit_for_status(name, &stored.status);
         }
 
         for platform in entry.release().into_iter().flat_map(|release| release.external.keys()) {
             let platform = Some(platform.clone());
-            remainder.excuse(PackageName { platform, ..name.clone() }, OmissionReason::External);
+            omitted.omit(PackageName { platform, ..name.clone() }, OmissionReason::External);
         }
 
         let is_repository = matches!(entry.contents, EntryContents::Repository(_));
         for file in entry.files(&self.source.id) {
             let omission = (self.omission)(&file);
             if is_repository && omission == Some(OmissionReason::NotExported) {
-                remainder.excuse_commits(name.clone());
-            } else if let Some(excuse) = omission {
-                remainder.excuse(self.package_name(&file), excuse);
+                omitted.omit_commits(name.clone());
+            } else if let Some(reason) = omission {
+                omitted.omit(self.package_name(&file), reason);
             } else if let Some(stored) = stored {
-                remainder.excuse_status(name.clone(), &stored.status);
+                omitted.omit_for_status(name.clone(), &stored.status);
             }
         }
 
-        self.fail_unexplained(entry, remainder);
+        self.fail_unexplained(entry, omitted);
         if stored.is_some_and(|stored| has_other_refs(entry, stored)) {
-            remainder.excuse(name, OmissionReason::Superseded);
+            omitted.omit(name, OmissionReason::Superseded);
         }
     }
 
-    fn fail_unexplained(&self, entry: &Entry, remainder: &mut OmittedPackages) {
+    fn fail_unexplained(&self, entry: &Entry, omitted: &mut OmittedPackages) {
         let stored = self.destination.get(&entry.id()).map(|stored| stored.files(&self.source.id));
         let stored: BTreeSet<_> =
             stored.iter().flatten().map(|file| (file.platform.clone(), file.sha256)).collect();
 
         for file in entry.files(&self.source.id) {
             let name = self.package_name(&file);
-            if !stored.contains(&(file.platform, file.sha256)) && !remainder.contains(&name) {
+            if !stored.contains(&(file.platform, file.sha256)) && !omitted.contains(&name) {
                 let error = ExitCode::NotFound
                     .error(format!("the mirror still lacks {}", self.source.entry_name(entry)))
                     .hint("another process may have changed the mirror; run the command again");
-                remainder.fail(name, error);
+                omitted.fail(name, error);
             }
         }
     }

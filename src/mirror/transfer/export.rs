@@ -30,7 +30,7 @@ pub struct Export {
     pub bytes: u64,
     /// The packages of this mirror that cannot be exported, each with its reason.
     #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
-    pub remainder: OmittedPackages,
+    pub omitted: OmittedPackages,
 }
 
 /// Writes all catalogs, and the packages that are not in the receipt `since`, to `target`.
@@ -79,7 +79,7 @@ pub(super) async fn write_export(
         provider_packages: providers.len(),
         modules: modules.len(),
         bytes,
-        remainder: mirror.take_remainder(),
+        omitted: mirror.take_omitted(),
     })
 }
 

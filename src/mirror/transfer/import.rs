@@ -127,7 +127,7 @@ impl Importer<'_> {
 
         let mut update =
             self.run(ImportPass::Copy(source), source.ids().into_iter().map(read)).await;
-        update.remainder.merge(source.take_remainder());
+        update.omitted.merge(source.take_omitted());
         update
     }
 
@@ -141,11 +141,11 @@ impl Importer<'_> {
         let mut results = stream::iter(catalogs.map(add)).buffered(self.jobs);
 
         let mut summary = Summary::default();
-        let mut remainder = OmittedPackages::default();
+        let mut omitted = OmittedPackages::default();
         while let Some(result) = results.next().await {
             match result {
                 Ok((Summary { packages, modules, policy, failures, .. }, left_out)) => {
-                    remainder.merge(left_out);
+                    omitted.merge(left_out);
                     summary.packages.extend(packages);
                     summary.modules.extend(modules);
                     summary.policy.extend(policy);
@@ -156,7 +156,7 @@ impl Importer<'_> {
         }
 
         summary.sort();
-        MirrorUpdate::from_transfer(summary, remainder)
+        MirrorUpdate::from_transfer(summary, omitted)
     }
 
     async fn add_catalog(
@@ -188,16 +188,16 @@ impl Importer<'_> {
         }
         self.add_packages(pass, &mut addition, permits).await;
         if !matches!(pass, ImportPass::Verify(..)) {
-            self.publish(&mut addition).await?;
+            self.update_catalog(&mut addition).await?;
         }
 
-        let (summary, remainder) = self.finish(pass, addition, Action::Mirrored);
+        let (summary, omitted) = self.finish(pass, addition, Action::Mirrored);
         summary.packages.iter().for_each(|outcome| self.reporter.on_finish(outcome));
         for module in summary.modules.iter().filter(|module| module.action == Action::Mirrored) {
             self.reporter.on_module_change(module);
         }
 
-        Ok((summary, remainder))
+        Ok((summary, omitted))
     }
 
     /// Reports what has changed, and what the mirror does not serve although the source does.
@@ -224,11 +224,11 @@ impl Importer<'_> {
             }
             pass.omits(file).then_some(OmissionReason::NotExported)
         };
-        let subtraction =
+        let diff =
             TransferDiff { source: original, destination: merged, failed, omission: &omission };
 
-        let remainder = subtraction.remainder();
-        (addition.into_summary(pass, action), remainder)
+        let omitted = diff.omitted();
+        (addition.into_summary(pass, action), omitted)
     }
 
     /// Names the accepted keys of a provider that the mirror knew without them
@@ -495,7 +495,7 @@ impl Importer<'_> {
     }
 
     /// Changes the catalog and the index files, and deletes the packages that were replaced.
-    async fn publish(&self, addition: &mut CatalogImport) -> Result<(), Diagnostic> {
+    async fn update_catalog(&self, addition: &mut CatalogImport) -> Result<(), Diagnostic> {
         let CatalogImport { snapshot, incoming, merged, .. } = addition;
         let mut current = snapshot.clone();
         let now = Timestamp::now();

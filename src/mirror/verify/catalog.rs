@@ -149,7 +149,7 @@ impl<'a> CatalogCheck<'a> {
     fn report_plan(&mut self, mut plan: MirrorPlan) {
         // A newer version may have other index files, which are not wrong.
         if let Err(error) = self.catalog.check_understood()
-            && !(plan.is_published() && plan.strays.is_empty())
+            && !(plan.is_index_current() && plan.strays.is_empty())
         {
             self.results.failures.push(error.context("cannot verify the index files"));
             plan = MirrorPlan {

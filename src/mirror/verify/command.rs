@@ -76,7 +76,7 @@ pub async fn verify(
             targets.note_omitted_modules(context, "checks");
 
             let verifier = Verifier::new(context, None, request.fix)?;
-            Box::pin(verifier.verify_wanted(&location, targets)).await
+            Box::pin(verifier.verify_requirements(&location, targets)).await
         }
     }
 }
@@ -128,7 +128,7 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    async fn verify_wanted(
+    async fn verify_requirements(
         &self,
         location: &MirrorLocation,
         targets: MirrorTargets<'_>,
@@ -154,7 +154,7 @@ impl<'a> Verifier<'a> {
         match &mirror {
             None => report.fix_state = FixState::Unavailable,
             Some(mirror) if self.fix && (report.is_fixable() || lacks_open_selection(&report)) => {
-                let UpdateReport { summary, remainder, .. } =
+                let UpdateReport { summary, omitted, .. } =
                     Box::pin(self.add(&check, mirror)).await?;
                 let (after, _) = self.compare(&check, Some(mirror)).await?;
                 report = after.after_fix(&report);
@@ -162,8 +162,8 @@ impl<'a> Verifier<'a> {
                 // They only explain the problems that remain. Both steps report the same gaps.
                 if report.remaining().next().is_some() {
                     let mut failures: Vec<_> =
-                        summary.errors().chain(remainder.errors()).cloned().collect();
-                    failures.extend(unrunnable_errors(&report, &remainder, self.context.tool));
+                        summary.errors().chain(omitted.errors()).cloned().collect();
+                    failures.extend(unrunnable_errors(&report, &omitted, self.context.tool));
 
                     let known: BTreeSet<_> =
                         report.summary.errors().filter_map(innermost_message).collect();
@@ -184,17 +184,17 @@ impl<'a> Verifier<'a> {
     /// how many packages `direct` leaves out.
     async fn compare(
         &self,
-        wanted: &RequirementsCheck<'_>,
+        requirements: &RequirementsCheck<'_>,
         mirror: Option<&Mirror>,
     ) -> Result<(VerifyReport, usize), Diagnostic> {
         let context = self.context;
         let reporter = context.reporter();
-        let found = Box::pin(CheckedRequirements::find(context, wanted)).await?;
+        let found = Box::pin(CheckedRequirements::find(context, requirements)).await?;
 
-        let clients = context.clients(FetchRules::only_from(wanted.location))?;
+        let clients = context.clients(FetchRules::only_from(requirements.location))?;
         let check = LockCheck {
             source: &*clients.source,
-            fetcher: &clients.fetcher(&*reporter, None),
+            downloader: &clients.downloader(&*reporter, None),
             mirror,
             trust: &self.trust,
             temp_dir: context.temp_dir(),
@@ -216,7 +216,7 @@ impl<'a> Verifier<'a> {
     /// Runs `mirror` for the same targets, which also replaces damaged providers.
     async fn add(
         &self,
-        wanted: &RequirementsCheck<'_>,
+        requirements: &RequirementsCheck<'_>,
         mirror: &Mirror,
     ) -> Result<UpdateReport, Diagnostic> {
         let request = AddRequest {
@@ -229,13 +229,13 @@ impl<'a> Verifier<'a> {
                 check: ExistingPackageCheck::Bytes,
                 mode: UpdateMode::Apply,
             },
-            targets: wanted.targets,
+            targets: requirements.targets,
             limit: VersionLimit::Default,
             prereleases: Prereleases::ExactOnly,
             lock_files: LockFileRule::Add,
         };
 
-        request.add_groups(self.context, mirror, &wanted.all).await
+        request.add_groups(self.context, mirror, &requirements.all).await
     }
 
     /// Returns the errors of the repairs that failed. A catalog may name any origin, so these are
@@ -248,7 +248,7 @@ impl<'a> Verifier<'a> {
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let clients = self.context.for_mirroring().clients(FetchRules::MIRROR_ON_REQUEST)?;
         let cache = self.context.existing_cache();
-        let fetcher = &clients.fetcher(reporter, cache.as_ref());
+        let downloader = &clients.downloader(reporter, cache.as_ref());
         let trust = &self.trust;
         let options = ProviderOptions {
             check: ExistingPackageCheck::Bytes,
@@ -262,7 +262,7 @@ impl<'a> Verifier<'a> {
             providers: &ProviderMirror {
                 mirror,
                 source: &*clients.source,
-                fetcher,
+                downloader,
                 trust,
                 options,
             },
@@ -280,8 +280,8 @@ async fn list_platforms(mirror: &Mirror) -> Option<BTreeSet<Platform>> {
     let mut platforms =
         listed.inspect_err(|error| tracing::warn!("{}", with_causes(error))).ok()?;
 
-    let (surveys, _) = mirror.survey_all().await;
-    platforms.extend(surveys.iter().flat_map(MirrorScan::platforms));
+    let (scans, _) = mirror.scan_all().await;
+    platforms.extend(scans.iter().flat_map(MirrorScan::platforms));
     Some(platforms)
 }
 

@@ -146,7 +146,7 @@ impl MirrorRepairer<'_> {
 
         let plan = backend.plan(&snapshot.catalog, &IndexCheck::All).await?;
         let changed = plan.writes.into_iter().filter_map(|change| change.entry).collect();
-        mirror.publish(&mut snapshot, changed).await.map(drop)
+        mirror.write_index(&mut snapshot, changed).await.map(drop)
     }
 
     async fn refetch(&self, catalog: &Catalog, repair: &Repair) -> Vec<Diagnostic> {

@@ -42,7 +42,7 @@ use crate::{CatalogSnapshot, Mirror};
 pub(crate) struct LockCheck<'a> {
     /// Reads its packages.
     pub(crate) source: &'a dyn PackageSource,
-    pub(crate) fetcher: &'a ProviderDownloader<'a>,
+    pub(crate) downloader: &'a ProviderDownloader<'a>,
     /// Reads its catalogs; `None` for a network mirror.
     pub(crate) mirror: Option<&'a Mirror>,
     pub(crate) trust: &'a TrustPolicy,
@@ -63,7 +63,7 @@ pub(crate) async fn verify_mirrored(
         source: check.source,
         mirror: check.mirror,
         catalogs: SingleFlightCache::default(),
-        fetcher: check.fetcher,
+        downloader: check.downloader,
         temp_dir: ConfinedPath::new(&check.temp_dir),
         platforms: packages.keys().map(|id| id.platform.clone()).collect(),
         hashes: SingleFlightCache::default(),
@@ -80,7 +80,7 @@ pub(crate) async fn verify_mirrored(
         locked.push((id, locks));
     }
 
-    check.fetcher.reporter.on_plan(locked.len());
+    check.downloader.reporter.on_plan(locked.len());
     let prepare = |(id, locks)| run.prepare(id, locks);
     let work = |work, slot| run.examine(work, slot);
     run_largest_first(locked, check.jobs, |(id, _)| package_span(id), prepare, work).await;
@@ -102,7 +102,7 @@ struct LockCheckRun<'a> {
     source: &'a dyn PackageSource,
     mirror: Option<&'a Mirror>,
     catalogs: SingleFlightCache<CatalogId, CatalogSnapshot>,
-    fetcher: &'a ProviderDownloader<'a>,
+    downloader: &'a ProviderDownloader<'a>,
     temp_dir: ConfinedPath,
     platforms: BTreeSet<Platform>,
     hashes: SingleFlightCache<PackageId, CheckResult>,
@@ -152,7 +152,7 @@ impl LockCheckRun<'_> {
                 (FindingKind::Missing, "the catalog lists it, but its file is missing".to_owned())
             }
             Ok(meta) => {
-                let size = self.fetcher.estimated_size(&meta).max(size_on_disk(&meta.location));
+                let size = self.downloader.estimated_size(&meta).max(size_on_disk(&meta.location));
                 return PreparedWork::Work {
                     size,
                     work: PackageCheck { meta: Box::new(meta), locks },
@@ -246,7 +246,7 @@ impl LockCheckRun<'_> {
         lock: &ProviderLock,
         slot: &WorkerSlot,
     ) -> Option<BTreeSet<Platform>> {
-        let source = CachedProviderFetcher { source: self.source, fetcher: self.fetcher };
+        let source = CachedProviderFetcher { source: self.source, downloader: self.downloader };
         let hash = async |meta: &PackageMeta| match &*self.hashes(meta, slot).await? {
             CheckResult::Hashes(hashes, _) => Ok(hashes.all()),
             CheckResult::Invalid(_, reason) => {
@@ -302,7 +302,7 @@ impl LockCheckRun<'_> {
         let target = dir.path().join("package.zip");
         let file = open_download_file(meta, &target)?;
 
-        let fetching = self.fetcher.fetch(meta, &target, file, slot, UnpackMode::HashesOnly);
+        let fetching = self.downloader.fetch(meta, &target, file, slot, UnpackMode::HashesOnly);
         let fetched = match fetching.await {
             Ok(fetched) => fetched,
             Err(failure) => return invalid_or_error(failure),
@@ -327,14 +327,14 @@ impl LockCheckRun<'_> {
 
     fn fail(&self, id: &PackageId, failure: PackageError) {
         let outcome = PackageOutcome::failed("verify", id.clone(), failure);
-        self.fetcher.reporter.on_finish(&outcome);
+        self.downloader.reporter.on_finish(&outcome);
         self.results.lock().failures.extend(outcome.error);
     }
 
     fn record(&self, id: PackageId, known: CheckedDetails, findings: Vec<Finding>) {
         let action = if findings.is_empty() { Action::Verified } else { Action::Failed };
         let outcome = PackageOutcome::new(id.clone(), action, known.verdict.clone(), known.size);
-        self.fetcher.reporter.on_finish(&outcome);
+        self.downloader.reporter.on_finish(&outcome);
 
         let mut results = self.results.lock();
         results.checked.insert(id, known);

@@ -58,7 +58,7 @@ impl CheckedRequirements {
         check: &RequirementsCheck<'_>,
     ) -> Result<Self, Diagnostic> {
         let mut found = Self::default();
-        found.summary.failures.clone_from(&check.all.gaps);
+        found.summary.failures.clone_from(&check.all.unresolved);
 
         for group in check.all.groups.iter().filter(|group| !group.is_empty()) {
             Box::pin(found.add_group(context, check, group)).await?;
@@ -80,9 +80,9 @@ impl CheckedRequirements {
         clients.modules.mirror.get_or_insert_with(|| context.mirrors().modules(&sources, location));
 
         let jobs = context.settings.jobs;
-        let supplier = CachedModuleLoader::new(&clients.modules, None, &context.temp_dir(), jobs);
+        let loader = CachedModuleLoader::new(&clients.modules, None, &context.temp_dir(), jobs);
         let module_options = ModuleOptions::new(group.context.tool, jobs, context.temp_dir());
-        let run = ModuleRun::for_client(&supplier, &module_options);
+        let run = ModuleRun::for_client(&loader, &module_options);
 
         let options = RequirementOptions {
             providers_only: targets.providers_only,
@@ -94,11 +94,11 @@ impl CheckedRequirements {
         self.findings.extend(named.unmatched.iter().map(unmatched_pattern));
 
         remove_unusable_modules(&mut named, &group.context, reader).await;
-        let wanted = Box::pin(MirrorRequirements::find(group, named, options, run)).await;
+        let requirements = Box::pin(MirrorRequirements::find(group, named, options, run)).await;
 
-        self.summary.failures.extend(wanted.gap_errors(options));
+        self.summary.failures.extend(requirements.unresolved_errors(options));
         if !options.providers_only {
-            for (root, call) in &wanted.calls {
+            for (root, call) in &requirements.calls {
                 let is_denied = call.package.error().is_some()
                     && report_denied_call(
                         &group.context,
@@ -110,17 +110,17 @@ impl CheckedRequirements {
                 self.add_module(root, call, is_denied);
             }
         }
-        self.add_named_modules(wanted.modules, &group.context, reader).await;
+        self.add_named_modules(requirements.modules, &group.context, reader).await;
 
         let stored = StoredProviders { check, group, source: &*clients.source, reader };
-        let selected = stored.select(&wanted.providers).await;
+        let selected = stored.select(&requirements.providers).await;
         self.findings.extend(selected.findings);
         self.summary.failures.extend(selected.failures);
 
-        self.direct.extend(wanted.direct);
+        self.direct.extend(requirements.direct);
 
         let first = self.locks.len();
-        self.locks.extend(wanted.locks);
+        self.locks.extend(requirements.locks);
         for id in selected.packages {
             let catalog = CatalogId::Provider(id.addr.clone());
             let entry = EntryId::Provider(id.version.clone());

@@ -44,10 +44,10 @@ impl StoredProviders<'_> {
     pub(super) async fn select(&self, requirements: &[ProviderRequirement]) -> SelectedPackages {
         let mut selected = SelectedPackages::default();
         let releases = self.select_versions(requirements, &mut selected).await;
-        let wanted = self.wanted_platforms(requirements).await;
+        let choice = self.required_platforms(requirements).await;
 
         for ((addr, version), is_only_matched) in releases {
-            match self.release_platforms(addr, &version, &wanted, is_only_matched).await {
+            match self.release_platforms(addr, &version, &choice, is_only_matched).await {
                 Ok(platforms) => selected.packages.extend(platforms.into_iter().map(|platform| {
                     PackageId { addr: addr.clone(), version: version.clone(), platform }
                 })),
@@ -68,12 +68,12 @@ impl StoredProviders<'_> {
         let results: Vec<_> = results.buffered(self.group.context.settings.jobs).collect().await;
 
         let mut releases = BTreeMap::new();
-        for (ProviderRequirement { addr, constraints, necessity, .. }, result) in
+        for (ProviderRequirement { addr, constraints, kind, .. }, result) in
             requirements.iter().zip(results)
         {
             match result {
                 Ok(Some(version)) => {
-                    *releases.entry((addr, version)).or_insert(true) &= necessity.is_from_pattern();
+                    *releases.entry((addr, version)).or_insert(true) &= kind.is_from_pattern();
                 }
                 Ok(None) => {}
                 Err(error) if error.exit_code() == ExitCode::NotFound => {
@@ -102,7 +102,7 @@ impl StoredProviders<'_> {
         required: &ProviderRequirement,
     ) -> Result<Option<Version>, Diagnostic> {
         let ProviderRequirement { addr, constraints, choice, previous, .. } = required;
-        if required.necessity != RequirementKind::Required && self.is_unusable(required).await {
+        if required.kind != RequirementKind::Required && self.is_unusable(required).await {
             let context = &self.group.context;
             note_unusable(context, &addr.to_string());
             return Ok(None);
@@ -129,7 +129,7 @@ impl StoredProviders<'_> {
     }
 
     /// If the mirror cannot be listed, only the wanted providers show which platforms it has.
-    async fn wanted_platforms(&self, requirements: &[ProviderRequirement]) -> PlatformChoice {
+    async fn required_platforms(&self, requirements: &[ProviderRequirement]) -> PlatformChoice {
         let RequirementsCheck { targets, all, mirrored, .. } = self.check;
         let context = &self.group.context;
 
@@ -144,27 +144,27 @@ impl StoredProviders<'_> {
             );
         }
 
-        let wanted = targets.platforms(self.group, all, &platforms);
-        if let PlatformChoice::Listed(platforms) = &wanted {
+        let choice = targets.platforms(self.group, all, &platforms);
+        if let PlatformChoice::Listed(platforms) = &choice {
             let names = quote(platforms);
             context
                 .note(&format!("note: checking {names}; name other platforms with `--platform`"));
         }
-        wanted
+        choice
     }
 
     async fn release_platforms(
         &self,
         addr: &ProviderAddr,
         version: &Version,
-        wanted: &PlatformChoice,
+        choice: &PlatformChoice,
         is_only_matched: bool,
     ) -> Result<BTreeSet<Platform>, Diagnostic> {
         let catalog = self.catalog(addr).await;
         let release = releases(&catalog).find(|release| release.version == *version);
         let published = release.and_then(|release| release.published_platforms(addr));
 
-        match (wanted, published) {
+        match (choice, published) {
             (PlatformChoice::Listed(listed), Some(published)) => {
                 if listed.is_disjoint(&published) && !is_only_matched {
                     return Ok(listed.clone());

@@ -88,44 +88,44 @@ impl<'a> UncatalogedCheck<'a> {
 
     async fn check_provider(&mut self, id: &CatalogId) -> Result<(), Diagnostic> {
         let mirror = &self.request.mirror;
-        let survey = mirror.survey_fully(self.inventory, mirror.read(id).await?).await?;
-        let Some(survey) = survey else { return Ok(()) };
+        let scan = mirror.scan_fully(self.inventory, mirror.read(id).await?).await?;
+        let Some(scan) = scan else { return Ok(()) };
 
         // With a catalog, the index files of another program are wrong until they are adopted.
-        if survey.snapshot.revision.is_none() {
-            self.check_index(&survey);
-            self.check_archives(&survey).await;
+        if scan.snapshot.revision.is_none() {
+            self.check_index(&scan);
+            self.check_archives(&scan).await;
         }
 
-        for package in &survey.unindexed {
-            self.check_unindexed(&survey, package);
+        for package in &scan.unindexed {
+            self.check_unindexed(&scan, package);
         }
         Ok(())
     }
 
-    fn check_index(&mut self, survey: &MirrorScan) {
-        for path in &survey.indexed_files {
+    fn check_index(&mut self, scan: &MirrorScan) {
+        for path in &scan.indexed_files {
             self.explained.insert(self.path(path));
         }
 
-        for (subject, path) in &survey.missing {
+        for (subject, path) in &scan.missing {
             let finding = Finding::new(FindingKind::Missing, subject.clone()).at(Path::new(path));
             self.results.findings.push(finding.because("the index lists it").manual());
         }
-        for invalid in &survey.invalid {
+        for invalid in &scan.invalid {
             let finding = Finding::new(FindingKind::WrongIndex, invalid.subject.clone());
             let finding = finding.at(Path::new(&invalid.path)).because(&invalid.reason);
             self.results.findings.push(finding.manual());
         }
 
-        for (id, _) in &survey.external {
+        for (id, _) in &scan.external {
             tracing::warn!("leaving out {id}, whose archive is external");
         }
     }
 
-    async fn check_archives(&mut self, survey: &MirrorScan) {
+    async fn check_archives(&mut self, scan: &MirrorScan) {
         let mirror = &self.request.mirror;
-        let reads = survey.archives.iter().map(|listed| async move {
+        let reads = scan.archives.iter().map(|listed| async move {
             let result = mirror.inspect_archive(listed.clone()).await;
             (listed, result)
         });
@@ -144,8 +144,8 @@ impl<'a> UncatalogedCheck<'a> {
         }
 
         // Its errors are among the findings below.
-        let mut catalog = Catalog::clone(&survey.snapshot.catalog);
-        mirror.add(survey, &archives, &mut catalog);
+        let mut catalog = Catalog::clone(&scan.snapshot.catalog);
+        mirror.add(scan, &archives, &mut catalog);
 
         for archive in &archives {
             self.check_hashes(archive, &catalog);
@@ -180,10 +180,9 @@ impl<'a> UncatalogedCheck<'a> {
         self.record(id, path, package.size, finding);
     }
 
-    fn check_unindexed(&mut self, survey: &MirrorScan, package: &UnindexedPackage) {
+    fn check_unindexed(&mut self, scan: &MirrorScan, package: &UnindexedPackage) {
         let UnindexedPackage { id, layout, path, files, link } = package;
-        let is_signed =
-            !survey.snapshot.catalog.keys.is_empty() || survey.has_checksums(&id.version);
+        let is_signed = !scan.snapshot.catalog.keys.is_empty() || scan.has_checksums(&id.version);
         let has_plugin = package.names().any(|name| is_plugin_name(name, id.addr.ty()));
 
         let problem = match (link, layout) {

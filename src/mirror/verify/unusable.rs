@@ -114,7 +114,7 @@ impl<'a> CandidateEntries<'a> {
         &self,
         context: &RunContext<'_>,
         reader: &MirrorReader,
-        is_excused: fn(&Catalog, &EntryId) -> bool,
+        may_be_omitted: fn(&Catalog, &EntryId) -> bool,
     ) -> bool {
         // An unreadable catalog is reported when the package is read.
         let Ok(catalog) = reader.catalog(&self.catalog_id()).await else { return false };
@@ -129,7 +129,7 @@ impl<'a> CandidateEntries<'a> {
             });
         }
 
-        known.iter().all(|id| is_denied(&catalog, id, rules) || is_excused(&catalog, id))
+        known.iter().all(|id| is_denied(&catalog, id, rules) || may_be_omitted(&catalog, id))
     }
 
     fn catalog_id(&self) -> CatalogId {
@@ -195,13 +195,13 @@ pub(super) fn exact_version(constraints: Option<&ModuleConstraints>) -> Option<M
 }
 
 /// Explains the problems that remain because `mirror` has skipped releases that neither tool can
-/// run. The mirror has no record of these, so only the `remainder` of `--fix` shows them.
+/// run. The mirror has no record of these, so only the `omitted` of `--fix` shows them.
 pub(super) fn unrunnable_errors(
     report: &VerifyReport,
-    remainder: &OmittedPackages,
+    omitted: &OmittedPackages,
     tool: Tool,
 ) -> Vec<Diagnostic> {
-    let unrunnable = remainder.excused().filter(|group| group.excuse == OmissionReason::Unrunnable);
+    let unrunnable = omitted.groups().filter(|group| group.reason == OmissionReason::Unrunnable);
 
     let mut names = BTreeSet::new();
     for (release, _) in unrunnable.flat_map(|group| group.packages) {

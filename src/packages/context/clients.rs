@@ -47,7 +47,7 @@ pub struct Clients {
 
 impl Clients {
     /// A fetcher for providers, with the default signature policy of each source.
-    pub fn fetcher<'r>(
+    pub fn downloader<'r>(
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,

@@ -137,8 +137,8 @@ fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String 
     let problem = match (matching, newest) {
         _ if dependency.selection == UpgradeRule::Excepted => "`--except` rules out",
         (Some(release), _) => match choice.rejection(release) {
-            Some(obstacle) => {
-                return format!("{needed}, which is held back: {}", obstacle.reason());
+            Some(blocker) => {
+                return format!("{needed}, which is held back: {}", blocker.reason());
             }
             None if dependency.is_selected() => "other constraints exclude",
             None => "other constraints exclude; upgrade both together",

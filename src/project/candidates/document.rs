@@ -67,13 +67,13 @@ struct HeldBackFields<'h> {
 
 impl Serialize for HeldBackRelease {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let until = match &self.obstacle {
+        let until = match &self.blocker {
             UpgradeBlocker::TooNew { until } => *until,
             UpgradeBlocker::Other(_) => None,
         };
 
         let version = self.release.as_ref();
-        HeldBackFields { version, reason: self.obstacle.reason(), until }.serialize(serializer)
+        HeldBackFields { version, reason: self.blocker.reason(), until }.serialize(serializer)
     }
 }
 

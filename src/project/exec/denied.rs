@@ -62,10 +62,10 @@ pub(super) fn find_denied(
 /// Whether nothing uses the record `key`. The tools keep the records of removed calls.
 fn is_left_over(key: &str, required: &ConfigRequirements) -> bool {
     if key.parse::<CallKey>().is_err() {
-        return required.unread.is_empty();
+        return required.unresolved.is_empty();
     }
 
-    !required.graph.modules.contains_key(key) && !required.unread.may_contain(key)
+    !required.graph.modules.contains_key(key) && !required.unresolved.may_contain(key)
 }
 
 /// Fails if the source of `unit` may be denied. `locked` is its version in the module lock. Blocks.

@@ -36,8 +36,8 @@ pub(super) async fn copy_into(
 ) -> Result<(), Diagnostic> {
     let clients = context.clients(FetchRules::INSTALL)?;
     let cache = context.writable_cache();
-    let fetcher = clients.fetcher(&SilentReporter, cache.as_ref());
+    let downloader = clients.downloader(&SilentReporter, cache.as_ref());
 
-    let copied = copy_module(&clients.modules, &fetcher, source, dir).await;
+    let copied = copy_module(&clients.modules, &downloader, source, dir).await;
     copied.with_context(|| format!("cannot copy module `{}`", source.redacted()))
 }

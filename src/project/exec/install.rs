@@ -405,18 +405,19 @@ impl<'a> CallInstaller<'a> {
         let Ok(required) = root_requirements(&self.root, WarningMode::Hide) else {
             return NextStep::run_tool(args);
         };
-        let unread = &required.unread;
+        let unresolved = &required.unresolved;
 
         let mut locked_calls = self.module_lock.iter().flat_map(|lock| lock.calls.keys());
-        if self.call.gets_modules() && locked_calls.any(|key| unread.is_in_unread_call(key)) {
+        if self.call.gets_modules() && locked_calls.any(|key| unresolved.is_in_unresolved_call(key))
+        {
             return NextStep::Stop(vec![DownloadRestriction::ModuleLock.error(tool)]);
         }
 
         if let Some(restriction) = restriction {
             let leaves_modules =
-                self.call.gets_modules() && !unread.unlocked_downloads(None).is_empty();
+                self.call.gets_modules() && !unresolved.unlocked_downloads(None).is_empty();
             if self.leaves_providers(&required)
-                || (leaves_modules && !self.has_tool_downloads(unread))
+                || (leaves_modules && !self.has_tool_downloads(unresolved))
             {
                 let hint = format!(
                     "run `{tool} init` once without `exec`, to install what is not understood"
@@ -428,7 +429,7 @@ impl<'a> CallInstaller<'a> {
             }
         }
 
-        if self.call.upgrades() && !unread.is_empty() {
+        if self.call.upgrades() && !unresolved.is_empty() {
             tracing::warn!("the parts that are not understood are not upgraded");
         }
         NextStep::run_tool(args)
@@ -436,26 +437,27 @@ impl<'a> CallInstaller<'a> {
 
     /// Whether the tool would select a provider for a part that is not understood.
     fn leaves_providers(&self, required: &ConfigRequirements) -> bool {
-        let unread = &required.unread;
+        let unresolved = &required.unresolved;
         let locks = read_locks(&self.root).unwrap_or_default();
         let mut unlocked =
             required.requirements.keys().filter(|addr| !locks.providers.contains_key(addr));
 
         self.call.command == ToolCommand::Init
-            && (unlocked.any(|addr| unread.constraint_on(addr).is_some())
-                || !unread.unlocked_providers(&locks).is_empty())
+            && (unlocked.any(|addr| unresolved.constraint_on(addr).is_some())
+                || !unresolved.unlocked_providers(&locks).is_empty())
     }
 
     /// Whether an earlier `init` has installed the downloads that are not understood. It has
     /// recorded them like modules, so `-get=false` keeps it from downloading.
-    fn has_tool_downloads(&self, unread: &UnresolvedConfig) -> bool {
+    fn has_tool_downloads(&self, unresolved: &UnresolvedConfig) -> bool {
         let tool = self.root.tool;
         let manifest = ModulesDir::for_root(&self.root).read_manifest(tool).unwrap_or_default();
         let records = manifest.all_records();
 
-        let blocks = unread.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
+        let blocks =
+            unresolved.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
         let is_complete = manifest.foreign_keys().count() >= blocks.count()
-            && unread.calls.iter().all(|key| records.contains_key(key));
+            && unresolved.calls.iter().all(|key| records.contains_key(key));
 
         self.call.command == ToolCommand::Init && is_complete
     }
@@ -542,8 +544,8 @@ impl<'a> CallInstaller<'a> {
             scope: pass.scope,
             temp_dir: context.temp_dir(),
         };
-        let fetcher = clients.fetcher(&*reporter, cache.as_ref());
-        let result = install_roots(&fetcher, &request).await.remove(0);
+        let downloader = clients.downloader(&*reporter, cache.as_ref());
+        let result = install_roots(&downloader, &request).await.remove(0);
 
         if self.root.lock_files.modules.exists()
             && let Ok(summary) = &result

@@ -87,9 +87,9 @@ pub(super) async fn accept_source_lock(
     let clients = context.clients(FetchRules::INSTALL)?;
     let source = &*clients.source;
     let cache = context.writable_cache();
-    let fetcher = CachedProviderFetcher {
+    let downloader = CachedProviderFetcher {
         source,
-        fetcher: &clients.fetcher(&SilentReporter, cache.as_ref()),
+        downloader: &clients.downloader(&SilentReporter, cache.as_ref()),
     };
     let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
 
@@ -108,7 +108,7 @@ pub(super) async fn accept_source_lock(
         let mut verified = published_hashes(source, &id).await;
         if source_lock.had_providers
             && installed.as_ref().is_some_and(|hash| !verified.contains(hash))
-            && fetcher
+            && downloader
                 .lookup(&id, LockedHashes::Required(installed.as_slice()), NeededContent::Hashes)
                 .await?
                 .is_none()

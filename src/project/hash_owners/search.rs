@@ -143,13 +143,13 @@ impl HashOwners {
 
     async fn request_metadata(
         &mut self,
-        CachedProviderFetcher { source, fetcher }: CachedProviderFetcher<'_>,
+        CachedProviderFetcher { source, downloader }: CachedProviderFetcher<'_>,
         platform: &Platform,
     ) -> Option<PackageMeta> {
         let id = self.id(platform);
         let meta = source.package_meta(&id).await.map_err(PackageError::from);
 
-        match meta.and_then(|meta| check_metadata(&meta, fetcher).map(|()| meta)) {
+        match meta.and_then(|meta| check_metadata(&meta, downloader).map(|()| meta)) {
             Ok(meta) => {
                 self.add_metadata(&meta);
                 return Some(meta);
@@ -181,10 +181,10 @@ impl HashOwners {
 /// enough.
 pub(crate) fn check_metadata(
     meta: &PackageMeta,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
 ) -> Result<(), PackageError> {
     let PackageExpectation::Registry(registry) = meta.expectation() else {
         return Ok(());
     };
-    fetcher.enforce_verdict(&meta.id, &registry.verdict()?)
+    downloader.enforce_verdict(&meta.id, &registry.verdict()?)
 }

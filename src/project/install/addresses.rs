@@ -58,9 +58,9 @@ async fn install_providers(
     let clients = context.clients(FetchRules { sources, ..FetchRules::INSTALL })?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
-    let fetcher = clients.fetcher(&*reporter, cache.as_ref());
+    let downloader = clients.downloader(&*reporter, cache.as_ref());
 
-    Ok(Box::pin(install_into_directory(&*clients.source, &fetcher, &request)).await)
+    Ok(Box::pin(install_into_directory(&*clients.source, &downloader, &request)).await)
 }
 
 /// Installs the module `text`, e.g. `acme/vpc/aws//modules/x@~>5.0`.
@@ -80,9 +80,9 @@ async fn install_registry_module(
     let clients = context.clients(FetchRules::INSTALL)?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
-    let fetcher = clients.fetcher(&*reporter, cache.as_ref());
+    let downloader = clients.downloader(&*reporter, cache.as_ref());
 
-    Box::pin(install_module(&clients.modules, &fetcher, &request)).await
+    Box::pin(install_module(&clients.modules, &downloader, &request)).await
 }
 
 /// Whether an argument is a module address, with or without a subdirectory.

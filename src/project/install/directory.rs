@@ -33,7 +33,7 @@ pub(crate) struct InstallDirRequest {
 /// directory is untrusted.
 pub(crate) async fn install_into_directory(
     source: &dyn PackageSource,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     request: &InstallDirRequest,
 ) -> Summary {
     let requirement = |request: &ProviderRequest| ProviderRequirement {
@@ -44,7 +44,7 @@ pub(crate) async fn install_into_directory(
         locked: Vec::new(),
         by: None,
         host_by: SpecifiedBy::User,
-        necessity: RequirementKind::Required,
+        kind: RequirementKind::Required,
     };
     let requirements: Vec<ProviderRequirement> = request.requests.iter().map(requirement).collect();
     let platforms = PlatformChoice::Listed(request.platforms.clone());
@@ -53,15 +53,15 @@ pub(crate) async fn install_into_directory(
 
     let providers_dir = ProvidersDir::for_mirror(ConfinedPath::new(&request.dir));
     let installer = ProviderInstaller {
-        cached_fetcher: CachedProviderFetcher { source, fetcher },
+        cached_fetcher: CachedProviderFetcher { source, downloader },
         providers_dir: &providers_dir,
         // A mirror must not depend on a directory that its user can empty at any time.
         plugin_cache: None,
     };
 
-    fetcher.reporter.on_plan(resolution.packages.len());
+    downloader.reporter.on_plan(resolution.packages.len());
     let finished = |outcome: PackageOutcome| {
-        fetcher.reporter.on_finish(&outcome);
+        downloader.reporter.on_finish(&outcome);
         outcome
     };
     let failed = |id, failure| finished(PackageOutcome::failed("install", id, failure));
@@ -103,7 +103,7 @@ async fn prepare(
     let job = installer.prepare(id.clone(), LockedHashes::Unlocked).await?;
     let meta = job.meta.as_ref();
     Ok(PreparedWork::Work {
-        size: meta.map_or(0, |meta| installer.cached_fetcher.fetcher.estimated_size(meta)),
+        size: meta.map_or(0, |meta| installer.cached_fetcher.downloader.estimated_size(meta)),
         work: job,
     })
 }
@@ -113,7 +113,7 @@ async fn is_verified(
     installer: &ProviderInstaller<'_>,
     id: &PackageId,
 ) -> Result<bool, PackageError> {
-    let Some(cache) = installer.cached_fetcher.fetcher.cache.cloned() else {
+    let Some(cache) = installer.cached_fetcher.downloader.cache.cloned() else {
         return Ok(false);
     };
 

@@ -113,10 +113,10 @@ impl ProviderInstaller<'_> {
         acquired: FetchedProviderPackage,
         locked_hashes: LockedHashes<'_>,
     ) -> Result<InstalledProvider, PackageError> {
-        let fetcher = self.cached_fetcher.fetcher;
+        let downloader = self.cached_fetcher.downloader;
         let package = Arc::clone(&acquired.package);
         let published = acquired.published.clone();
-        fetcher.reporter.on_stage(package.id(), PackageStage::Unpacking);
+        downloader.reporter.on_stage(package.id(), PackageStage::Unpacking);
 
         let check = |h1: &PackageHash| {
             let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default())?;
@@ -125,7 +125,8 @@ impl ProviderInstaller<'_> {
 
         let linked = match self.plugin_cache_for(acquired.trust) {
             Some(cache) => {
-                plugin_cache::install(cache, self.providers_dir, &acquired, fetcher, check).await?
+                plugin_cache::install(cache, self.providers_dir, &acquired, downloader, check)
+                    .await?
             }
             None => None,
         };
@@ -143,7 +144,7 @@ impl ProviderInstaller<'_> {
             h1
         };
 
-        let published = fetcher.lockable_hashes(published);
+        let published = downloader.lockable_hashes(published);
         Ok(InstalledProvider {
             verdict: package.verdict().clone(),
             size: Some(package.size()),

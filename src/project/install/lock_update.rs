@@ -45,7 +45,7 @@ impl LockUpdate {
     }
 
     /// The locked versions that a resolution has to keep.
-    pub(super) fn pins(self, lock_mode: LockMode) -> VersionOverrides {
+    pub(super) fn overrides(self, lock_mode: LockMode) -> VersionOverrides {
         match (lock_mode, self) {
             (LockMode::Upgrade, _) => VersionOverrides::none(),
             (_, Self::LikeInit) => VersionOverrides::default(),
@@ -80,7 +80,7 @@ pub(super) struct OtherPlatforms<'a> {
 impl<'a> OtherPlatforms<'a> {
     pub(super) async fn find(
         installs: &[&'a PendingInstall<'a>],
-        fetcher: &ProviderDownloader<'_>,
+        downloader: &ProviderDownloader<'_>,
         request: &InstallRequest<'_>,
     ) -> Self {
         let options = LockOptions {
@@ -108,7 +108,7 @@ impl<'a> OtherPlatforms<'a> {
             }
         }
 
-        let locked_platforms = LockedPlatforms::new(fetcher, &options);
+        let locked_platforms = LockedPlatforms::new(downloader, &options);
         let packages =
             needed_packages(changed, Some(&request.platform), &options, &locked_platforms).await;
         Self { packages, options }
@@ -118,13 +118,13 @@ impl<'a> OtherPlatforms<'a> {
     pub(super) async fn hash(
         mut self,
         installs: &[&PendingInstall<'_>],
-        fetcher: &ProviderDownloader<'_>,
+        downloader: &ProviderDownloader<'_>,
     ) {
         let mut waiting = installs.to_vec();
         waiting.retain(|install| install.state.has_pending_packages());
 
         self.packages.retain(|_, states| !states.iter().all(|state| state.has_failed()));
-        hash_packages(self.packages, fetcher, &self.options).await;
+        hash_packages(self.packages, downloader, &self.options).await;
 
         for install in waiting {
             install.finish_if_complete().await;

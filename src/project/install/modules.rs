@@ -8,7 +8,8 @@ use provender_configuration::{ModuleWalk, RootModule};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{
-    InstalledModules, ModuleInstaller, ModulesTarget, ScratchDir, find_lock_gap, install_modules,
+    InstalledModules, ModuleInstaller, ModulesTarget, ScratchDir, find_unlocked_reason,
+    install_modules,
 };
 use provender_packages::provider::{LockMode, ProviderDownloader};
 use provender_packages::report::SilentReporter;
@@ -63,7 +64,7 @@ impl RootAwaitingModules<'_> {
 
         self.result.lock_update == LockUpdate::LikeLock
             && (lock_mode == LockMode::Upgrade
-                || walk.advance().iter().any(|call| find_lock_gap(lock, call).is_some()))
+                || walk.advance().iter().any(|call| find_unlocked_reason(lock, call).is_some()))
     }
 
     /// Takes the new module lock from `resolved`. Fails if one of its packages has failed.
@@ -84,7 +85,7 @@ impl RootAwaitingModules<'_> {
 
 impl<'a> BatchInstaller<'a> {
     pub(super) fn new(
-        fetcher: &'a ProviderDownloader<'_>,
+        downloader: &'a ProviderDownloader<'_>,
         request: &'a InstallRequest<'_>,
     ) -> Self {
         let mut installers = BTreeMap::new();
@@ -93,8 +94,8 @@ impl<'a> BatchInstaller<'a> {
                 ModuleInstaller::new(
                     root.module_resolver,
                     request.jobs,
-                    fetcher.cache,
-                    fetcher.reporter,
+                    downloader.cache,
+                    downloader.reporter,
                     &request.temp_dir,
                     request.changed_files,
                 )
@@ -105,7 +106,7 @@ impl<'a> BatchInstaller<'a> {
             verb: request.write_mode.verb("install"),
             scope: DependencyScope::Modules,
             files: ModuleFiles::ChangedPackages,
-            cache: fetcher.cache,
+            cache: downloader.cache,
             reporter: &SilentReporter,
             jobs: request.jobs,
             temp_dir: &request.temp_dir,
@@ -158,7 +159,7 @@ impl<'a> BatchInstaller<'a> {
         roots: &mut [Result<RootAwaitingModules<'_>, Diagnostic>],
     ) {
         let lock_mode = self.request.lock_mode;
-        let pins = LockUpdate::LikeLock.pins(lock_mode);
+        let overrides = LockUpdate::LikeLock.overrides(lock_mode);
 
         let mut changed = Vec::new();
         let mut pinned = Vec::new();
@@ -166,7 +167,7 @@ impl<'a> BatchInstaller<'a> {
             if let Ok(root) = slot
                 && root.needs_resolution(lock_mode)
             {
-                pinned.push((root.context, &pins));
+                pinned.push((root.context, &overrides));
                 changed.push(slot);
             }
         }

@@ -33,17 +33,17 @@ pub(crate) type InstallResolution<'a> = BTreeMap<PackageId, Vec<&'a PendingInsta
 pub(crate) async fn install_packages<'a>(
     roots: &[&'a PendingInstall<'a>],
     resolution: InstallResolution<'a>,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     jobs: usize,
 ) {
-    fetcher.reporter.on_plan(resolution.values().map(Vec::len).sum());
+    downloader.reporter.on_plan(resolution.values().map(Vec::len).sum());
 
     let with_packages = roots.iter().filter(|root| root.state.has_pending_packages());
     let with_packages = with_packages.filter(|root| root.writes_data_dir());
     let data_dirs =
         with_packages.map(|root| root.state.root.module.data_dir.unchecked().to_owned());
     let run = InstallRun {
-        fetcher,
+        downloader,
         check_permits: Semaphore::new(jobs),
         temp_cache: OnceCell::new(),
         temp_cache_dirs: data_dirs.collect(),
@@ -85,7 +85,7 @@ impl FailuresBySource {
 
 /// The state that all package tasks share.
 struct InstallRun<'a> {
-    fetcher: &'a ProviderDownloader<'a>,
+    downloader: &'a ProviderDownloader<'a>,
     /// Limits how many installed packages are checked at once.
     check_permits: Semaphore,
     /// A cache for this run only.
@@ -123,7 +123,7 @@ impl InstallRun<'_> {
             Some(_) => None,
         };
         let size = match &meta {
-            Some(Ok(meta)) => self.fetcher.estimated_size(meta),
+            Some(Ok(meta)) => self.downloader.estimated_size(meta),
             Some(Err(_)) | None => 0,
         };
         PreparedWork::Work { size, work: MissingPackage { id, missing, meta } }
@@ -137,7 +137,7 @@ impl InstallRun<'_> {
         id: &PackageId,
     ) -> Result<Option<ProviderPlan>, PackageError> {
         let _permit = self.check_permits.acquire().await;
-        let provider = RequiredProvider::new(root, id, self.fetcher);
+        let provider = RequiredProvider::new(root, id, self.downloader);
 
         let result = match ProviderPlan::new(provider.observe().await?) {
             plan @ (ProviderPlan::FromCache | ProviderPlan::Download) => return Ok(Some(plan)),
@@ -151,10 +151,10 @@ impl InstallRun<'_> {
 
     /// Obtains the package and installs it wherever it is missing.
     async fn install(&self, package: MissingPackage<'_>, slot: WorkerSlot) {
-        let fetcher = ProviderDownloader {
+        let downloader = ProviderDownloader {
             cache: self.cache_for(package.missing.len()).await,
-            sizes: self.fetcher.sizes.clone(),
-            ..*self.fetcher
+            sizes: self.downloader.sizes.clone(),
+            ..*self.downloader
         };
 
         let MissingPackage { id, missing, mut meta } = package;
@@ -167,7 +167,7 @@ impl InstallRun<'_> {
                 continue;
             }
 
-            let provider = RequiredProvider::new(root, &id, &fetcher);
+            let provider = RequiredProvider::new(root, &id, &downloader);
             let result = match (meta.take().transpose(), root.request.write_mode) {
                 (Err(failure), _) => Err(failure),
                 (Ok(_), WriteMode::DryRun) => provider.preview(&plan).await,
@@ -179,8 +179,8 @@ impl InstallRun<'_> {
 
     /// The cache for a package that is missing in `root_count` root modules.
     async fn cache_for(&self, root_count: usize) -> Option<&PackageCache> {
-        if self.fetcher.cache.is_some() || root_count < 2 {
-            return self.fetcher.cache;
+        if self.downloader.cache.is_some() || root_count < 2 {
+            return self.downloader.cache;
         }
 
         let dirs = self.temp_cache_dirs.clone();

@@ -36,7 +36,7 @@ pub(crate) struct PendingInstall<'a> {
     pub(crate) state: LockingState<'a>,
     /// The providers to install.
     pub(crate) constraints: ProviderConstraints,
-    pub(super) pins: VersionOverrides,
+    pub(super) overrides: VersionOverrides,
     pub(super) lock_update: LockUpdate,
     pub(super) request: &'a InstallRequest<'a>,
     pub(super) providers_dir: ProvidersDir,
@@ -116,7 +116,7 @@ impl<'a> PendingInstall<'a> {
         Ok(Self {
             state,
             constraints,
-            pins: lock_update.pins(request.lock_mode),
+            overrides: lock_update.overrides(request.lock_mode),
             lock_update,
             request,
             providers_dir,

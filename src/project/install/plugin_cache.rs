@@ -33,7 +33,7 @@ pub(super) async fn find_entry(
     cache: Option<&PluginCache>,
     id: &PackageId,
     locked_hashes: LockedHashes<'_>,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     write_mode: WriteMode,
 ) -> Option<PluginCacheEntry> {
     let cache = cache?.clone();
@@ -48,7 +48,7 @@ pub(super) async fn find_entry(
     };
 
     let id = id.clone();
-    let package_cache = fetcher.cache.cloned();
+    let package_cache = downloader.cache.cloned();
     run_blocking(move || filter.find(&cache, &id, package_cache.as_ref())).await
 }
 
@@ -81,14 +81,14 @@ pub(crate) async fn install(
     cache: &PluginCache,
     providers_dir: &ProvidersDir,
     acquired: &FetchedProviderPackage,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     check: impl FnOnce(&PackageHash) -> Result<(), PackageError>,
 ) -> Result<Option<PackageHash>, PackageError> {
     let stage = {
         let cache = cache.clone();
         let package = Arc::clone(&acquired.package);
         let entry = acquired.entry.clone();
-        let package_cache = fetcher.cache.cloned();
+        let package_cache = downloader.cache.cloned();
         move || cache.stage(&package, entry.as_deref(), package_cache.as_ref())
     };
     let staged = match run_cpu_bound(stage).await {
@@ -104,7 +104,7 @@ pub(crate) async fn install(
     let lock = lock_entry(cache, &id).await;
     let cache = cache.clone();
     let providers_dir = providers_dir.clone();
-    let package_cache = fetcher.cache.cloned();
+    let package_cache = downloader.cache.cloned();
 
     let link = move || {
         let h1 = staged.h1().clone();

@@ -32,21 +32,21 @@ pub(super) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
 pub(super) struct RequiredProvider<'p> {
     install: &'p PendingInstall<'p>,
     id: &'p PackageId,
-    fetcher: ProviderDownloader<'p>,
+    downloader: ProviderDownloader<'p>,
 }
 
 impl<'p> RequiredProvider<'p> {
     pub(super) fn new(
         install: &'p PendingInstall<'p>,
         id: &'p PackageId,
-        fetcher: &ProviderDownloader<'p>,
+        downloader: &ProviderDownloader<'p>,
     ) -> Self {
-        Self { install, id, fetcher: install.state.root.fetcher(fetcher) }
+        Self { install, id, downloader: install.state.root.downloader(downloader) }
     }
 
     /// Looks for the package on this machine. Changes nothing in the root module.
     pub(super) async fn observe(&self) -> Result<LocalAvailability, PackageError> {
-        let Self { install, id, fetcher } = self;
+        let Self { install, id, downloader } = self;
         let root = install.state.root;
         let locked = self.locked_hashes();
 
@@ -66,7 +66,7 @@ impl<'p> RequiredProvider<'p> {
 
         let write_mode = install.request.write_mode;
         found.plugin_cache_entry =
-            plugin_cache::find_entry(root.plugin_cache, id, locked, fetcher, write_mode).await;
+            plugin_cache::find_entry(root.plugin_cache, id, locked, downloader, write_mode).await;
         if found.plugin_cache_entry.is_none() {
             let cached =
                 self.cached_fetcher().cached_digests(id, locked, NeededContent::Files).await?;
@@ -82,7 +82,7 @@ impl<'p> RequiredProvider<'p> {
 
         let providers_dir = self.install.providers_dir.clone();
         let id = self.id.clone();
-        let cache = self.fetcher.cache.cloned();
+        let cache = self.downloader.cache.cloned();
         let hash = run_blocking(move || providers_dir.hash(&id, cache.as_ref())).await;
 
         // An unreadable or broken directory is installed again, as if it were missing.
@@ -105,7 +105,10 @@ impl<'p> RequiredProvider<'p> {
             }
             ProviderPlan::Download => {
                 let meta = state.root.source.package_meta(self.id).await?;
-                self.unchanged_result(Action::WouldFetch, self.fetcher.announced_size(&meta).await)
+                self.unchanged_result(
+                    Action::WouldFetch,
+                    self.downloader.announced_size(&meta).await,
+                )
             }
         })
     }
@@ -172,7 +175,10 @@ impl<'p> RequiredProvider<'p> {
     }
 
     fn cached_fetcher(&self) -> CachedProviderFetcher<'_> {
-        CachedProviderFetcher { source: self.install.state.root.source, fetcher: &self.fetcher }
+        CachedProviderFetcher {
+            source: self.install.state.root.source,
+            downloader: &self.downloader,
+        }
     }
 
     fn cacher(&self) -> ProviderCacher<'_> {
@@ -224,7 +230,7 @@ impl<'p> RequiredProvider<'p> {
         let new = hashes_after_install(state.tool(), &[], h1.clone(), &published, &own);
         let hashes = hashes_after_install(state.tool(), locked, h1.clone(), &published, &own);
         own.push(h1);
-        if !unattributed_hashes(locked, &own, new, self.fetcher.cache).await.is_empty() {
+        if !unattributed_hashes(locked, &own, new, self.downloader.cache).await.is_empty() {
             state.record_unattributed(id);
         }
 
@@ -241,7 +247,7 @@ impl<'p> RequiredProvider<'p> {
         }
 
         let lock = LockSuggestion::default().platform(&self.id.platform);
-        self.fetcher.reporter.suggest(&hint!(
+        self.downloader.reporter.suggest(&hint!(
             "note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; run ",
             lock,
             " to make both faster"

@@ -77,7 +77,7 @@ pub(crate) fn ensure_separate_data_dirs<'r>(
 ///
 /// Fails if a root module cannot be read or resolved as a whole, but only in its own result.
 pub async fn install_roots(
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     request: &InstallRequest<'_>,
 ) -> Vec<Result<Summary, Diagnostic>> {
     let writes = request.write_mode == WriteMode::Write;
@@ -86,31 +86,31 @@ pub async fn install_roots(
         run_blocking(move || remove_stale_temps(&dirs)).await;
     }
 
-    let installs = prepare_roots(fetcher, request).await;
+    let installs = prepare_roots(downloader, request).await;
     if request.lock_mode == LockMode::Locked {
         let mut kept = KeptProviders::default();
         for PendingInstall { state, .. } in installs.iter().flatten() {
             kept.add(state.root, &LockDiff::new(&state.resolved, request.unused_entries));
         }
-        kept.note(fetcher.reporter);
+        kept.note(downloader.reporter);
     }
 
     let installs = select_versions(installs, request).await;
 
     let readable: Vec<_> = installs.iter().filter_map(|install| install.as_ref().ok()).collect();
     let resolution = needed_packages(&readable, request);
-    let other_platforms = Box::pin(OtherPlatforms::find(&readable, fetcher, request)).await;
+    let other_platforms = Box::pin(OtherPlatforms::find(&readable, downloader, request)).await;
     for install in &readable {
         // A root module without requirements may still have to update its lock file.
         install.finish_if_complete().await;
     }
 
-    install_packages(&readable, resolution.clone(), fetcher, request.jobs).await;
-    Box::pin(other_platforms.hash(&readable, fetcher)).await;
+    install_packages(&readable, resolution.clone(), downloader, request.jobs).await;
+    Box::pin(other_platforms.hash(&readable, downloader)).await;
 
     for (id, installs) in resolution {
         for install in installs {
-            install.replace_forbidden_links(&id, fetcher.cache).await;
+            install.replace_forbidden_links(&id, downloader.cache).await;
         }
     }
 
@@ -119,7 +119,7 @@ pub async fn install_roots(
             && !root.module.is_cache_only()
             && !install.as_ref().is_ok_and(PendingInstall::is_complete)
         {
-            break_unlocked_links(&root.module, fetcher.cache).await;
+            break_unlocked_links(&root.module, downloader.cache).await;
         }
     }
 
@@ -147,11 +147,11 @@ async fn break_unlocked_links(root: &RootModule, cache: Option<&PackageCache>) {
 
 /// Reads all root modules, and installs their modules.
 async fn prepare_roots<'a>(
-    fetcher: &'a ProviderDownloader<'_>,
+    downloader: &'a ProviderDownloader<'_>,
     request: &'a InstallRequest<'_>,
 ) -> Vec<Result<PendingInstall<'a>, Diagnostic>> {
-    let reporter = fetcher.reporter;
-    let installer = BatchInstaller::new(fetcher, request);
+    let reporter = downloader.reporter;
+    let installer = BatchInstaller::new(downloader, request);
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
 
     let prepare = async |batch: Batch<'a, ConfiguredRoot<'a>>| {
@@ -181,7 +181,7 @@ async fn select_versions<'a>(
 ) -> Vec<Result<PendingInstall<'a>, Diagnostic>> {
     let readable = installs.iter().flatten().map(|install| ProviderSelection {
         root: install.state.root,
-        pins: &install.pins,
+        overrides: &install.overrides,
         resolved: &install.state.resolved,
         constraints: install.constraints.clone(),
     });

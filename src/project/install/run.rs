@@ -153,7 +153,7 @@ async fn run(
     let found = SelectedRoots::find(context, mode, FetchRules::INSTALL).await?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
-    let fetcher = found.fetcher(&*reporter, cache.as_ref());
+    let downloader = found.downloader(&*reporter, cache.as_ref());
 
     let roots = found.with_sources(context).await;
     let request = InstallRequest {
@@ -164,7 +164,7 @@ async fn run(
     ensure_separate_data_dirs(request.roots.iter().map(|root| &root.module))?;
 
     let markers = (writes && !is_locked).then(|| found.mark_assumed_roots(context));
-    let mut results = Box::pin(install_roots(&fetcher, &request)).await;
+    let mut results = Box::pin(install_roots(&downloader, &request)).await;
 
     let modules = || request.roots.iter().map(|root| &root.module);
     for (unit, copy) in update_copies(context, modules(), write_mode).await {

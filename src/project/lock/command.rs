@@ -147,11 +147,11 @@ pub async fn lock(
 
     let reporter = context.reporter();
     let cache = context.writable_cache();
-    let fetcher = found.fetcher(&*reporter, cache.as_ref());
+    let downloader = found.downloader(&*reporter, cache.as_ref());
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
-    let mut roots = Box::pin(lock_roots(&fetcher, &request)).await;
+    let mut roots = Box::pin(lock_roots(&downloader, &request)).await;
     if writes {
         update_copies(context, request.roots.iter().map(|root| &root.module), WriteMode::Write)
             .await;

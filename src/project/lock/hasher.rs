@@ -61,10 +61,10 @@ impl<'a> PackageHasher<'a> {
     /// Creates a hasher whose downloads go to the cache, or else to `temp_dir`.
     pub fn new(
         source: &'a dyn PackageSource,
-        fetcher: &'a ProviderDownloader<'a>,
+        downloader: &'a ProviderDownloader<'a>,
         temp_dir: &'a Path,
     ) -> Self {
-        let cached_fetcher = CachedProviderFetcher { source, fetcher };
+        let cached_fetcher = CachedProviderFetcher { source, downloader };
         Self { cached_fetcher, temp_dir, needed: NeededContent::Hashes }
     }
 
@@ -162,7 +162,7 @@ impl<'a> PackageHasher<'a> {
         tracing::info!("hashing {} to find out whether it is locked", meta.id);
 
         let package = self.hash_ignoring_age(meta, slot).await;
-        self.cached_fetcher.fetcher.reporter.on_download_end(&meta.id);
+        self.cached_fetcher.downloader.reporter.on_download_end(&meta.id);
         Ok(package?.hashes().cloned().collect())
     }
 
@@ -183,15 +183,15 @@ impl<'a> PackageHasher<'a> {
         tool: Tool,
         meta: &PackageMeta,
     ) -> Result<Option<HashedPackage>, PackageError> {
-        let fetcher = self.cached_fetcher.fetcher;
+        let downloader = self.cached_fetcher.downloader;
         let (Tool::Tofu, GpgEnforcement::Lenient, Some(h1), PackageExpectation::Registry(registry)) =
-            (tool, fetcher.enforcement, meta.lockable_h1(), meta.expectation())
+            (tool, downloader.enforcement, meta.lockable_h1(), meta.expectation())
         else {
             return Ok(None);
         };
 
         let verdict = registry.verdict()?;
-        fetcher.enforce_verdict(&meta.id, &verdict)?;
+        downloader.enforce_verdict(&meta.id, &verdict)?;
         tracing::info!(
             "{} is not downloaded, because its registry is trusted for its hashes",
             meta.id
@@ -202,7 +202,7 @@ impl<'a> PackageHasher<'a> {
             size: meta.size,
             h1: h1.clone(),
             archive: vec![PackageHash::zh(registry.announced)],
-            published: fetcher.lockable_hashes(meta.published_hashes()),
+            published: downloader.lockable_hashes(meta.published_hashes()),
         }))
     }
 
@@ -210,8 +210,8 @@ impl<'a> PackageHasher<'a> {
         &self,
         acquired: FetchedProviderPackage,
     ) -> Result<HashedPackage, PackageError> {
-        let fetcher = self.cached_fetcher.fetcher;
-        let reporter = fetcher.reporter;
+        let downloader = self.cached_fetcher.downloader;
+        let reporter = downloader.reporter;
         reporter.on_stage(acquired.package.id(), PackageStage::Verifying);
 
         let published = acquired.published.clone();
@@ -224,7 +224,7 @@ impl<'a> PackageHasher<'a> {
             size: Some(package.size()),
             h1: contents.h1_directory,
             archive: package.hashes(),
-            published: fetcher.lockable_hashes(published),
+            published: downloader.lockable_hashes(published),
         })
     }
 }

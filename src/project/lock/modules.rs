@@ -68,7 +68,7 @@ pub(crate) async fn apply_module_changes(
 
 /// Names the calls that stay in `lock` because their sources cannot be computed.
 fn note_unknown_sources(resolved: &ResolvedRoot, lock: &ModuleLock, reporter: &dyn Reporter) {
-    for key in resolved.required().unread.calls.iter().map(String::as_str) {
+    for key in resolved.required().unresolved.calls.iter().map(String::as_str) {
         if lock.calls.contains_key(key) && !resolved.calls().contains_key(key) {
             let text =
                 format!("the locks of module `{key}` and of the modules that it calls are kept");

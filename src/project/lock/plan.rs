@@ -115,7 +115,7 @@ impl<'r> LockPlan<'r> {
 
         // `init` writes no file if nothing is required. After a failure, an empty one would be wrong.
         let required = state.resolved.required();
-        let needs_nothing = required.unread.is_empty() && required.requirements.is_empty();
+        let needs_nothing = required.unresolved.is_empty() && required.requirements.is_empty();
         let may_be_absent = write_mode == WriteMode::DryRun || !needs_nothing;
         let file = &state.root.module.lock_files.providers;
         if new.providers.is_empty() && may_be_absent && !file.own.unchecked().exists() {
@@ -250,10 +250,10 @@ fn kept_constraints(resolved: &ResolvedRoot, keep: &ToleratedFailures) -> Provid
             && resolved.provider_version(addr) == Some(&lock.version)
         {
             kept.insert(addr.clone(), lock.constraints.clone());
-        } else if !required.unread.is_empty()
-            && let Some(unread) = keep.constraints.get(addr)
+        } else if !required.unresolved.is_empty()
+            && let Some(unresolved) = keep.constraints.get(addr)
         {
-            kept.entry(addr.clone()).or_insert_with(|| selected.clone()).add(unread);
+            kept.entry(addr.clone()).or_insert_with(|| selected.clone()).add(unresolved);
         }
     }
 

@@ -23,16 +23,16 @@ use crate::roots::{ConfiguredRoot, SourceId};
 /// Looks up the platforms of lock entries. One instance serves a run, and downloads each package at
 /// most once.
 pub(crate) struct LockedPlatforms<'a> {
-    fetcher: &'a ProviderDownloader<'a>,
+    downloader: &'a ProviderDownloader<'a>,
     options: &'a LockOptions,
     downloads: Arc<Semaphore>,
     releases: SingleFlightCache<(SourceId, ProviderAddr, Version), Mutex<HashOwners>>,
 }
 
 impl<'a> LockedPlatforms<'a> {
-    pub(crate) fn new(fetcher: &'a ProviderDownloader<'a>, options: &'a LockOptions) -> Self {
+    pub(crate) fn new(downloader: &'a ProviderDownloader<'a>, options: &'a LockOptions) -> Self {
         Self {
-            fetcher,
+            downloader,
             options,
             downloads: Arc::new(Semaphore::new(options.jobs)),
             releases: SingleFlightCache::with_max_entries(usize::MAX),
@@ -61,8 +61,8 @@ impl<'a> LockedPlatforms<'a> {
             owners.add_package(&platform, hashes);
         }
 
-        let fetcher = root.fetcher(self.fetcher);
-        let hasher = PackageHasher::new(root.source, &fetcher, &self.options.temp_dir);
+        let downloader = root.downloader(self.downloader);
+        let hasher = PackageHasher::new(root.source, &downloader, &self.options.temp_dir);
         let hash = async |meta: &PackageMeta| self.hash(hasher, meta).await;
         let is_done = |owners: &HashOwners| {
             all_platforms(owners, &locked).is_some() || owners.source_failure().is_some()
@@ -82,7 +82,7 @@ impl<'a> LockedPlatforms<'a> {
         addr: &ProviderAddr,
         lock: &ProviderLock,
     ) -> BTreeMap<Platform, Vec<PackageHash>> {
-        let Some(cache) = self.fetcher.cache.cloned() else {
+        let Some(cache) = self.downloader.cache.cloned() else {
             return BTreeMap::new();
         };
 

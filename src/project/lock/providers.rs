@@ -50,7 +50,7 @@ pub(crate) type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a Loc
 /// checkout.
 pub(crate) async fn hash_providers<'a>(
     plans: &[&'a LockPlan<'a>],
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     options: &LockOptions,
     locked_platforms: &LockedPlatforms<'_>,
 ) {
@@ -62,18 +62,18 @@ pub(crate) async fn hash_providers<'a>(
     }
 
     let packages = needed_packages(selected, None, options, locked_platforms).await;
-    fetcher.reporter.on_plan(packages.values().map(Vec::len).sum());
-    hash_packages(packages, fetcher, options).await;
+    downloader.reporter.on_plan(packages.values().map(Vec::len).sum());
+    hash_packages(packages, downloader, options).await;
 }
 
 /// Records the hashes of `packages`, or their failures, in the root modules that need them.
 pub(crate) async fn hash_packages(
     packages: NeededPackages<'_>,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     options: &LockOptions,
 ) {
     let run = LockRun {
-        fetcher,
+        downloader,
         temp_dir: &options.temp_dir,
         write_mode: options.write_mode,
         is_check: options.is_check,
@@ -142,7 +142,7 @@ async fn kept_platforms(
 
 /// The state that all package tasks share.
 struct LockRun<'a, 'r> {
-    fetcher: &'r ProviderDownloader<'r>,
+    downloader: &'r ProviderDownloader<'r>,
     temp_dir: &'r Path,
     write_mode: WriteMode,
     is_check: bool,
@@ -185,12 +185,12 @@ impl<'a> LockRun<'a, '_> {
         let locked = states.iter().flat_map(|state| state.existing_hashes(&id));
         let locked: Vec<PackageHash> = locked.cloned().collect();
         let first = states[0];
-        let fetcher = first.root.fetcher(self.fetcher);
-        let hasher = PackageHasher::new(first.root.source, &fetcher, self.temp_dir);
+        let downloader = first.root.downloader(self.downloader);
+        let hasher = PackageHasher::new(first.root.source, &downloader, self.temp_dir);
 
         let hashed = match hasher.lookup(first.tool(), &id, &locked).await {
             Ok(HashLookup::Unknown(meta)) => {
-                let size = self.fetcher.estimated_size(&meta);
+                let size = self.downloader.estimated_size(&meta);
                 return PreparedWork::Work { size, work: UnhashedPackage { id, states, meta } };
             }
             Ok(HashLookup::Known(hashed)) => Ok(hashed),
@@ -204,10 +204,10 @@ impl<'a> LockRun<'a, '_> {
     async fn hash(&self, package: UnhashedPackage<'a>, slot: WorkerSlot) {
         let UnhashedPackage { id, states, meta } = package;
         let root = states[0].root;
-        let fetcher = root.fetcher(self.fetcher);
+        let downloader = root.downloader(self.downloader);
 
         let hashed =
-            PackageHasher::new(root.source, &fetcher, self.temp_dir).hash(meta, &slot).await;
+            PackageHasher::new(root.source, &downloader, self.temp_dir).hash(meta, &slot).await;
         if let Ok(hashed) = &hashed {
             let hashes = hashed.hashes().cloned().collect();
             self.release(states[0], &id).owners.add_package(&id.platform, hashes);
@@ -314,7 +314,7 @@ impl<'a> LockRun<'a, '_> {
         let is_new = states.iter().any(|state| state.existing_hashes(id).is_empty());
 
         if self.write_mode == WriteMode::Write && !has_all && is_new {
-            self.fetcher.reporter.note(
+            self.downloader.reporter.note(
                 "note: if a provider comes from a mirror, only the requested platforms are locked; if a registry has it, `provender lock --no-mirror` adds the others",
             );
         }
@@ -359,7 +359,7 @@ impl<'a> LockRun<'a, '_> {
         let new = hashes_after_install(state.tool(), &[], h1.clone(), published, archive);
 
         let unattributed =
-            unattributed_hashes(state.existing_hashes(id), &own, new, self.fetcher.cache).await;
+            unattributed_hashes(state.existing_hashes(id), &own, new, self.downloader.cache).await;
         if !unattributed.is_empty() {
             self.release(state, id).unattributed.push((state, id.clone(), unattributed));
         }
@@ -376,8 +376,8 @@ impl<'a> LockRun<'a, '_> {
         let HashedRelease { mut owners, unattributed, .. } = release;
 
         for (state, id, locked) in unattributed {
-            let fetcher = state.root.fetcher(self.fetcher);
-            let hasher = PackageHasher::new(state.root.source, &fetcher, self.temp_dir);
+            let downloader = state.root.downloader(self.downloader);
+            let hasher = PackageHasher::new(state.root.source, &downloader, self.temp_dir);
             let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, slot).await;
             let is_done = |owners: &HashOwners| {
                 owners.unowned(&locked).is_empty() || owners.source_failure().is_some()
@@ -395,8 +395,8 @@ impl<'a> LockRun<'a, '_> {
         let HashedRelease { owners, unmatched, .. } = release;
 
         for (state, id, hashed) in unmatched.drain(..) {
-            let fetcher = state.root.fetcher(self.fetcher);
-            let hasher = PackageHasher::new(state.root.source, &fetcher, self.temp_dir);
+            let downloader = state.root.downloader(self.downloader);
+            let hasher = PackageHasher::new(state.root.source, &downloader, self.temp_dir);
             let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, slot).await;
 
             let hashes: Vec<_> = hashed.hashes().cloned().collect();

@@ -62,7 +62,7 @@ impl LockRequest<'_> {
         !self.only_providers.is_empty() || !self.only_modules.is_empty()
     }
 
-    pub(super) fn pins(&self) -> VersionOverrides {
+    pub(super) fn overrides(&self) -> VersionOverrides {
         let kept = VersionOverrides {
             rejected_versions: self.rejected_versions,
             ..VersionOverrides::default()

@@ -28,21 +28,21 @@ use crate::roots::{
 
 /// Locks the modules that the root modules call, and the providers that they require.
 pub(super) async fn lock_roots(
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
 ) -> RunSummary {
     remove_stale_temps(request.options.temp_dir.clone()).await;
 
     let mut plans = Vec::new();
     let mut needed = Vec::new();
-    for (root, resolved) in request.roots.iter().zip(resolve(fetcher, request).await) {
+    for (root, resolved) in request.roots.iter().zip(resolve(downloader, request).await) {
         needed.extend(resolved.iter().map(|resolved| NeededLockFiles::new(root, resolved)));
-        plans.push(resolved.map(|resolved| plan(root, resolved, request, fetcher.reporter)));
+        plans.push(resolved.map(|resolved| plan(root, resolved, request, downloader.reporter)));
     }
 
     let readable: Vec<_> = plans.iter().flatten().collect();
-    let locked_platforms = LockedPlatforms::new(fetcher, &request.options);
-    hash_providers(&readable, fetcher, &request.options, &locked_platforms).await;
+    let locked_platforms = LockedPlatforms::new(downloader, &request.options);
+    hash_providers(&readable, downloader, &request.options, &locked_platforms).await;
 
     apply_plans(&readable, request.options.write_mode).await;
     if request.options.is_check {
@@ -84,21 +84,21 @@ fn fail_on_differences(plans: &[&LockPlan<'_>]) {
 
 /// Resolves the root modules, but selects only the providers that `request` locks.
 async fn resolve(
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let options = ResolveOptions {
         verb: request.options.write_mode.verb("lock"),
         scope: request.scope,
         files: ModuleFiles::Packages,
-        cache: fetcher.cache,
-        reporter: fetcher.reporter,
+        cache: downloader.cache,
+        reporter: downloader.reporter,
         jobs: request.options.jobs,
         temp_dir: &request.options.temp_dir,
     };
     let resolver = Resolver::new(&request.roots, options);
-    let pins = request.pins();
-    let pinned: Vec<_> = request.roots.iter().map(|root| (root, &pins)).collect();
+    let overrides = request.overrides();
+    let pinned: Vec<_> = request.roots.iter().map(|root| (root, &overrides)).collect();
 
     let mut results = resolver.resolve_modules(&pinned).await;
     reject_unknown_names(&mut results, request);
@@ -197,7 +197,8 @@ pub(crate) fn unlocked_provider_errors(
 /// reject the version that would be selected, and `init` would then fail.
 fn check_unit_is_locked(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> Option<Diagnostic> {
     let required = resolved.required();
-    let is_partly_read = required.unread.has_modules() || !required.unread.unit_parts.is_empty();
+    let is_partly_read =
+        required.unresolved.has_modules() || !required.unresolved.unit_parts.is_empty();
     if !root.module.is_unit()
         || !is_partly_read
         || resolved.scope() == DependencyScope::Modules
@@ -215,7 +216,7 @@ fn check_unit_is_locked(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> O
         return None;
     }
 
-    Some(unlocked_unit_error(&required.unread.unit_parts, unlocked))
+    Some(unlocked_unit_error(&required.unresolved.unit_parts, unlocked))
 }
 
 fn calls(resolved: &ResolvedRoot, name: &ModuleSelector) -> bool {

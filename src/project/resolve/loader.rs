@@ -29,7 +29,7 @@ pub trait ModuleLoader {
     fn scratch(&self) -> &ScratchDir;
 
     /// Returns a result for each of `calls`, which all need the same package.
-    fn supply(
+    fn load(
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> LocalBoxFuture<'_, Vec<(ModuleJob, LoadedPackage)>>;
@@ -68,7 +68,7 @@ impl ModuleLoader for CachedModuleLoader<'_> {
         &self.scratch
     }
 
-    fn supply(
+    fn load(
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> LocalBoxFuture<'_, Vec<(ModuleJob, LoadedPackage)>> {

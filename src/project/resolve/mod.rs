@@ -42,7 +42,9 @@ pub(crate) use parsed_root::{ParsePurpose, ParsedRoot};
 pub(crate) use providers::{
     ProviderSelection, downgrade_error, lock_again, select_providers, source_version_error,
 };
-pub use required_packages::{NamedRoot, RequiredPackages, RequiredProviderVersions, find_needs};
+pub use required_packages::{
+    NamedRoot, RequiredPackages, RequiredProviderVersions, find_required_packages,
+};
 pub use resolved::{CallPackage, ResolvedCall};
 pub(crate) use resolved::{LoadedLocks, ProviderConstraints, ResolvedRoot, SelectedProviders};
 pub(crate) use resolver::{Resolver, resolve_for_display};

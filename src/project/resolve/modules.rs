@@ -34,7 +34,7 @@ use crate::roots::{ConfigRequirements, DependencyScope};
 /// How module calls are followed.
 #[derive(Clone, Copy)]
 pub struct ModuleReadOptions<'r> {
-    pub supplier: &'r dyn ModuleLoader,
+    pub loader: &'r dyn ModuleLoader,
     pub files: ModuleFiles,
     /// The verb in "cannot VERB module `KEY`".
     pub verb: &'static str,
@@ -45,7 +45,7 @@ pub struct ModuleReadOptions<'r> {
 /// The module tree of one root module while it is being read.
 pub(super) struct ModuleTree<'t> {
     root: &'t RootModule,
-    pins: &'t VersionOverrides,
+    overrides: &'t VersionOverrides,
     locks: LoadedLocks,
     reading: ModuleReadOptions<'t>,
     modules_dir: ModulesDir,
@@ -99,13 +99,13 @@ fn group_trees<'v, 't>(
 
 impl<'r> ModuleReadOptions<'r> {
     pub(super) fn visit<V>(self, visitor: &'r mut V) -> ModuleVisit<'r, V> {
-        let supplier = self.supplier;
-        ModuleVisit { visitor, resolver: supplier.resolver(), offline: supplier.offline_versions() }
+        let loader = self.loader;
+        ModuleVisit { visitor, resolver: loader.resolver(), offline: loader.offline_versions() }
     }
 
     /// Whether a mirror leaves out a module because of `direct`. A denied one fails as usual.
     pub(super) fn is_direct(self, source: &ModuleSource, version: Option<&ModuleVersion>) -> bool {
-        let rules = &self.supplier.resolver().policy.rules;
+        let rules = &self.loader.resolver().policy.rules;
         rules.direct.has_call(source) && rules.check_call(source, version).is_ok()
     }
 
@@ -116,8 +116,8 @@ impl<'r> ModuleReadOptions<'r> {
         old_entry: impl Fn(&ModuleJob) -> Option<&'l LockedModule>,
     ) -> Vec<(ModuleJob, ModuleResult)> {
         let mut results = Vec::new();
-        for (job, supplied) in self.supplier.supply(calls).await {
-            let result = match supplied {
+        for (job, loaded) in self.loader.load(calls).await {
+            let result = match loaded {
                 Ok(Some(package)) => hash_module(&job, package, old_entry(&job)).await.map(Some),
                 Ok(None) => Ok(None),
                 Err(error) => Err(error),
@@ -134,7 +134,7 @@ impl<'t> ModuleTree<'t> {
     pub(super) fn new(
         root: &'t RootModule,
         ParsedRoot { walk, locks }: ParsedRoot,
-        pins: &'t VersionOverrides,
+        overrides: &'t VersionOverrides,
         packages: &ParsedPackages,
         reading: ModuleReadOptions<'t>,
     ) -> Self {
@@ -151,7 +151,17 @@ impl<'t> ModuleTree<'t> {
         }
 
         let calls = BTreeMap::new();
-        Self { root, pins, locks, reading, modules_dir, manifest, walk, calls, skips_direct: false }
+        Self {
+            root,
+            overrides,
+            locks,
+            reading,
+            modules_dir,
+            manifest,
+            walk,
+            calls,
+            skips_direct: false,
+        }
     }
 
     /// Leaves the modules in `direct` unread, since they may not be reachable from here.
@@ -163,7 +173,7 @@ impl<'t> ModuleTree<'t> {
     ///
     /// Fails if a module is invalid.
     fn finish(mut self, scope: DependencyScope) -> Result<ResolvedRoot, Diagnostic> {
-        self.reading.supplier.scratch().redact_paths(&mut self.walk);
+        self.reading.loader.scratch().redact_paths(&mut self.walk);
 
         let mut required = ConfigRequirements::from_walk(self.walk, self.root, WarningMode::Show)?;
         if scope != DependencyScope::Modules {
@@ -184,14 +194,14 @@ impl<'t> ModuleTree<'t> {
             return None;
         }
 
-        if let Some(pinned) = self.pins.modules.get(&call.key)
+        if let Some(pinned) = self.overrides.modules.get(&call.key)
             && previous.as_ref() != Some(pinned)
             && call.constraints.as_ref().is_none_or(|constraints| constraints.allows(pinned))
         {
             return Some(ModuleJob { version: Some(pinned.clone()), ..ModuleJob::new(call, None) });
         }
 
-        if self.pins.unpins_call(&call) {
+        if self.overrides.unpins_call(&call) {
             return Some(ModuleJob { previous, ..ModuleJob::new(call, None) });
         }
 
@@ -202,7 +212,7 @@ impl<'t> ModuleTree<'t> {
             return None;
         }
 
-        let rules = &self.reading.supplier.resolver().policy.rules;
+        let rules = &self.reading.loader.resolver().policy.rules;
         let lock = self.locks.modules.as_ref();
         let locked = locked.or_else(|| find_entry_of_source(lock?, &call, &self.walk, rules));
         if locked.is_some() {
@@ -222,7 +232,7 @@ impl<'t> ModuleTree<'t> {
             return Some(ModuleJob { preferred: record.version, ..ModuleJob::new(call, None) });
         }
 
-        self.reading.supplier.resolver().register_call_host(&call);
+        self.reading.loader.resolver().register_call_host(&call);
         let package = self.modules_dir.own_package(&call.key, &record.dir);
         self.walk.resolve_call(&call.key, package, record.dir, record.version.clone());
         let job = ModuleJob { version: record.version, ..ModuleJob::new(call, None) };
@@ -234,7 +244,7 @@ impl<'t> ModuleTree<'t> {
     fn usable_record(&self, call: &UnresolvedCall) -> Option<&ModuleRecord> {
         let record = self.modules_dir.installed_record(&self.manifest, call)?;
 
-        let rules = &self.reading.supplier.resolver().policy.rules;
+        let rules = &self.reading.loader.resolver().policy.rules;
         rules.check_call(&call.source, record.version.as_ref()).ok()?;
 
         self.modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source).then_some(record)
@@ -270,21 +280,21 @@ impl<'t> ModuleTree<'t> {
                 "module `{}` from `{}` was not read, so the locks of what it requires are kept unchecked: {} ({})",
                 call.key,
                 call.source.redacted(),
-                self.reading.supplier.resolver().offline_reason(),
+                self.reading.loader.resolver().offline_reason(),
                 call.location
             );
             return CallPackage::Unread;
         }
 
         let mismatch = error.mismatch().cloned().map(Box::new);
-        let resolver = self.reading.supplier.resolver();
+        let resolver = self.reading.loader.resolver();
         let error =
             resolver.call_error(self.reading.verb, call, self.locks.modules.as_ref(), error);
         CallPackage::Failed { error, mismatch }
     }
 
     fn record(&mut self, mut job: ModuleJob, result: ModuleResult) {
-        let scratch = self.reading.supplier.scratch();
+        let scratch = self.reading.loader.scratch();
         job.call.location.file = scratch.display_path(&job.call.location.file).into();
 
         let package = match result {

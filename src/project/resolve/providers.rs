@@ -28,7 +28,7 @@ use crate::roots::{ConfiguredRoot, SourceId};
 /// A root module whose modules have been read, and whose providers are to be selected.
 pub(crate) struct ProviderSelection<'r> {
     pub(crate) root: &'r ConfiguredRoot<'r>,
-    pub(crate) pins: &'r VersionOverrides,
+    pub(crate) overrides: &'r VersionOverrides,
     pub(crate) resolved: &'r ResolvedRoot,
     /// The providers to select; usually those that `resolved` requires.
     pub(crate) constraints: ProviderConstraints,
@@ -43,10 +43,10 @@ pub(crate) async fn select_providers(
     mut roots: Vec<ProviderSelection<'_>>,
     jobs: usize,
 ) -> Vec<SelectedProviders> {
-    for ProviderSelection { pins, resolved, constraints, .. } in &mut roots {
+    for ProviderSelection { overrides, resolved, constraints, .. } in &mut roots {
         // A provider that only the state needs may be pinned to its locked prerelease. Lift that pin.
         for (addr, constraints) in constraints {
-            if resolved.required.state_only.contains(addr) && pins.unpins_provider(addr) {
+            if resolved.required.state_only.contains(addr) && overrides.unpins_provider(addr) {
                 *constraints = VersionConstraints::default();
             }
         }
@@ -80,9 +80,9 @@ impl ProviderSelection<'_> {
             let previous = self.resolved.locks.provider_version(addr);
 
             // A missing module may have constraints of its own, so locked versions stay then.
-            let may_move = self.pins.unpins_provider(addr) && !required.lacks_constraints();
+            let may_move = self.overrides.unpins_provider(addr) && !required.lacks_constraints();
             let kept = if may_move { None } else { previous };
-            let pinned = self.pins.providers.get(addr).or(kept);
+            let pinned = self.overrides.providers.get(addr).or(kept);
 
             // Unlike a locked version, that of a unit's source still has to pass the release policy.
             let inherited = required
@@ -90,7 +90,7 @@ impl ProviderSelection<'_> {
                 .filter(|version| pinned.map_or(!may_move, |pinned| pinned == *version));
             let pinned = pinned.filter(|_| inherited.is_none());
 
-            let policy = self.pins.rejected_versions;
+            let policy = self.overrides.rejected_versions;
             let (locked, rejected) = match pinned {
                 Some(pinned)
                     if !required.lacks_constraints()

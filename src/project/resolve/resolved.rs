@@ -219,7 +219,7 @@ impl ResolvedRoot {
         if self.scope == DependencyScope::Providers {
             return Vec::new();
         }
-        self.required.unread.unlocked_downloads(self.locks.modules.as_ref())
+        self.required.unresolved.unlocked_downloads(self.locks.modules.as_ref())
     }
 
     /// The errors for the requirements in scope that are not understood, and not locked.
@@ -227,7 +227,7 @@ impl ResolvedRoot {
         if self.scope == DependencyScope::Modules {
             return Vec::new();
         }
-        self.required.unread.unlocked_providers(&self.locks.usable)
+        self.required.unresolved.unlocked_providers(&self.locks.usable)
     }
 
     /// The required providers that are not locked, and on which an unread part may have
@@ -235,8 +235,9 @@ impl ResolvedRoot {
     pub(crate) fn unselectable_providers(&self) -> Vec<(ProviderAddr, Diagnostic)> {
         let required = self.required.requirements.keys();
         let unlocked = required.filter(|addr| self.locks.provider_version(addr).is_none());
-        let with_cause =
-            |addr: &ProviderAddr| Some((addr.clone(), self.required.unread.constraint_on(addr)?));
+        let with_cause = |addr: &ProviderAddr| {
+            Some((addr.clone(), self.required.unresolved.constraint_on(addr)?))
+        };
         unlocked.filter_map(with_cause).collect()
     }
 

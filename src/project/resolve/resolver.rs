@@ -23,7 +23,7 @@ use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirem
 pub(crate) struct Resolver<'r> {
     options: ResolveOptions<'r>,
     /// Root modules with the same sources share a supplier, and so its downloads.
-    suppliers: BTreeMap<SourceId, CachedModuleLoader<'r>>,
+    loaders: BTreeMap<SourceId, CachedModuleLoader<'r>>,
     packages: ParsedPackages,
 }
 
@@ -32,14 +32,14 @@ impl<'r> Resolver<'r> {
     pub(crate) fn new(roots: &[ConfiguredRoot<'r>], options: ResolveOptions<'r>) -> Self {
         let ResolveOptions { cache, temp_dir, jobs, .. } = options;
 
-        let mut suppliers = BTreeMap::new();
+        let mut loaders = BTreeMap::new();
         for root in roots {
-            suppliers.entry(root.source_id).or_insert_with(|| {
+            loaders.entry(root.source_id).or_insert_with(|| {
                 CachedModuleLoader::new(root.module_resolver, cache, temp_dir, jobs)
             });
         }
 
-        Self { options, suppliers, packages: ParsedPackages::default() }
+        Self { options, loaders, packages: ParsedPackages::default() }
     }
 
     /// Resolves each root module with its pins, and returns the results in the same order.
@@ -59,8 +59,8 @@ impl<'r> Resolver<'r> {
         &self,
         roots: &[ConfiguredRoot<'_>],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
-        let pins = VersionOverrides::default();
-        let pinned: Vec<_> = roots.iter().map(|root| (root, &pins)).collect();
+        let overrides = VersionOverrides::default();
+        let pinned: Vec<_> = roots.iter().map(|root| (root, &overrides)).collect();
         self.resolve(&pinned).await
     }
 
@@ -93,10 +93,10 @@ impl<'r> Resolver<'r> {
         constraints: &dyn Fn(usize, &ResolvedRoot) -> ProviderConstraints,
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
         let mut readable = Vec::new();
-        for (index, ((root, pins), result)) in roots.iter().zip(&results).enumerate() {
+        for (index, ((root, overrides), result)) in roots.iter().zip(&results).enumerate() {
             if let Ok(resolved) = result {
                 let constraints = constraints(index, resolved);
-                readable.push(ProviderSelection { root, pins, resolved, constraints });
+                readable.push(ProviderSelection { root, overrides, resolved, constraints });
             }
         }
 
@@ -117,17 +117,17 @@ impl<'r> Resolver<'r> {
                 .collect();
         }
 
-        let trees = batch.map(|((root, pins), read)| {
-            let supplier = &self.suppliers[&root.source_id];
-            let reading = ModuleReadOptions { supplier, files, verb, jobs };
-            Ok(ModuleTree::new(&root.module, read?, pins, &self.packages, reading))
+        let trees = batch.map(|((root, overrides), read)| {
+            let loader = &self.loaders[&root.source_id];
+            let reading = ModuleReadOptions { loader, files, verb, jobs };
+            Ok(ModuleTree::new(&root.module, read?, overrides, &self.packages, reading))
         });
         resolve_trees(trees.collect(), scope, jobs).await
     }
 
     /// The fetcher that holds the module packages which were read for `root`.
     pub(crate) fn module_fetcher(&self, root: &ConfiguredRoot<'_>) -> &CachedModuleFetcher<'r> {
-        &self.suppliers[&root.source_id].fetcher
+        &self.loaders[&root.source_id].fetcher
     }
 }
 

@@ -12,7 +12,7 @@ use crate::roots::ConfigRequirements;
 /// Why the lock entry of a provider stays although nothing that was read requires it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum KeepReason {
-    UnreadConfiguration,
+    UnresolvedConfig,
     /// There are tests that the tools only read with `-test-directory`.
     UnreadTests,
     /// A backend is declared or generated, or a local state is unreadable.
@@ -25,7 +25,7 @@ pub(crate) enum KeepReason {
 impl fmt::Display for KeepReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::UnreadConfiguration => f.write_str("an unread part may need"),
+            Self::UnresolvedConfig => f.write_str("an unread part may need"),
             Self::UnreadTests => f.write_str("tests in another `-test-directory` may need"),
             Self::UnreadState => f.write_str("the state may need"),
             Self::Workspace(name) => write!(f, "the workspace `{}` needs", name.escape_debug()),
@@ -45,8 +45,8 @@ pub(super) enum OtherProviderUsers {
 impl OtherProviderUsers {
     /// Looks for the other users of `locks`. Reads nothing if all entries are required. Blocks.
     pub(super) fn find(root: &RootModule, required: &ConfigRequirements, locks: &Locks) -> Self {
-        if required.unread.may_need_providers() {
-            return Self::Unknown(KeepReason::UnreadConfiguration);
+        if required.unresolved.may_need_providers() {
+            return Self::Unknown(KeepReason::UnresolvedConfig);
         }
         if required.backend.is_some() || required.has_unread_state {
             return Self::Unknown(KeepReason::UnreadState);

@@ -73,7 +73,7 @@ impl<'s> ConfiguredRoot<'s> {
     }
 
     /// A copy of the run's fetcher that applies the rules of this root module's tool.
-    pub(crate) fn fetcher<'f>(&'f self, run: &ProviderDownloader<'f>) -> ProviderDownloader<'f> {
+    pub(crate) fn downloader<'f>(&'f self, run: &ProviderDownloader<'f>) -> ProviderDownloader<'f> {
         ProviderDownloader {
             http: self.http,
             expired_keys: self.expired_keys,

@@ -49,7 +49,7 @@ pub(crate) struct ConfigRequirements {
     /// The host that `localterraform.com` stands for.
     pub(crate) backend_host: Option<Hostname>,
     /// The parts of the configuration that were not read.
-    pub(crate) unread: UnresolvedConfig,
+    pub(crate) unresolved: UnresolvedConfig,
     /// Whether there is a state that was not read, and may need further providers.
     pub(crate) has_unread_state: bool,
     /// Why a local state could not be read.
@@ -70,7 +70,7 @@ impl ConfigRequirements {
         warnings: WarningMode,
     ) -> Result<Self, Diagnostic> {
         let graph = walk.graph();
-        let unread = UnresolvedConfig::new(&walk, &graph);
+        let unresolved = UnresolvedConfig::new(&walk, &graph);
 
         // The backends of units and stacks are not in their configuration files.
         let backend = if root.is_cache_only() {
@@ -93,7 +93,7 @@ impl ConfigRequirements {
             graph,
             backend,
             backend_host: walk.backend_host.clone(),
-            unread,
+            unresolved,
             ..Self::default()
         };
 
@@ -105,17 +105,17 @@ impl ConfigRequirements {
         for failure in walk.failures {
             required.add_failure(failure, root, warnings)?;
         }
-        for part in required.unread.parts.clone() {
-            if !part.is_not_understood() {
+        for part in required.unresolved.parts.clone() {
+            if !part.is_unsupported() {
                 required.add_evaluation_error(part.to_diagnostic(), root, warnings);
             }
         }
-        required.unread.warn_if_not_understood(warnings);
+        required.unresolved.warn_if_unsupported(warnings);
 
-        if root.is_cache_only() && !required.unread.is_empty() {
+        if root.is_cache_only() && !required.unresolved.is_empty() {
             required.reject_unreadable_unit(root)?;
             require_locked_providers(&mut required, root)?;
-        } else if required.unread.relies_on_lock_file() {
+        } else if required.unresolved.relies_on_lock_file() {
             require_locked_providers(&mut required, root)?;
         }
 
@@ -132,17 +132,17 @@ impl ConfigRequirements {
         if let ModuleCallErrorKind::Scan(error) = failure.problem {
             return Err(error.into());
         }
-        let is_not_understood = failure.problem.is_not_understood();
-        if !is_not_understood && !failure.problem.is_evaluation_error() {
+        let is_unsupported = failure.problem.is_unsupported();
+        if !is_unsupported && !failure.problem.is_evaluation_error() {
             return Err(failure.into());
         }
 
         let key = failure.key.clone();
         let error = Diagnostic::from(failure);
-        if !is_not_understood {
+        if !is_unsupported {
             self.add_evaluation_error(error.clone(), root, warnings);
         }
-        self.unread.unknown_sources.push(UnknownSource { key, error, is_not_understood });
+        self.unresolved.unknown_sources.push(UnknownSource { key, error, is_unsupported });
         Ok(())
     }
 
@@ -162,9 +162,9 @@ impl ConfigRequirements {
 
     fn reject_unreadable_unit(&self, root: &RootModule) -> Result<(), Diagnostic> {
         // A source that is known but not available has its own error.
-        let is_unreadable = self.unread.is_everything && self.unread.calls.is_empty();
+        let is_unreadable = self.unresolved.is_everything && self.unresolved.calls.is_empty();
         if is_unreadable && !root.lock_files.any_exists() {
-            return Err(unreadable_unit_error(&self.unread.unit_parts));
+            return Err(unreadable_unit_error(&self.unresolved.unit_parts));
         }
         Ok(())
     }
@@ -199,7 +199,7 @@ impl ConfigRequirements {
 
     /// Whether every module and the state were read; otherwise there may be more requirements.
     pub(crate) fn is_complete(&self) -> bool {
-        !self.unread.may_need_providers() && !self.has_unread_state
+        !self.unresolved.may_need_providers() && !self.has_unread_state
     }
 
     /// Whether a part that was read requires the provider.
@@ -215,7 +215,7 @@ impl ConfigRequirements {
 
     /// Whether a module is missing that may have further constraints.
     pub(crate) fn lacks_constraints(&self) -> bool {
-        !self.unread.calls.is_empty()
+        !self.unresolved.calls.is_empty()
     }
 
     /// The error for commands that need the providers of all modules, as the tools' `providers`
@@ -264,7 +264,7 @@ pub(crate) fn requires_providers(root: &RootModule) -> Result<bool, Diagnostic> 
     let required = installed_requirements(root, WarningMode::Hide)?;
 
     // Without any lock file, nothing shows what the remote source of a unit requires.
-    let is_unknown = required.unread.is_everything && !root.lock_files.modules.exists();
+    let is_unknown = required.unresolved.is_everything && !root.lock_files.modules.exists();
     Ok(is_unknown || !required.requirements.is_empty())
 }
 
@@ -327,7 +327,7 @@ fn require_locked_providers(
         // A block that is not understood must not keep old constraints in force forever.
         let may_have_more = root.is_cache_only()
             || required.lock_only.contains(&addr)
-            || required.unread.constraint_on(&addr).is_some();
+            || required.unresolved.constraint_on(&addr).is_some();
 
         let constraints = required.requirements.entry(addr).or_default();
         if may_have_more && constraints.allows(&lock.version, Prereleases::Included) {

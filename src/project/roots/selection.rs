@@ -67,13 +67,13 @@ impl SelectedRoots {
         self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
     }
 
-    /// See [`SourcePool::fetcher`].
-    pub(crate) fn fetcher<'r>(
+    /// See [`SourcePool::downloader`].
+    pub(crate) fn downloader<'r>(
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,
     ) -> ProviderDownloader<'r> {
-        self.sources.fetcher(reporter, cache)
+        self.sources.downloader(reporter, cache)
     }
 
     /// Each root module, paired with its sources.

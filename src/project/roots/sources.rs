@@ -104,12 +104,12 @@ impl SourcePool {
         contexts.collect()
     }
 
-    /// The fetcher of the run. [`ConfiguredRoot::fetcher`] adapts it to each root module.
-    pub(crate) fn fetcher<'r>(
+    /// The fetcher of the run. [`ConfiguredRoot::downloader`] adapts it to each root module.
+    pub(crate) fn downloader<'r>(
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,
     ) -> ProviderDownloader<'r> {
-        self.clients[0].fetcher(reporter, cache)
+        self.clients[0].downloader(reporter, cache)
     }
 }

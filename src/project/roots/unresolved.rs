@@ -34,7 +34,7 @@ pub(crate) struct UnknownSource {
     pub(crate) key: String,
     pub(crate) error: Diagnostic,
     /// `false` if it lacks a value that the user can supply.
-    pub(crate) is_not_understood: bool,
+    pub(crate) is_unsupported: bool,
 }
 
 impl UnresolvedConfig {
@@ -48,7 +48,7 @@ impl UnresolvedConfig {
         Self {
             calls,
             unknown_sources: Vec::new(),
-            parts: walk.unread_parts(),
+            parts: walk.unresolved_parts(),
             unit_parts: walk.unknown_parts().to_vec(),
             is_everything: root.is_none_or(|root| root.scan.declarations.files.is_empty()),
             has_unknown_blocks: walk.has_unknown_blocks(),
@@ -60,13 +60,13 @@ impl UnresolvedConfig {
     }
 
     /// Names each part that is not understood.
-    pub(crate) fn warn_if_not_understood(&self, warnings: WarningMode) {
+    pub(crate) fn warn_if_unsupported(&self, warnings: WarningMode) {
         const DOWNLOAD: &str = "leaving a download to the tool";
 
-        for call in self.calls_not_understood() {
+        for call in self.unsupported_calls() {
             warnings.log(&format!("{DOWNLOAD}: {}", with_causes(&call.error)));
         }
-        for part in self.parts.iter().filter(|part| part.is_not_understood()) {
+        for part in self.parts.iter().filter(|part| part.is_unsupported()) {
             let outcome = match part.kind {
                 UnresolvedPartKind::Download => DOWNLOAD,
                 UnresolvedPartKind::Local | UnresolvedPartKind::Requirement(_) => {
@@ -90,7 +90,7 @@ impl UnresolvedConfig {
     /// Whether a part is not understood, or a requirement has no value. The locked providers then
     /// count as required.
     pub(super) fn relies_on_lock_file(&self) -> bool {
-        !self.parts.is_empty() || self.calls_not_understood().next().is_some()
+        !self.parts.is_empty() || self.unsupported_calls().next().is_some()
     }
 
     /// Why no version of `addr` can be selected: a part that may have constraints on it.
@@ -103,14 +103,14 @@ impl UnresolvedConfig {
         };
 
         let part = self.parts.iter().find(may_constrain).map(UnresolvedPart::to_diagnostic);
-        part.or_else(|| self.calls_not_understood().next().map(|call| call.error.clone()))
+        part.or_else(|| self.unsupported_calls().next().map(|call| call.error.clone()))
     }
 
     /// The errors for the downloads of code that are not understood, and that the module lock does
     /// not stand in for.
     pub(crate) fn unlocked_downloads(&self, lock: Option<&ModuleLock>) -> Vec<Diagnostic> {
         let is_locked = |key: &str| lock.is_some_and(|lock| lock.calls.contains_key(key));
-        let calls = self.calls_not_understood().filter(|call| !is_locked(&call.key));
+        let calls = self.unsupported_calls().filter(|call| !is_locked(&call.key));
         let blocks = self.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
 
         let errors =
@@ -132,23 +132,23 @@ impl UnresolvedConfig {
     /// The errors for those [`Self::unlocked_requirements`] that are not understood.
     pub(crate) fn unlocked_providers(&self, locks: &Locks) -> Vec<Diagnostic> {
         let parts = self.unlocked_requirements(locks).into_iter();
-        let parts = parts.filter(|part| part.is_not_understood());
+        let parts = parts.filter(|part| part.is_unsupported());
         parts.map(|part| unlocked_provider_error(None, part.to_diagnostic())).collect()
     }
 
     /// Whether an unread part may have the call with this key.
     pub(crate) fn may_contain(&self, key: &str) -> bool {
-        self.is_everything || !self.unit_parts.is_empty() || self.is_in_unread_call(key)
+        self.is_everything || !self.unit_parts.is_empty() || self.is_in_unresolved_call(key)
     }
 
     /// Whether `key` names an unread call, or a call nested in an unread call.
-    pub(crate) fn is_in_unread_call(&self, key: &str) -> bool {
+    pub(crate) fn is_in_unresolved_call(&self, key: &str) -> bool {
         let mut callers = key.match_indices('.').map(|(end, _)| &key[..end]);
         self.calls.contains(key) || callers.any(|caller| self.calls.contains(caller))
     }
 
-    fn calls_not_understood(&self) -> impl Iterator<Item = &UnknownSource> {
-        self.unknown_sources.iter().filter(|call| call.is_not_understood)
+    fn unsupported_calls(&self) -> impl Iterator<Item = &UnknownSource> {
+        self.unknown_sources.iter().filter(|call| call.is_unsupported)
     }
 }
 

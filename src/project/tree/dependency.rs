@@ -34,7 +34,7 @@ pub struct DependencyEdge {
     pub constraints: String,
     pub location: Location,
     /// Whether it is a module whose own dependencies are unknown.
-    pub is_unread: bool,
+    pub is_unresolved: bool,
     /// Whether it is the package that `--invert` names.
     pub is_target: bool,
     /// The newest version of the package that `--invert` names, if that is newer than `version`.
@@ -66,7 +66,7 @@ impl DependencyEdge {
             commit: None,
             constraints: provider.constraints.to_string(),
             location: provider.location.clone(),
-            is_unread: false,
+            is_unresolved: false,
             is_target: false,
             newer: None,
         }
@@ -81,7 +81,7 @@ impl DependencyEdge {
             commit: None,
             constraints: call.constraints.as_ref().map(ToString::to_string).unwrap_or_default(),
             location: call.location.clone(),
-            is_unread: !module.is_read,
+            is_unresolved: !module.is_read,
             is_target: false,
             newer: None,
         }

@@ -53,11 +53,11 @@ pub async fn upgrade(
 
     let reporter = context.reporter();
     let cache = context.writable_cache();
-    let fetcher = found.fetcher(&*reporter, cache.as_ref());
+    let downloader = found.downloader(&*reporter, cache.as_ref());
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
-    let result = Box::pin(upgrade_roots(&fetcher, &request, &context.dir)).await;
+    let result = Box::pin(upgrade_roots(&downloader, &request, &context.dir)).await;
     if writes {
         update_copies(context, roots.iter().map(|root| &root.module), WriteMode::Write).await;
     }
@@ -75,15 +75,16 @@ pub async fn upgrade(
 }
 
 async fn upgrade_roots(
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     request: &UpgradeRequest<'_>,
     dir: &Path,
 ) -> Result<UpgradeReport, Diagnostic> {
-    let mut planner = UpgradePlanner::new(fetcher, request, ModuleFiles::Packages).await?;
+    let mut planner = UpgradePlanner::new(downloader, request, ModuleFiles::Packages).await?;
     let mut locks = loop {
         planner.plan().await;
 
-        let prepared = prepare_locks(&mut planner, fetcher, &request.options).boxed_local().await;
+        let prepared =
+            prepare_locks(&mut planner, downloader, &request.options).boxed_local().await;
         if let Some(locks) = prepared {
             break locks;
         }
@@ -138,13 +139,13 @@ async fn upgrade_roots(
 /// something has failed and was rejected, so that a new plan is needed.
 async fn prepare_locks<'r>(
     planner: &mut UpgradePlanner<'r>,
-    fetcher: &ProviderDownloader<'r>,
+    downloader: &ProviderDownloader<'r>,
     options: &LockOptions,
 ) -> Option<BTreeMap<usize, LockPlan<'r>>> {
-    let root_options = LockingSettings {
+    let locking_settings = LockingSettings {
         command: LockingCommand::Lock,
         write_mode: options.write_mode,
-        reporter: fetcher.reporter,
+        reporter: downloader.reporter,
     };
 
     let mut locks = BTreeMap::new();
@@ -157,7 +158,7 @@ async fn prepare_locks<'r>(
                 let mut errors = unlocked_provider_errors(plan.root, &resolved);
                 if errors.is_empty() {
                     let unused = UnusedEntries::RemoveIfSafe;
-                    let lock = LockPlan::new(plan.root, resolved, unused, &keep, root_options);
+                    let lock = LockPlan::new(plan.root, resolved, unused, &keep, locking_settings);
                     locks.insert(index, lock);
                     continue;
                 }
@@ -180,7 +181,7 @@ async fn prepare_locks<'r>(
 
     if !has_failed && options.write_mode == WriteMode::Write {
         let plans: Vec<_> = locks.values().collect();
-        hash_providers(&plans, fetcher, options, &planner.locked_platforms).await;
+        hash_providers(&plans, downloader, options, &planner.locked_platforms).await;
     }
 
     for (index, lock) in &locks {

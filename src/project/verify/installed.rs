@@ -54,7 +54,7 @@ pub(crate) struct VerifyInstalledRequest<'s> {
 /// Compares the lock files of each root module, for providers and for modules, with what is
 /// installed.
 pub(crate) async fn verify_installed(
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     request: &VerifyInstalledRequest<'_>,
 ) -> VerifyReport {
     let mut has_unchecked = false;
@@ -63,10 +63,10 @@ pub(crate) async fn verify_installed(
     let mut checks = Vec::new();
     let mut modules = Vec::new();
     for (root_index, root) in request.roots.iter().enumerate() {
-        fetcher.reporter.on_root_start(root_index, request.roots.len());
+        downloader.reporter.on_root_start(root_index, request.roots.len());
 
         let name = root.name.as_deref();
-        let verified = verify_modules(root, fetcher, &request.temp_dir, request.jobs).await;
+        let verified = verify_modules(root, downloader, &request.temp_dir, request.jobs).await;
         let lacks_modules = verified.findings.iter().any(|finding| {
             matches!(
                 finding.kind,
@@ -89,10 +89,12 @@ pub(crate) async fn verify_installed(
     }
 
     if has_unchecked {
-        fetcher.reporter.note("skipped modules that are not locked; `provender lock` locks them");
+        downloader
+            .reporter
+            .note("skipped modules that are not locked; `provender lock` locks them");
     }
     if request.roots.iter().any(|root| root.module.working_copy().is_none()) {
-        fetcher
+        downloader
             .reporter
             .note("skipped the packages of units and stacks in which `init` has not run");
     }
@@ -111,7 +113,7 @@ pub(crate) async fn verify_installed(
     // A directory without a locked `h1:` hash may still match a locked archive.
     let prepare = async |work| PreparedWork::Work { work, size: 0 };
     let compare = async |(check, h1): (DirCheck, PackageHash), slot| {
-        compare_by_archive(fetcher, request, &check, &h1, &slot).await
+        compare_by_archive(downloader, request, &check, &h1, &slot).await
     };
     let compared = run_largest_first(
         unmatched,
@@ -157,7 +159,8 @@ struct RequiredProviders {
 impl RequiredProviders {
     fn for_root(root: &ConfiguredRoot<'_>) -> Self {
         let required = root_requirements(&root.module, WarningMode::Hide);
-        match required.inspect(|required| required.unread.warn_if_not_understood(WarningMode::Show))
+        match required
+            .inspect(|required| required.unresolved.warn_if_unsupported(WarningMode::Show))
         {
             Ok(required) => Self {
                 is_incomplete: !(required.not_installed.is_empty() && required.failures.is_empty()),
@@ -394,15 +397,15 @@ fn check_executable(check: &DirCheck) -> Option<Finding> {
 /// Checks a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if
 /// the lock file only has a hash of the archive, so the archive decides.
 async fn compare_by_archive(
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     request: &VerifyInstalledRequest<'_>,
     check: &DirCheck,
     h1: &PackageHash,
     slot: &WorkerSlot,
 ) -> Option<Finding> {
     let root = &request.roots[check.root_index];
-    let fetcher = root.fetcher(fetcher);
-    let hasher = PackageHasher::new(root.source, &fetcher, &request.temp_dir);
+    let downloader = root.downloader(downloader);
+    let hasher = PackageHasher::new(root.source, &downloader, &request.temp_dir);
 
     let locked = comparable_hashes(&check.lock, |hash| hash.scheme() == HashScheme::H1);
     let mismatch =

@@ -26,7 +26,7 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     CachedModuleFetcher, ChangeFinder, ModuleRecord, ModulesDir, ModulesManifest, ScratchDir,
-    UnlockedReason, find_lock_gap, is_locked_package, read_module_lock, start_walk,
+    UnlockedReason, find_unlocked_reason, is_locked_package, read_module_lock, start_walk,
 };
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{
@@ -53,7 +53,7 @@ pub(crate) struct ModuleVerification {
 /// it may fetch a package to `temp_dir`.
 pub(crate) async fn verify_modules(
     context: &ConfiguredRoot<'_>,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     temp_dir: &Path,
     jobs: usize,
 ) -> ModuleVerification {
@@ -68,7 +68,7 @@ pub(crate) async fn verify_modules(
         },
         (Ok(Some(lock)), installed) => {
             let finder = ChangeFinder {
-                fetcher: &CachedModuleFetcher::new(context.module_resolver, fetcher.cache),
+                fetcher: &CachedModuleFetcher::new(context.module_resolver, downloader.cache),
                 scratch: &ScratchDir::new(temp_dir),
                 modules_dir: &ModulesDir::for_root(installed.as_ref().unwrap_or(root)),
                 lock: &lock,
@@ -76,7 +76,7 @@ pub(crate) async fn verify_modules(
 
             if let Some(installed) = &installed
                 && let Err(error) =
-                    verified.compare(installed, finder, fetcher.reporter, jobs).await
+                    verified.compare(installed, finder, downloader.reporter, jobs).await
             {
                 verified.failures.push(error);
             }
@@ -100,7 +100,7 @@ fn explain_old_working_copy(unit: &RootModule, lock: &ModuleLock, findings: &mut
     for finding in findings.iter_mut().filter(|finding| finding.kind == FindingKind::Unlocked) {
         let is_locked = |call: &UnresolvedCall| {
             finding.subject.module_key().is_some_and(|key| key == call.key.as_str())
-                && find_lock_gap(lock, call).is_none()
+                && find_unlocked_reason(lock, call).is_none()
         };
 
         if start_walk(unit).is_ok_and(|mut walk| walk.advance().iter().any(is_locked)) {
@@ -364,9 +364,9 @@ struct WalkResult {
     /// The calls that match their lock entries.
     locked: BTreeMap<CallKey, UnresolvedCall>,
     /// The calls whose modules could not be read, each with a final `.`.
-    unread: Vec<String>,
+    unresolved: Vec<String>,
     /// The calls whose sources are not understood. Their lock entries stand in for them.
-    not_understood: Vec<String>,
+    unsupported: Vec<String>,
     /// Whether an installed module is not locked.
     has_unlocked: bool,
     findings: Vec<Finding>,
@@ -378,8 +378,8 @@ impl WalkResult {
     /// Whether `install` would use the lock entry with this key.
     fn uses_entry(&self, key: &CallKey) -> bool {
         self.locked.contains_key(key)
-            || self.not_understood.iter().any(|other| other == key.as_str())
-            || self.unread.iter().any(|prefix| key.starts_with(prefix))
+            || self.unsupported.iter().any(|other| other == key.as_str())
+            || self.unresolved.iter().any(|prefix| key.starts_with(prefix))
     }
 }
 
@@ -390,21 +390,21 @@ impl ModuleTreeCheck<'_> {
         let mut walk = start_walk(self.root)?;
         walk.run(|call| {
             let record = self.modules_dir.installed_record(self.manifest, call);
-            let package = match (find_lock_gap(self.lock, call), record) {
+            let package = match (find_unlocked_reason(self.lock, call), record) {
                 (None, _) => {
                     calls.locked.insert(call.key.clone(), call.clone());
                     record.and_then(|record| self.package_dir(&call.key, record).ok())
                 }
-                (Some(gap), Some(record))
+                (Some(unlocked_reason), Some(record))
                     if self.modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source) =>
                 {
-                    let stale = self.check_stale_entry(call, &gap);
+                    let stale = self.check_stale_entry(call, &unlocked_reason);
                     calls.has_unlocked |= stale.is_none();
                     calls.findings.extend(stale);
                     Some(self.modules_dir.own_package(&call.key, &record.dir))
                 }
-                (Some(gap), _) => {
-                    let stale = self.check_stale_entry(call, &gap);
+                (Some(unlocked_reason), _) => {
+                    let stale = self.check_stale_entry(call, &unlocked_reason);
                     let unrecorded = || self.check_unrecorded(&call.key, &call.source);
                     calls.findings.extend(stale.or_else(unrecorded));
                     None
@@ -412,7 +412,7 @@ impl ModuleTreeCheck<'_> {
             };
 
             if package.is_none() {
-                calls.unread.push(format!("{}.", call.key));
+                calls.unresolved.push(format!("{}.", call.key));
             }
             Some((package?, record?.dir.clone(), record?.version.clone()))
         });
@@ -428,9 +428,9 @@ impl ModuleTreeCheck<'_> {
             );
         }
         for failure in walk.failures {
-            if failure.problem.is_not_understood() {
-                calls.unread.push(format!("{}.", failure.key));
-                calls.not_understood.push(failure.key);
+            if failure.problem.is_unsupported() {
+                calls.unresolved.push(format!("{}.", failure.key));
+                calls.unsupported.push(failure.key);
             } else {
                 calls.failures.push(failure.into());
             }
@@ -440,8 +440,12 @@ impl ModuleTreeCheck<'_> {
     }
 
     /// Reports a call that has a lock entry, but is not locked by it.
-    fn check_stale_entry(&self, call: &UnresolvedCall, gap: &UnlockedReason) -> Option<Finding> {
-        let explanation = match gap {
+    fn check_stale_entry(
+        &self,
+        call: &UnresolvedCall,
+        unlocked_reason: &UnlockedReason,
+    ) -> Option<Finding> {
+        let explanation = match unlocked_reason {
             UnlockedReason::Absent => return None,
             UnlockedReason::Other(_) => {
                 "the source, version or directory in the module lock does not match the call"

@@ -49,7 +49,7 @@ pub(crate) struct PublishedProviders<'s> {
     pub(crate) source: &'s dyn PackageSource,
     /// `None` under `--offline` and `--mirror`.
     pub(crate) discovery: Option<&'s DiscoveryClient>,
-    pub(crate) fetcher: ProviderDownloader<'s>,
+    pub(crate) downloader: ProviderDownloader<'s>,
     pub(crate) request: VerifyLocksRequest,
 }
 
@@ -59,8 +59,8 @@ pub(crate) async fn verify_published(request: VerifyPublishedRequest<'_>) -> Ver
     let VerifyPublishedRequest { providers, modules, jobs, temp_dir } = request;
 
     let mut results = VerifyResults::default();
-    for PublishedProviders { source, discovery, fetcher, request } in &providers {
-        let hasher = PackageHasher::new(*source, fetcher, &temp_dir);
+    for PublishedProviders { source, discovery, downloader, request } in &providers {
+        let hasher = PackageHasher::new(*source, downloader, &temp_dir);
 
         let verified = verify_providers(hasher, *discovery, request).await;
         results.checked.extend(verified.checked);
@@ -119,18 +119,18 @@ async fn verify_providers(
 
 /// The locked versions with valid metadata. Adds the problems of the others to `results`.
 async fn fetch_locked_releases<'l>(
-    CachedProviderFetcher { source, fetcher }: CachedProviderFetcher<'_>,
+    CachedProviderFetcher { source, downloader }: CachedProviderFetcher<'_>,
     discovery: Option<&DiscoveryClient>,
     lock_files: &'l LockFileSet,
     request: &VerifyLocksRequest,
     results: &mut VerifyResults,
 ) -> BTreeMap<(ProviderAddr, Version), LockedRelease<'l>> {
     for lock in &lock_files.locks {
-        register_hosts(lock, fetcher.http.access_rules());
+        register_hosts(lock, downloader.http.access_rules());
     }
 
     let packages = lock_files.locked_packages(&request.platforms);
-    fetcher.reporter.on_plan(packages.len());
+    downloader.reporter.on_plan(packages.len());
 
     let responses = stream::iter(packages)
         .map(|(id, locks)| async move {
@@ -145,7 +145,7 @@ async fn fetch_locked_releases<'l>(
     for (response, id, locks) in responses {
         match response {
             Ok(Some(meta)) => {
-                if record_published(results, &meta, &locks, fetcher) {
+                if record_published(results, &meta, &locks, downloader) {
                     releases.entry((id.addr, id.version)).or_default().add(meta, locks);
                 }
             }
@@ -220,10 +220,10 @@ fn record_published(
     results: &mut VerifyResults,
     meta: &PackageMeta,
     locks: &PackageLocks<'_>,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
 ) -> bool {
     results.checked.insert(meta.id.clone(), CheckedDetails { verdict: None, size: meta.size });
-    let Err(failure) = check_metadata(meta, fetcher) else {
+    let Err(failure) = check_metadata(meta, downloader) else {
         return true;
     };
 

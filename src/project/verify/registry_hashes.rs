@@ -52,7 +52,7 @@ impl<'l> LockedRelease<'l> {
         };
 
         let source = hasher.cached_fetcher;
-        let mut owners = self.announced_hashes(&first.id, source.fetcher);
+        let mut owners = self.announced_hashes(&first.id, source.downloader);
         for (_, lock) in &self.locks {
             owners.read_checksums(source, &lock.hashes).await;
         }
@@ -81,14 +81,14 @@ impl<'l> LockedRelease<'l> {
 
     /// What the metadata of the requested packages says. Unsigned hashes count where the tool
     /// would lock them.
-    fn announced_hashes(&self, id: &PackageId, fetcher: &ProviderDownloader<'_>) -> HashOwners {
+    fn announced_hashes(&self, id: &PackageId, downloader: &ProviderDownloader<'_>) -> HashOwners {
         let platforms = self.requested.iter().map(|meta| meta.id.platform.clone());
         let mut owners = HashOwners::new(&id.addr, &id.version, platforms);
 
         for meta in &self.requested {
             owners.add_metadata(meta);
 
-            let trusted = fetcher.lockable_hashes(meta.published_hashes()).trusted;
+            let trusted = downloader.lockable_hashes(meta.published_hashes()).trusted;
             let own = meta.lockable_h1().filter(|hash| trusted.contains(hash)).cloned();
             owners.add_trusted(&meta.id.platform, own, trusted);
         }
@@ -166,6 +166,6 @@ pub(crate) async fn hash_package(
 
     let verdict = Some(package.verdict.clone());
     let outcome = PackageOutcome::new(meta.id.clone(), Action::Verified, verdict, package.size);
-    hasher.cached_fetcher.fetcher.reporter.on_finish(&outcome);
+    hasher.cached_fetcher.downloader.reporter.on_finish(&outcome);
     Ok(package)
 }

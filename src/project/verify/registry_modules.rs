@@ -47,7 +47,7 @@ pub(crate) async fn verify_published_modules(
         match result {
             Ok(resolved) => {
                 compare_calls(&mut verified, &resolved);
-                reject_unread_parts(&mut verified, &resolved);
+                reject_unresolved_parts(&mut verified, &resolved);
                 reject_source_locks(&mut verified, &resolved);
                 compare_unit_source(&mut verified, root, &resolved, &refs).await;
             }
@@ -140,18 +140,18 @@ fn reject_source_locks(verified: &mut ModuleVerification, resolved: &ResolvedRoo
 }
 
 /// Fails for the downloads whose sources are unknown, since lock entries alone are not trusted.
-fn reject_unread_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
-    let unread = &resolved.required().unread;
-    let calls = unread.unknown_sources.iter().map(|call| call.error.clone());
-    let blocks = unread.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
+fn reject_unresolved_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
+    let unresolved = &resolved.required().unresolved;
+    let calls = unresolved.unknown_sources.iter().map(|call| call.error.clone());
+    let blocks = unresolved.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
 
     for error in calls.chain(blocks.map(UnresolvedPart::to_diagnostic)) {
         verified.failures.push(error.hint("to go on, skip the root module with `--exclude GLOB`"));
     }
 
     for key in resolved.locks().modules.iter().flat_map(|lock| lock.calls.keys()) {
-        if !resolved.calls().contains_key(key) && !unread.is_in_unread_call(key) {
-            verified.failures.extend(unverifiable_module_error(key, &unread.unit_parts));
+        if !resolved.calls().contains_key(key) && !unresolved.is_in_unresolved_call(key) {
+            verified.failures.extend(unverifiable_module_error(key, &unresolved.unit_parts));
         }
     }
 }

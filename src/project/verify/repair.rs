@@ -102,13 +102,13 @@ impl Reinstaller<'_> {
 
         let sources = SourcePool::new(self.context, dirs, FetchRules::INSTALL)?;
         let cache = self.context.writable_cache();
-        let fetcher = sources.fetcher(self.reporter, cache.as_ref());
+        let downloader = sources.downloader(self.reporter, cache.as_ref());
 
         let mut failures = Vec::new();
         for options in runs {
             let mut request = options.request(self.context, sources.attach(copies.iter().cloned()));
             request.changed_files = ChangedFiles::MoveAside;
-            let results = Box::pin(install_roots(&fetcher, &request)).await;
+            let results = Box::pin(install_roots(&downloader, &request)).await;
 
             let installed = RunSummary::new("install", &request.roots, results);
             failures

@@ -116,7 +116,7 @@ async fn check_installed(
 ) -> Result<VerifyReport, Diagnostic> {
     // Installed files can usually be verified without fetching their packages.
     let fetch_rules = FetchRules { allows_missing_mirror: true, ..FetchRules::INSTALL };
-    let sources = root_sources(context, roots, fetch_rules)?;
+    let sources = source_pool(context, roots, fetch_rules)?;
     let request = VerifyInstalledRequest {
         roots: sources.attach(roots.iter().cloned()),
         platforms: platforms.clone(),
@@ -125,7 +125,7 @@ async fn check_installed(
     };
 
     let cache = context.existing_cache();
-    Ok(verify_installed(&sources.fetcher(reporter, cache.as_ref()), &request).await)
+    Ok(verify_installed(&sources.downloader(reporter, cache.as_ref()), &request).await)
 }
 
 async fn check_published(
@@ -176,12 +176,12 @@ async fn check_published(
         providers.push(PublishedProviders {
             source: &*clients.source,
             discovery: registry.map(ModuleRegistryClient::discovery),
-            fetcher: clients.fetcher(&*reporter, cache.as_ref()),
+            downloader: clients.downloader(&*reporter, cache.as_ref()),
             request: locks_request(context, locks, context.settings.jobs)?,
         });
     }
 
-    let sources = root_sources(context, &roots, UNTRUSTED_CHECKOUT)?;
+    let sources = source_pool(context, &roots, UNTRUSTED_CHECKOUT)?;
     let request = VerifyPublishedRequest {
         providers,
         modules: sources.attach(roots),
@@ -218,7 +218,7 @@ async fn check_published(
 }
 
 /// The sources of `roots`, to be attached in the same order.
-fn root_sources(
+fn source_pool(
     context: &RunContext<'_>,
     roots: &[RootToVerify],
     fetch_rules: FetchRules<'_>,

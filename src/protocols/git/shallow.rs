@@ -58,9 +58,9 @@ impl GitClient {
         if has_depth || remote.credentials == GitCredentials::Interactive {
             return Ok(None);
         }
-        let Some(wanted) = RequestedRef::from_source(&job.source) else { return Ok(None) };
+        let Some(requested) = RequestedRef::from_source(&job.source) else { return Ok(None) };
 
-        match self.clone_wanted(remote, job, wanted).await {
+        match self.clone_requested(remote, job, requested).await {
             Err(error) if error.may_be_about_shallow_clone() => {
                 tracing::info!("fetching the whole history, since {error}");
                 Ok(None)
@@ -69,13 +69,13 @@ impl GitClient {
         }
     }
 
-    async fn clone_wanted(
+    async fn clone_requested(
         &self,
         remote: &GitRemote,
         job: &CheckoutJob,
-        wanted: RequestedRef<'_>,
+        requested: RequestedRef<'_>,
     ) -> Result<Option<(GitRepository, CommitId)>, GitError> {
-        let reference = match &wanted {
+        let reference = match &requested {
             RequestedRef::DefaultBranch => None,
             RequestedRef::Tag(name) | RequestedRef::TagOrBranch(name) => Some((*name).to_owned()),
             // A server also sends the commits of forks by their ids, which a clone would not have.
@@ -91,7 +91,7 @@ impl GitClient {
 
         // `git clone --branch` prefers a branch to a tag, and detaches `HEAD` for a tag.
         let is_branch = matches!(repository.head, Some(Head::Branch(_)));
-        let is_meant = match &wanted {
+        let is_meant = match &requested {
             RequestedRef::Tag(_) => !is_branch,
             RequestedRef::TagOrBranch(name) if is_branch => {
                 !self.may_be_hidden(remote, name).await?
@@ -104,7 +104,7 @@ impl GitClient {
             return Ok(None);
         }
 
-        let expected = match wanted {
+        let expected = match requested {
             RequestedRef::Commit(commit) => Some(commit),
             RequestedRef::DefaultBranch | RequestedRef::Tag(_) | RequestedRef::TagOrBranch(_) => {
                 source.locked.as_ref().map(|locked| locked.id.clone())

@@ -66,7 +66,7 @@ pub(crate) struct ResponseStream {
     pub(crate) redirect_chain: Vec<RedactedUrl>,
     /// Who chose the final URL.
     pub(crate) specified_by: SpecifiedBy,
-    pub(crate) evidence: ResponseDetails,
+    pub(crate) details: ResponseDetails,
     decoder: Option<GzipDecoder>,
     /// The start of the body, if it has been looked at.
     peeked: Option<Bytes>,
@@ -81,7 +81,7 @@ impl ResponseStream {
         Self {
             redirect_chain: vec![RedactedUrl::new(&url)],
             length: response.content_length(),
-            evidence: ResponseDetails::new(response.status().as_u16(), response.headers(), &url),
+            details: ResponseDetails::new(response.status().as_u16(), response.headers(), &url),
             response,
             url,
             specified_by,
@@ -105,13 +105,13 @@ impl ResponseStream {
         &mut self,
         stall_timeout: Duration,
     ) -> Result<(), AttemptError> {
-        if !self.evidence.is_html {
+        if !self.details.is_html {
             return Ok(());
         }
 
         self.peeked = self.chunk(stall_timeout).await?;
         if self.peeked.as_deref().is_some_and(starts_like_web_page) {
-            return Err(HttpError::web_page(&self.url, &self.evidence).into());
+            return Err(HttpError::web_page(&self.url, &self.details).into());
         }
         Ok(())
     }
@@ -158,7 +158,7 @@ pub(crate) enum AttemptError {
     Status {
         url: RedactedUrl,
         status: u16,
-        evidence: Box<ResponseDetails>,
+        details: Box<ResponseDetails>,
         retry_after: Option<Duration>,
     },
     /// A retry would fail in the same way.
@@ -169,15 +169,15 @@ impl AttemptError {
     /// The error for a response with an unexpected status and this `Retry-After` header.
     pub(crate) fn from_status(
         url: &Url,
-        evidence: &ResponseDetails,
+        details: &ResponseDetails,
         retry_after_header: Option<&str>,
     ) -> Self {
-        let status = evidence.status;
+        let status = details.status;
         let retry_after = parse_retry_after(status, retry_after_header, SystemTime::now());
         Self::Status {
             url: RedactedUrl::new(url),
             status,
-            evidence: Box::new(evidence.clone()),
+            details: Box::new(details.clone()),
             retry_after,
         }
     }
@@ -217,8 +217,8 @@ impl AttemptError {
     pub(crate) fn into_error(self, attempts: u32) -> HttpError {
         match self {
             Self::Transport { url, source } => HttpError::Transport { url, attempts, source },
-            Self::Status { url, status, evidence, .. } => {
-                HttpError::UnexpectedStatus { url, status, evidence, attempts }
+            Self::Status { url, status, details, .. } => {
+                HttpError::UnexpectedStatus { url, status, details, attempts }
             }
             Self::Permanent(error) => error,
         }
@@ -262,15 +262,15 @@ pub(crate) async fn send_following_redirects(
 
         let Some(target) = redirect_location(&response, &url, &request.method)? else {
             let mut stream = ResponseStream::new(response, url, specified_by);
-            stream.evidence.is_redirected = !origin::is_same_origin(request.url, &stream.url);
-            stream.evidence.proxy = client.proxy_for(&stream.url).cloned();
-            stream.evidence.sent = if bearer.is_some() {
+            stream.details.is_redirected = !origin::is_same_origin(request.url, &stream.url);
+            stream.details.proxy = client.proxy_for(&stream.url).cloned();
+            stream.details.sent = if bearer.is_some() {
                 SentAuthentication::Token
             } else {
                 client.sent_login(&stream.url)
             };
-            if !stream.evidence.is_redirected {
-                stream.evidence.netrc = client.netrc_name().map(str::to_owned);
+            if !stream.details.is_redirected {
+                stream.details.netrc = client.netrc_name().map(str::to_owned);
             }
 
             return Ok(ResponseStream { redirect_chain, ..stream });

@@ -36,12 +36,12 @@ pub enum HttpError {
         url: RedactedUrl,
         /// The status of the last attempt.
         status: u16,
-        evidence: Box<ResponseDetails>,
+        details: Box<ResponseDetails>,
         attempts: u32,
     },
     /// The status says success, but somebody else than the server has probably written the body.
     #[error("`{url}` responded with a web page instead of the file")]
-    WebPage { url: RedactedUrl, evidence: Box<ResponseDetails> },
+    WebPage { url: RedactedUrl, details: Box<ResponseDetails> },
     /// The URL was refused, and its source gave no usable new one.
     #[error(transparent)]
     Renewal(Diagnostic),
@@ -126,8 +126,8 @@ pub enum HttpError {
 }
 
 impl HttpError {
-    pub(crate) fn web_page(url: &Url, evidence: &ResponseDetails) -> Self {
-        Self::WebPage { url: RedactedUrl::new(url), evidence: Box::new(evidence.clone()) }
+    pub(crate) fn web_page(url: &Url, details: &ResponseDetails) -> Self {
+        Self::WebPage { url: RedactedUrl::new(url), details: Box::new(details.clone()) }
     }
 
     /// Whether the server may have refused the URL because its signature has expired.
@@ -169,8 +169,8 @@ impl Classify for HttpError {
             Self::Transport { url, source, .. } => ExitCode::Remote
                 .hints(transport_hint(source))
                 .with_request_failure(transport_failure(url)),
-            Self::UnexpectedStatus { evidence, .. } => classify_status(evidence),
-            Self::WebPage { evidence, .. } => ExitCode::Remote.hint(evidence.web_page_hint()),
+            Self::UnexpectedStatus { details, .. } => classify_status(details),
+            Self::WebPage { details, .. } => ExitCode::Remote.hint(details.web_page_hint()),
             Self::SizeMismatch { .. } => ExitCode::Verification
                 .hint("a proxy or an artifact store may have changed the package; if it keeps failing, contact the operator of the source"),
             Self::ContentEncoding { .. } => ExitCode::Remote
@@ -274,12 +274,12 @@ fn direct_hint(kind: TransportErrorKind) -> Option<&'static str> {
     }
 }
 
-fn classify_status(evidence: &ResponseDetails) -> Classification {
-    let status = evidence.status;
+fn classify_status(details: &ResponseDetails) -> Classification {
+    let status = details.status;
     let exit_code =
         if matches!(status, 401 | 403 | 407) { ExitCode::Authentication } else { ExitCode::Remote };
     exit_code
-        .hints(evidence.hints(RequestedResource::Package))
+        .hints(details.hints(RequestedResource::Package))
         .with_permanence(is_permanent_status(status))
-        .with_request_failure(evidence.request_failure())
+        .with_request_failure(details.request_failure())
 }

@@ -129,7 +129,7 @@ impl Client {
                     let retry_after = response.header("retry-after");
                     let error = AttemptError::from_status(
                         &response.final_url,
-                        &response.evidence,
+                        &response.details,
                         retry_after,
                     );
                     attempts.record_failure(&error)
@@ -238,7 +238,7 @@ fn response_without_body(stream: &ResponseStream) -> Response {
         content_length: stream.content_length(),
         headers: header_pairs(headers),
         body: Vec::new(),
-        evidence: stream.evidence.clone(),
+        details: stream.details.clone(),
     }
 }
 

@@ -26,7 +26,7 @@ pub struct Response {
     /// For statuses other than 2xx, it may be cut short.
     pub body: Vec<u8>,
     /// For the hints of an error about this response.
-    pub evidence: ResponseDetails,
+    pub details: ResponseDetails,
 }
 
 impl Response {
@@ -38,7 +38,7 @@ impl Response {
     /// Fails if the body is a web page, which is none of the documents that this program reads.
     pub fn reject_web_page(&self) -> Result<(), HttpError> {
         if starts_like_web_page(&self.body) {
-            return Err(HttpError::web_page(&self.final_url, &self.evidence));
+            return Err(HttpError::web_page(&self.final_url, &self.details));
         }
         Ok(())
     }

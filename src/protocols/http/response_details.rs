@@ -224,13 +224,13 @@ mod tests {
         let page = |code| ResponseDetails { is_html: true, ..status(code) };
         let asks =
             |header: &str| ResponseDetails { challenges: Challenges::parse([header]), ..page(403) };
-        let via_proxy = |evidence| ResponseDetails {
+        let via_proxy = |details| ResponseDetails {
             proxy: ProxyUrl::parse("HTTPS_PROXY", "p:3128"),
-            ..evidence
+            ..details
         };
         let api = || RequestedResource::Api("about the token".into());
 
-        for (evidence, resource, expected) in [
+        for (details, resource, expected) in [
             (status(401), RequestedResource::Package, "`machine h login"),
             (asks("Bearer, Basic"), RequestedResource::Package, "`machine h login"),
             (
@@ -265,8 +265,8 @@ mod tests {
             (via_proxy(status(502)), api(), "or the proxy `p:3128`"),
             (status(407), api(), "`HTTPS_PROXY`"),
         ] {
-            let hint = evidence.hints(resource)[0].plain_text().unwrap();
-            assert!(hint.contains(expected), "{evidence:?}: {hint}");
+            let hint = details.hints(resource)[0].plain_text().unwrap();
+            assert!(hint.contains(expected), "{details:?}: {hint}");
         }
     }
 }

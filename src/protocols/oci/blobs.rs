@@ -87,9 +87,9 @@ impl OciClient {
         // This request authenticates if necessary, which the download cannot do itself.
         if !self.has_blob(repository, digest).await? {
             let url = RedactedUrl::new(&repository_url(repository, &blob_path(digest)));
-            let evidence = Box::new(ResponseDetails { status: 404, ..ResponseDetails::default() });
+            let details = Box::new(ResponseDetails { status: 404, ..ResponseDetails::default() });
             return Err(
-                HttpError::UnexpectedStatus { url, status: 404, evidence, attempts: 1 }.into()
+                HttpError::UnexpectedStatus { url, status: 404, details, attempts: 1 }.into()
             );
         }
 

@@ -354,9 +354,9 @@ impl OciClient {
     ) -> Result<(), OciError> {
         let count = self.auth_slot(repository).lock().await.as_ref().map_or(0, |(count, _)| *count);
 
-        response.evidence.sent = SentAuthentication::Nothing;
+        response.details.sent = SentAuthentication::Nothing;
         for OciLogin { credential, source } in self.find_logins(repository, count).await? {
-            response.evidence.sent = SentAuthentication::Login(source);
+            response.details.sent = SentAuthentication::Login(source);
             if let OciCredential::Password { password: secret, .. }
             | OciCredential::Token { refresh: Some(secret), .. } = credential
             {
@@ -443,9 +443,9 @@ impl OciClient {
         OciError::Unauthorized(if self.http.denies_credentials(&repository_url(repository, "")) {
             error("requires a login, which is sent only to registries that you specified")
                 .hint(allow_host_hint(registry))
-        } else if response.evidence.challenges.are_unsupported() {
+        } else if response.details.challenges.are_unsupported() {
             error("accepts neither passwords nor tokens")
-                .hint(response.evidence.unsupported_login_hint())
+                .hint(response.details.unsupported_login_hint())
         } else if logins.is_empty() {
             error("requires a login").hint(log_in)
         } else {
@@ -528,7 +528,7 @@ impl OciClient {
 
 /// The challenge that names a token server. It also works without a password, unlike `Basic`.
 fn token_challenge(response: &Response) -> Option<&Challenge> {
-    let mut challenges = response.evidence.challenges.iter();
+    let mut challenges = response.details.challenges.iter();
     challenges.find(|offer| offer.scheme == Scheme::Bearer && offer.parameter("realm").is_some())
 }
 

@@ -29,7 +29,7 @@ pub enum OciError {
         /// The code of the registry's first error, such as `DENIED`.
         code: String,
         status: u16,
-        evidence: Box<ResponseDetails>,
+        details: Box<ResponseDetails>,
     },
     #[error(transparent)]
     Other(#[from] Diagnostic),
@@ -68,7 +68,7 @@ impl OciError {
             reason: sanitize(&reason),
             code,
             status,
-            evidence: Box::new(response.evidence.clone()),
+            details: Box::new(response.details.clone()),
         }
     }
 
@@ -100,14 +100,14 @@ fn sanitize(text: &str) -> String {
     provender_foundation::secret::excerpt(text, 200).replace(char::is_control, "")
 }
 
-fn refusal_hints(evidence: &ResponseDetails) -> Vec<Hint> {
-    if evidence.is_redirected {
-        return ResponseDetails { sent: SentAuthentication::Nothing, ..evidence.clone() }
+fn refusal_hints(details: &ResponseDetails) -> Vec<Hint> {
+    if details.is_redirected {
+        return ResponseDetails { sent: SentAuthentication::Nothing, ..details.clone() }
             .hints(RequestedResource::Document);
     }
 
-    let host = &evidence.host;
-    vec![match &evidence.sent {
+    let host = &details.host;
+    vec![match &details.sent {
         SentAuthentication::Login(source) => hint!(
             "the login from {source} needs permission to read the repository, and to write and delete for a mirror"
         ),
@@ -122,8 +122,8 @@ impl Classify for OciError {
         match self {
             Self::Http(error) => error.classify(),
             Self::Unauthorized(error) | Self::Other(error) => error.classify(),
-            Self::Rejected { status: 401 | 403, evidence, .. } => {
-                ExitCode::Authentication.hints(refusal_hints(evidence))
+            Self::Rejected { status: 401 | 403, details, .. } => {
+                ExitCode::Authentication.hints(refusal_hints(details))
             }
             Self::Rejected { code, .. } if code == "NAME_UNKNOWN" => {
                 ExitCode::NotFound.hint("create the repository first, if the registry does not do that itself")

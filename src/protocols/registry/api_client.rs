@@ -190,7 +190,7 @@ impl ApiResponse {
             401 | 403 => self.unauthorized().with_permanence(true),
             _ => unexpected_status(&self.response, &self.description, expected, self.resource()),
         };
-        Err(error.with_request_failure(self.response.evidence.request_failure()))
+        Err(error.with_request_failure(self.response.details.request_failure()))
     }
 
     fn unauthorized(&self) -> Diagnostic {
@@ -207,17 +207,17 @@ impl ApiResponse {
             );
         }
 
-        let problem = match (self.response.status, self.response.evidence.had_credentials()) {
+        let problem = match (self.response.status, self.response.details.had_credentials()) {
             (_, true) => format!("rejected its credentials ({response})"),
             (401, false) => format!("requires credentials ({response}), but none were sent"),
             (_, false) => format!("refused a request without credentials ({response})"),
         };
-        error(problem).with_hints(self.response.evidence.hints(self.resource()))
+        error(problem).with_hints(self.response.details.hints(self.resource()))
     }
 
     /// What to do about a 404 or an empty list of versions. Registries use both to hide a package.
     pub(crate) fn not_found_hint(&self, addr: &impl Display) -> Hint {
-        let problem = if self.response.evidence.had_credentials() {
+        let problem = if self.response.details.had_credentials() {
             self.credentials.refusal_hint(&self.host)
         } else {
             hint!("a private registry may hide `{addr}` from requests without a token")
@@ -272,5 +272,5 @@ fn unexpected_status(
     }
 
     let error = ExitCode::Remote.error(message).with_permanence(is_permanent_status(status));
-    error.with_hints(response.evidence.hints(resource))
+    error.with_hints(response.details.hints(resource))
 }

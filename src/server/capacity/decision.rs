@@ -171,9 +171,9 @@ mod tests {
         let candidates =
             [protected(3, Added), protected(2, InUse), protected(4, Added), pulled(1, 1)];
 
-        let shortage = select_evictions(&candidates, 10, 2).unwrap_err();
+        let insufficient_space = select_evictions(&candidates, 10, 2).unwrap_err();
 
-        assert_eq!(shortage.protected, BTreeMap::from([(Added, 7), (InUse, 2)]));
+        assert_eq!(insufficient_space.protected, BTreeMap::from([(Added, 7), (InUse, 2)]));
     }
 
     #[test]

@@ -38,11 +38,11 @@ struct StoredEntries<'c> {
     candidates: Vec<EvictionCandidate>,
 }
 
-/// Evicts entries until `demand` fits. If it cannot fit, returns the shortage, and stores it for the
+/// Evicts entries until `request` fits. If it cannot fit, returns the shortage, and stores it for the
 /// home page.
-pub(super) async fn make_room(
+pub(super) async fn free_space(
     state: &Arc<ServerState>,
-    demand: SpaceRequest<'_>,
+    request: SpaceRequest<'_>,
 ) -> Result<Option<InsufficientSpace>, Diagnostic> {
     let capacity = &state.capacity;
     let Some(limit) = capacity.limit else { return Ok(None) };
@@ -56,7 +56,7 @@ pub(super) async fn make_room(
 
     for file in inventory.files() {
         // A package that a catalog already lists is counted, so it needs no further space.
-        if matches!(demand, SpaceRequest::Package(package) if *package == file) {
+        if matches!(request, SpaceRequest::Package(package) if *package == file) {
             return Ok(None);
         }
         reserved.remove(&file.path);
@@ -68,23 +68,23 @@ pub(super) async fn make_room(
         inventory.candidates.push(EvictionCandidate { size, used: None, protection });
     }
 
-    let needed = match demand {
+    let needed = match request {
         SpaceRequest::Package(file) => file.size,
         SpaceRequest::Bytes(bytes) => bytes,
     };
     inventory.set_activity_delay(state);
-    let shortage = inventory.evict(state, limit, needed).await?;
+    let insufficient_space = inventory.evict(state, limit, needed).await?;
 
-    if let Some(shortage) = &shortage {
-        if capacity.shortage.lock().replace(shortage.clone()).is_none() {
-            tracing::warn!("{shortage}; {}", InsufficientSpace::REMEDY);
+    if let Some(insufficient_space) = &insufficient_space {
+        if capacity.insufficient_space.lock().replace(insufficient_space.clone()).is_none() {
+            tracing::warn!("{insufficient_space}; {}", InsufficientSpace::REMEDY);
         }
-    } else if let SpaceRequest::Package(file) = demand {
+    } else if let SpaceRequest::Package(file) = request {
         capacity.reserved.lock().insert(file.path.clone(), file.size);
-        *capacity.shortage.lock() = None;
+        *capacity.insufficient_space.lock() = None;
     }
 
-    Ok(shortage)
+    Ok(insufficient_space)
 }
 
 /// Clears the stored shortage if its package would fit now, and deletes the private copies of
@@ -94,10 +94,10 @@ pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
     let catalogs = read_catalogs(state).await?;
 
     let candidates = StoredEntries::new(state, &catalogs).candidates;
-    let fits = |shortage: &mut InsufficientSpace| {
-        select_evictions(&candidates, limit, shortage.needed).is_ok()
+    let fits = |insufficient_space: &mut InsufficientSpace| {
+        select_evictions(&candidates, limit, insufficient_space.needed).is_ok()
     };
-    state.capacity.shortage.lock().take_if(fits);
+    state.capacity.insufficient_space.lock().take_if(fits);
 
     for catalog in &catalogs {
         if catalog.is_empty() {
@@ -154,7 +154,7 @@ impl<'c> StoredEntries<'c> {
             let position = match select_evictions(&self.candidates, limit, needed) {
                 Ok(selected) if selected.is_empty() => return Ok(None),
                 Ok(selected) => selected[0],
-                Err(shortage) => return Ok(Some(shortage)),
+                Err(insufficient_space) => return Ok(Some(insufficient_space)),
             };
 
             let (catalog, entry) = self.entries[position];

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
 use provender_mirror::CatalogId;
 
-use crate::capacity::eviction::{SpaceRequest, make_room, review};
+use crate::capacity::eviction::{SpaceRequest, free_space, review};
 use crate::state::ServerState;
 
 const MIN_PAUSE: Duration = Duration::from_secs(1);
@@ -32,7 +32,7 @@ pub(crate) async fn maintain(state: Arc<ServerState>, mut stop: watch::Receiver<
         }
         finish_catalogs(&state, &stop).await;
 
-        log_failure(Box::pin(make_room(&state, SpaceRequest::Bytes(0))).await.map(drop));
+        log_failure(Box::pin(free_space(&state, SpaceRequest::Bytes(0))).await.map(drop));
         if Instant::now() >= next_review {
             log_failure(review(&state).await);
             next_review = Instant::now() + MAX_PAUSE;
@@ -75,7 +75,7 @@ async fn finish_catalog(state: &ServerState, id: &CatalogId) -> Result<(), Diagn
     let ServerState { mirror, capacity, .. } = state;
 
     let mut snapshot = mirror.read(id).await?;
-    for file in mirror.finish_publishing(&mut snapshot).await? {
+    for file in mirror.finish_index(&mut snapshot).await? {
         let _deleting = capacity.deleting.lock().await;
         if !capacity.in_use.contains(&(id.clone(), file.entry.clone())) {
             mirror.delete_evicted(&mut snapshot, &file).await?;

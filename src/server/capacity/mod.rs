@@ -54,7 +54,7 @@ pub(super) struct StorageCapacity {
     deciding: tokio::sync::Mutex<()>,
     /// Held while files are deleted, so that no pull adopts them.
     deleting: tokio::sync::Mutex<()>,
-    shortage: Mutex<Option<InsufficientSpace>>,
+    insufficient_space: Mutex<Option<InsufficientSpace>>,
     /// The sizes of the packages that did not fit, so that a retry fails without a download.
     refused: Mutex<LruCache<EntryKey, u64>>,
     /// The catalogs in which a pull or an eviction has failed.
@@ -77,7 +77,7 @@ pub(super) struct StorageUsage {
     pub(super) evictions: u64,
     pub(super) evicted_bytes: u64,
     /// Why pulls fail, if they do.
-    pub(super) shortage: Option<InsufficientSpace>,
+    pub(super) insufficient_space: Option<InsufficientSpace>,
 }
 
 impl StorageCapacity {
@@ -89,7 +89,7 @@ impl StorageCapacity {
             reserved: Mutex::default(),
             deciding: tokio::sync::Mutex::default(),
             deleting: tokio::sync::Mutex::default(),
-            shortage: Mutex::default(),
+            insufficient_space: Mutex::default(),
             refused: Mutex::new(LruCache::sparse(MAX_REFUSED)),
             unfinished: Mutex::default(),
             needs_maintenance: Notify::default(),
@@ -160,7 +160,7 @@ impl ServerState {
             limit: capacity.limit,
             evictions: capacity.evictions.load(Ordering::Relaxed),
             evicted_bytes: capacity.evicted_bytes.load(Ordering::Relaxed),
-            shortage: capacity.shortage.lock().clone(),
+            insufficient_space: capacity.insufficient_space.lock().clone(),
         }
     }
 }

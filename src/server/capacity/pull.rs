@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::{Diagnostic, ExitCode};
 use provender_mirror::{CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
 
 use crate::capacity::InsufficientSpace;
-use crate::capacity::eviction::{SpaceRequest, make_room};
+use crate::capacity::eviction::{SpaceRequest, free_space};
 use crate::capacity::in_use::{EntryKey, UseGuard};
 use crate::error::RequestError;
 use crate::state::ServerState;
@@ -22,7 +22,7 @@ pub(crate) struct Pull {
     state: Arc<ServerState>,
     key: EntryKey,
     reserved: Mutex<Vec<MirrorPath>>,
-    shortage: Mutex<Option<InsufficientSpace>>,
+    insufficient_space: Mutex<Option<InsufficientSpace>>,
     _in_use: UseGuard,
 }
 
@@ -45,16 +45,17 @@ impl Pull {
         let known_size = capacity.refused.lock().get(&key).copied();
         if let Some(size) = known_size
             && state.catalog_or_empty(&key.0).await?.get(&key.1).is_none()
-            && let Some(shortage) = Box::pin(make_room(state, SpaceRequest::Bytes(size))).await?
+            && let Some(insufficient_space) =
+                Box::pin(free_space(state, SpaceRequest::Bytes(size))).await?
         {
-            return Err(no_room(&shortage));
+            return Err(no_space(&insufficient_space));
         }
 
         Ok(Arc::new(Self {
             state: Arc::clone(state),
             key,
             reserved: Mutex::default(),
-            shortage: Mutex::default(),
+            insufficient_space: Mutex::default(),
             _in_use: in_use,
         }))
     }
@@ -72,10 +73,10 @@ impl Pull {
         let (catalog, entry) = &self.key;
         capacity.has_changed.store(true, Ordering::Relaxed);
 
-        let shortage = self.shortage.lock().take();
-        if let Some(shortage) = shortage {
-            self.remember_size(shortage.needed);
-            return Err(no_room(&shortage));
+        let insufficient_space = self.insufficient_space.lock().take();
+        if let Some(insufficient_space) = insufficient_space {
+            self.remember_size(insufficient_space.needed);
+            return Err(no_space(&insufficient_space));
         }
 
         let has_stored = !self.reserved.lock().is_empty();
@@ -109,13 +110,17 @@ impl Pull {
 impl Quota for Pull {
     fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>> {
         Box::pin(async move {
-            let Some(shortage) = make_room(&self.state, SpaceRequest::Package(file)).await? else {
+            let Some(insufficient_space) =
+                free_space(&self.state, SpaceRequest::Package(file)).await?
+            else {
                 self.reserved.lock().push(file.path.clone());
                 return Ok(());
             };
 
-            let error = ExitCode::Local.error(shortage.to_string()).hint(InsufficientSpace::REMEDY);
-            *self.shortage.lock() = Some(shortage);
+            let error = ExitCode::Local
+                .error(insufficient_space.to_string())
+                .hint(InsufficientSpace::REMEDY);
+            *self.insufficient_space.lock() = Some(insufficient_space);
             Err(error)
         })
     }
@@ -134,6 +139,6 @@ impl fmt::Debug for Pull {
     }
 }
 
-fn no_room(shortage: &InsufficientSpace) -> RequestError {
-    RequestError::new(StatusCode::INSUFFICIENT_STORAGE, shortage.to_string())
+fn no_space(insufficient_space: &InsufficientSpace) -> RequestError {
+    RequestError::new(StatusCode::INSUFFICIENT_STORAGE, insufficient_space.to_string())
 }

@@ -271,17 +271,17 @@ mod tests {
 
     #[test]
     fn many_brief_failures_do_not_displace_a_lasting_one() {
-        let attention = OperatorNotices::default();
+        let notices = OperatorNotices::default();
         let catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
 
         for patch in 0..2 * MAX_FAILURES {
             let entry = EntryId::Provider(format!("1.0.{patch}").parse().unwrap());
             let notice = Notice::new(&catalog, &entry, String::new(), String::new());
             let period = if patch == 0 { 24 * LOG_INTERVAL } else { LOG_INTERVAL };
-            attention.add_failure(&catalog, &entry, notice, period);
+            notices.add_failure(&catalog, &entry, notice, period);
         }
 
-        let notices = attention.all();
+        let notices = notices.all();
         assert_eq!(notices.len(), MAX_FAILURES);
         assert!(notices.iter().any(|notice| notice.subject == "example.com/acme/net 1.0.0"));
     }

@@ -156,7 +156,7 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
             @for (count, (label, class)) in blocked.filter(|(count, _)| *count > 0) {
                 span.badge.(class) { (count) " " (label) }
             }
-            @if !state.attention.for_catalog(catalog).is_empty() {
+            @if !state.notices.for_catalog(catalog).is_empty() {
                 span.badge.warn { "needs attention" }
             }
             (widgets::verdict_badge(latest))

@@ -27,7 +27,7 @@ pub(super) async fn overview(state: &Arc<ServerState>, stored: &[NamedCatalog]) 
     let usage = state.recent_usage().await;
 
     let mut problems = server_problems(state, usage.as_ref());
-    for notice in state.attention.all() {
+    for notice in state.notices.all() {
         let has_page = stored.iter().any(|named| named.id == notice.catalog);
         let link = has_page.then(|| format!("-/{}", notice.catalog));
         problems.push(package_problem(&notice, link));
@@ -43,7 +43,7 @@ pub(super) async fn overview(state: &Arc<ServerState>, stored: &[NamedCatalog]) 
                     }
                 }
             }
-            (attention(&problems))
+            (problem_section(&problems))
         }
     }
 }
@@ -51,7 +51,7 @@ pub(super) async fn overview(state: &Arc<ServerState>, stored: &[NamedCatalog]) 
 /// Renders the problems of one package for its page. Empty if there are none.
 pub(super) fn for_package(state: &ServerState, catalog: &Catalog) -> Markup {
     let is_down = state.pull_through.as_ref().is_some_and(|pull| pull.is_upstream_down(catalog));
-    let notices = state.attention.for_catalog(catalog);
+    let notices = state.notices.for_catalog(catalog);
     let problems: Vec<_> = notices.iter().map(|notice| package_problem(notice, None)).collect();
 
     html! {
@@ -61,7 +61,7 @@ pub(super) fn for_package(state: &ServerState, catalog: &Catalog) -> Markup {
                 p { "Until it is back, clients can install only what this mirror has stored." }
             }
         }
-        (attention(&problems))
+        (problem_section(&problems))
     }
 }
 
@@ -101,9 +101,9 @@ fn upstream_tile(host: &Hostname, state: UpstreamState) -> Markup {
 fn server_problems(state: &ServerState, usage: Option<&StorageUsage>) -> Vec<Markup> {
     let mut problems = Vec::new();
 
-    if let Some(shortage) = usage.and_then(|usage| usage.shortage.as_ref()) {
+    if let Some(insufficient_space) = usage.and_then(|usage| usage.insufficient_space.as_ref()) {
         let title = html! { "New pulls fail" };
-        problems.push(problem(&title, &shortage.to_string(), InsufficientSpace::REMEDY));
+        problems.push(problem(&title, &insufficient_space.to_string(), InsufficientSpace::REMEDY));
     }
 
     let mut stale = state.access.stale();
@@ -143,7 +143,7 @@ fn problem(title: &Markup, description: &str, remedy: &str) -> Markup {
     }
 }
 
-fn attention(problems: &[Markup]) -> Markup {
+fn problem_section(problems: &[Markup]) -> Markup {
     let (open, collapsed) = problems.split_at(problems.len().min(MAX_OPEN_PROBLEMS));
 
     html! {

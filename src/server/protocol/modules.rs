@@ -121,7 +121,7 @@ pub(crate) fn module_versions(
 
     let blocked = all.iter().rev().filter(|(_, status)| !status.is_listed());
     let blocked = blocked.map(|(version, status)| (version.to_string(), status));
-    state.attention.log_blocked(catalog, blocked);
+    state.notices.log_blocked(catalog, blocked);
 
     let listed =
         all.iter().filter(|(version, status)| status.is_listed() && !version.is_prerelease());

@@ -136,7 +136,7 @@ impl UpstreamMonitor {
             let problem = "the download has failed".to_owned();
             let remedy = "the log has the cause, and the next request tries again".to_owned();
             let notice = Notice::new(&self.catalog, entry, problem, remedy);
-            self.state.attention.add_failure(&self.catalog, entry, notice, FAILURE_PERIOD);
+            self.state.notices.add_failure(&self.catalog, entry, notice, FAILURE_PERIOD);
         }
 
         response
@@ -146,8 +146,8 @@ impl UpstreamMonitor {
     pub(super) fn report_refusal(&self, entry: &EntryId, problem: String, remedy: String) {
         let notice = Notice::new(&self.catalog, entry, problem, remedy);
 
-        self.state.attention.log(notice.log_line());
-        self.state.attention.add_failure(&self.catalog, entry, notice, REFUSAL_PERIOD);
+        self.state.notices.log(notice.log_line());
+        self.state.notices.add_failure(&self.catalog, entry, notice, REFUSAL_PERIOD);
     }
 
     /// Marks the entries that the origin lacks as withdrawn, and clears the mark on the others.

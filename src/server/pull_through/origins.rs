@@ -36,7 +36,7 @@ pub(crate) struct OriginFactory {
 
 impl OriginClients {
     /// Creates a fetcher without the package cache, which may hold packages that clients must not get.
-    pub(super) fn fetcher<'r>(&'r self, reporter: &'r dyn Reporter) -> ProviderDownloader<'r> {
+    pub(super) fn downloader<'r>(&'r self, reporter: &'r dyn Reporter) -> ProviderDownloader<'r> {
         ProviderDownloader {
             http: &self.http,
             retry: self.package_retry,

@@ -165,7 +165,7 @@ async fn download(
     let run = ProviderMirror {
         mirror: &pull.mirror(),
         source: &*origins.source,
-        fetcher: &origins.fetcher(reporter),
+        downloader: &origins.downloader(reporter),
         trust: &rules.trust,
         options: ProviderOptions { tool: origins.tool, ..ProviderOptions::default() },
     };

@@ -116,7 +116,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
 
     for failure in walk.failures {
         match failure.problem {
-            ModuleCallErrorKind::Evaluation { .. } | ModuleCallErrorKind::NotUnderstood(_) => {
+            ModuleCallErrorKind::Evaluation { .. } | ModuleCallErrorKind::UnsupportedSyntax(_) => {
                 tree.dynamic.insert(failure.key);
             }
             ModuleCallErrorKind::Source(_) => {

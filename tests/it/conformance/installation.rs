@@ -82,7 +82,7 @@ pub(super) fn install(
         write(".terraform.lock.hcl", lock);
     }
 
-    let fetcher = ProviderDownloader {
+    let downloader = ProviderDownloader {
         http,
         retry: fast_retry(),
         signatures: SignaturePolicy::SourceDefault,
@@ -103,7 +103,7 @@ pub(super) fn install(
         module,
         source,
         &resolver,
-        &fetcher,
+        &downloader,
         "linux_amd64",
         DependencyScope::Providers,
     );
@@ -116,7 +116,7 @@ pub(super) async fn install_root(
     module: RootModule,
     source: &dyn PackageSource,
     modules: &ModuleResolver,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     platform: &str,
     scope: DependencyScope,
 ) -> Result<Summary, Diagnostic> {
@@ -131,8 +131,8 @@ pub(super) async fn install_root(
         plugin_cache,
         platforms: [platform.parse().expect("a platform")].into(),
         source_id: provender_project::SourceId::default(),
-        http: fetcher.http,
-        expired_keys: fetcher.expired_keys,
+        http: downloader.http,
+        expired_keys: downloader.expired_keys,
     };
 
     let request = InstallRequest {
@@ -149,7 +149,7 @@ pub(super) async fn install_root(
         temp_dir: std::env::temp_dir(),
     };
 
-    install_roots(fetcher, &request).await.remove(0)
+    install_roots(downloader, &request).await.remove(0)
 }
 
 impl Installed {

@@ -212,7 +212,7 @@ pub(super) async fn install(
     http: &Client,
     tool: Tool,
 ) -> Result<Summary, String> {
-    let fetcher = ProviderDownloader {
+    let downloader = ProviderDownloader {
         http,
         retry: RetryPolicy::none(),
         signatures: SignaturePolicy::SourceDefault,
@@ -225,9 +225,15 @@ pub(super) async fn install(
     let module = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(tool));
     let source = OfflineSource::for_origin(tool, GpgEnforcement::Lenient, None);
 
-    let summary =
-        install_root(module, &source, resolver, &fetcher, "linux_amd64", DependencyScope::Modules)
-            .await;
+    let summary = install_root(
+        module,
+        &source,
+        resolver,
+        &downloader,
+        "linux_amd64",
+        DependencyScope::Modules,
+    )
+    .await;
     summary.map_err(|error| error.to_string())
 }
 

@@ -145,7 +145,7 @@ async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, D
     };
     let source = OriginSource::new(clients.registry(), rules);
 
-    let fetcher = ProviderDownloader {
+    let downloader = ProviderDownloader {
         http: &clients.http,
         retry: clients.retry,
         signatures: SignaturePolicy::SourceDefault,
@@ -163,7 +163,7 @@ async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, D
         module,
         &source,
         &resolver,
-        &fetcher,
+        &downloader,
         text(case, "platform"),
         DependencyScope::Providers,
     )

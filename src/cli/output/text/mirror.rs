@@ -21,7 +21,7 @@ use crate::output::abbreviation::is_verbose;
 use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
 use crate::output::table::Table;
-use crate::output::text::omitted::{remainder_lines, skipped_match_lines};
+use crate::output::text::omitted::{omitted_lines, skipped_match_lines};
 use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};
 use crate::output::wrap::message_lines;
 use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
@@ -57,12 +57,12 @@ impl Report for UpdateReport {
         let Summary { packages, modules, policy, .. } = &self.summary;
         let is_empty = packages.is_empty() && modules.is_empty() && policy.is_empty();
         if self.adopted.is_empty() || !is_empty {
-            printer.summary(update_lines(&self.summary, &self.remainder));
+            printer.summary(update_lines(&self.summary, &self.omitted));
         } else {
-            printer.summary(remainder_lines(&self.remainder));
+            printer.summary(omitted_lines(&self.omitted));
         }
 
-        if self.has_unread_modules {
+        if self.has_unresolved_modules {
             printer.note("note: new modules may require more providers and modules");
         }
     }
@@ -70,7 +70,7 @@ impl Report for UpdateReport {
     fn errors(&self) -> Vec<Diagnostic> {
         self.summary
             .errors()
-            .chain(self.remainder.errors())
+            .chain(self.omitted.errors())
             .chain(&self.difference)
             .cloned()
             .collect()
@@ -127,7 +127,7 @@ impl Report for ExportReport {
     /// Standard output has only the digest, for scripts.
     fn print_text(&self, printer: &Printer) {
         let Self { file, contents } = self;
-        printer.note_result(remainder_lines(&contents.remainder));
+        printer.note_result(omitted_lines(&contents.omitted));
 
         let packages = pluralize(contents.provider_packages, "package");
         let modules = pluralize(contents.modules, "module");
@@ -143,7 +143,7 @@ impl Report for ExportReport {
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
-        self.contents.remainder.errors().cloned().collect()
+        self.contents.omitted.errors().cloned().collect()
     }
 }
 

@@ -13,8 +13,8 @@ use crate::output::hints::hint_text;
 use crate::output::lines::Lines;
 
 /// One line for each excuse. Packages without one are among the errors of the report.
-pub(crate) fn remainder_lines(remainder: &OmittedPackages) -> Lines {
-    remainder.excused().map(|excused| line(&excused)).collect()
+pub(crate) fn omitted_lines(omitted: &OmittedPackages) -> Lines {
+    omitted.groups().map(|group| line(&group)).collect()
 }
 
 /// A line that counts the skipped matches of patterns, if there are any.
@@ -23,22 +23,22 @@ pub(crate) fn skipped_match_lines(MatchCount { total, skipped }: MatchCount) -> 
     (skipped > 0).then(|| format!("skipped {skipped} of {total} {noun}")).into_iter().collect()
 }
 
-fn line(excused: &OmissionGroup<'_>) -> String {
-    let OmissionGroup { excuse, packages, hint } = excused;
-    if *excuse == OmissionReason::Direct {
+fn line(group: &OmissionGroup<'_>) -> String {
+    let OmissionGroup { reason, packages, hint } = group;
+    if *reason == OmissionReason::Direct {
         return direct_summary(packages.len());
     }
 
     let first_detail = packages.first().and_then(|(_, detail)| *detail);
     let is_shared = packages.iter().all(|(_, detail)| *detail == first_detail);
 
-    let mut groups = BTreeMap::<_, Vec<&PackageName>>::new();
+    let mut group = BTreeMap::<_, Vec<&PackageName>>::new();
     for (name, detail) in packages {
-        groups.entry((&name.address, *detail)).or_default().push(name);
+        group.entry((&name.address, *detail)).or_default().push(name);
     }
 
     let mut subjects = Vec::new();
-    for ((address, detail), names) in groups {
+    for ((address, detail), names) in group {
         let subject = format!("`{address}`{}", versions_and_platforms(&names));
         subjects.push(match detail {
             Some(detail) if !is_shared => format!("{subject} ({detail})"),
@@ -47,7 +47,7 @@ fn line(excused: &OmissionGroup<'_>) -> String {
     }
 
     let (verb, pronoun) = if packages.len() == 1 { ("is", "it is") } else { ("are", "they are") };
-    let predicate = predicate(*excuse, pronoun, if is_shared { first_detail } else { None });
+    let predicate = predicate(*reason, pronoun, if is_shared { first_detail } else { None });
     let hint = hint.map(|hint| format!("; {}", hint_text(hint))).unwrap_or_default();
     format!("{} {verb} {predicate}{hint}", format_long_list(&subjects))
 }
@@ -74,10 +74,10 @@ fn versions_and_platforms(names: &[&PackageName]) -> String {
 }
 
 /// Completes "version 1.2.3 is …".
-fn predicate(excuse: OmissionReason, pronoun: &str, detail: Option<&str>) -> String {
+fn predicate(reason: OmissionReason, pronoun: &str, detail: Option<&str>) -> String {
     let detail = |prefix| detail.map(|detail| format!("{prefix}{detail}")).unwrap_or_default();
 
-    match excuse {
+    match reason {
         OmissionReason::Denied => format!("denied{}", detail(": ")),
         OmissionReason::HeldBack => format!("held back{}, because {pronoun} too new", detail(" ")),
         OmissionReason::Pruned => "pruned".to_owned(),

@@ -145,7 +145,7 @@ fn deprecation_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
 pub(super) fn held_back_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
     let mut grouped: BTreeMap<_, BTreeMap<&String, BTreeSet<String>>> = BTreeMap::new();
     for row in rows {
-        if let Some(HeldBackRelease { release, obstacle: UpgradeBlocker::Other(reason) }) =
+        if let Some(HeldBackRelease { release, blocker: UpgradeBlocker::Other(reason) }) =
             &row.held_back
         {
             let reasons = grouped.entry((row.package.to_string(), release)).or_default();

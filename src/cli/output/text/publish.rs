@@ -10,7 +10,7 @@ use provender_mirror::publish::{
 use provender_packages::report::{format_bytes, pluralize};
 
 use crate::output::text::mirror::confirm;
-use crate::output::text::omitted::{remainder_lines, skipped_match_lines};
+use crate::output::text::omitted::{omitted_lines, skipped_match_lines};
 use crate::output::{Lines, Printer, Report};
 
 const DRY_RUN_NOTE: &str =
@@ -89,7 +89,7 @@ fn match_lines(moved: &MigratedMatches) -> Lines {
     }
 
     let mut lines = skipped_match_lines(moved.matches);
-    lines.extend(remainder_lines(&moved.remainder));
+    lines.extend(omitted_lines(&moved.omitted));
     lines.push(parts.join("; "));
     lines
 }

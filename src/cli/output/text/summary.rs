@@ -17,7 +17,7 @@ use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
 use crate::output::printer::Verbosity;
 use crate::output::table::Table;
-use crate::output::text::omitted::remainder_lines;
+use crate::output::text::omitted::omitted_lines;
 use crate::output::{format_list, format_roots};
 
 /// What a command counts in its summary.
@@ -195,25 +195,25 @@ pub(super) fn module_count(summaries: &[&Summary], action: Action) -> usize {
 }
 
 /// The summary of a change to a mirror: its new statuses, what it leaves out, and the counts.
-pub(crate) fn update_lines(summary: &Summary, remainder: &OmittedPackages) -> Lines {
-    let mut lines = policy_lines(summary, remainder);
-    lines.extend(remainder_lines(remainder));
+pub(crate) fn update_lines(summary: &Summary, omitted: &OmittedPackages) -> Lines {
+    let mut lines = policy_lines(summary, omitted);
+    lines.extend(omitted_lines(omitted));
 
     let format = SummaryFormat::Packages;
-    let has_news = !summary.policy.is_empty() || remainder.errors().next().is_some();
+    let has_news = !summary.policy.is_empty() || omitted.errors().next().is_some();
     if !has_news || !format.parts(&[summary]).is_empty() {
         lines.extend(format.lines(summary));
     }
     lines
 }
 
-/// One line for the versions of each address that got a status for one reason, unless `remainder`
+/// One line for the versions of each address that got a status for one reason, unless `omitted`
 /// names them.
-fn policy_lines(summary: &Summary, remainder: &OmittedPackages) -> Lines {
+fn policy_lines(summary: &Summary, omitted: &OmittedPackages) -> Lines {
     let is_named = |outcome: &PolicyOutcome| {
         let version = Some(outcome.version.clone());
         matches!(outcome.decision, PolicyDecision::Denied | PolicyDecision::HeldBack)
-            && remainder.contains(&PackageName { version, ..PackageName::new(&outcome.address) })
+            && omitted.contains(&PackageName { version, ..PackageName::new(&outcome.address) })
     };
 
     let mut groups: BTreeMap<_, Vec<String>> = BTreeMap::new();

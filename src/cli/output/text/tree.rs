@@ -52,8 +52,8 @@ fn dependency_nodes(by_module: &DependenciesByModule<'_>, key: &str) -> Vec<Node
             return Node { label, package: None, children: Vec::new() };
         };
 
-        let unread = if dependency.is_unread { " (not read)" } else { "" };
-        let label = format!("module {name}: {package}{constraints}{unread}");
+        let unresolved = if dependency.is_unresolved { " (not read)" } else { "" };
+        let label = format!("module {name}: {package}{constraints}{unresolved}");
         Node { label, package: Some(package), children: dependency_nodes(by_module, key) }
     };
 

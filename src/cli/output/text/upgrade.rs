@@ -27,7 +27,7 @@ impl Report for UpgradeReport {
     }
 
     fn print_text(&self, printer: &Printer) {
-        print_obstacles(self, printer);
+        print_blockers(self, printer);
 
         match self.write_mode {
             WriteMode::Write => printer.summary(Lines::from_iter(result_lines(self))),
@@ -48,7 +48,7 @@ impl Report for UpgradeReport {
 
     /// Markdown is the only other format of `upgrade`.
     fn print_as(&self, _: Format, printer: &Printer) {
-        print_obstacles(self, printer);
+        print_blockers(self, printer);
         note_result(self, printer);
         printer.output(markdown_lines(&self.changes));
     }
@@ -59,7 +59,7 @@ impl Report for UpgradeReport {
 }
 
 /// Says what is held back, what is not checked, and what needs `--major`.
-fn print_obstacles(report: &UpgradeReport, printer: &Printer) {
+fn print_blockers(report: &UpgradeReport, printer: &Printer) {
     for line in held_back_lines(&report.candidates) {
         tracing::warn!("{line}");
     }

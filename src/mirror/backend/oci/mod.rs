@@ -193,12 +193,14 @@ impl MirrorWrite for OciBackend {
         Box::pin(async move { plan::plan(&self.packages(&catalog.id)?, catalog, check).await })
     }
 
-    fn publish<'a>(
+    fn write_index<'a>(
         &'a self,
         catalog: &'a Arc<Catalog>,
         plan: &'a MirrorPlan,
     ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move { plan::publish(&self.packages(&catalog.id)?, catalog, plan).await })
+        Box::pin(
+            async move { plan::write_index(&self.packages(&catalog.id)?, catalog, plan).await },
+        )
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {

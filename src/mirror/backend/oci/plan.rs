@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::Diagnostic;
 
 use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{
-    PACKAGE_PREFIX, PUBLISHED, PushedTags, package_tag, published_tags, version_tag, version_tags,
+    PACKAGE_PREFIX, PUSHED_TAG, PushedTags, package_tag, pushed_tags, version_tag, version_tags,
 };
 use crate::catalog::{Catalog, ReservationState};
 use crate::layout::{MirrorPath, PackageFile};
@@ -27,7 +27,7 @@ pub(super) async fn plan(
     Ok(plan)
 }
 
-pub(super) async fn publish(
+pub(super) async fn write_index(
     repository: &Repository<'_>,
     catalog: &Catalog,
     plan: &MirrorPlan,
@@ -38,9 +38,9 @@ pub(super) async fn publish(
     try_map(writes, |tag| repository.push(&tag.manifest)).await?;
     try_map(&plan.deletes, |path| repository.delete(tag_name(path))).await?;
 
-    if plan.writes.iter().any(|change| tag_name(&change.path) == PUBLISHED) {
-        let bytes = serde_json::to_vec(&published_tags(&tags)).expect("texts make JSON");
-        repository.write(PUBLISHED, "published.json", bytes).await?;
+    if plan.writes.iter().any(|change| tag_name(&change.path) == PUSHED_TAG) {
+        let bytes = serde_json::to_vec(&pushed_tags(&tags)).expect("texts make JSON");
+        repository.write(PUSHED_TAG, "published.json", bytes).await?;
     }
 
     Ok(())
@@ -102,19 +102,19 @@ impl TagPlanner<'_> {
 
     async fn compare_versions(&self, plan: &mut MirrorPlan) -> Result<(), Diagnostic> {
         let expected = version_tags(self.catalog, plan);
-        let published = self.read_published().await?;
+        let pushed = self.read_pushed().await?;
         let dir = self.catalog.id.index_dir();
 
         let compare = |tag: String| {
             let expected_tag = &expected[&tag];
-            let published = published.get(&tag).copied();
+            let pushed = pushed.get(&tag).copied();
             let path = dir.join(&tag);
             async move {
                 let exists = self.tags.contains(&tag);
                 let digest = if exists && self.check.includes(&expected_tag.entry) {
                     self.repository.manifest(&tag).await?.map(|pulled| pulled.digest)
                 } else if exists {
-                    published
+                    pushed
                 } else {
                     None
                 };
@@ -126,13 +126,13 @@ impl TagPlanner<'_> {
         let changes = try_map(expected.keys().cloned().collect::<Vec<_>>(), compare).await?;
         plan.writes.extend(changes.into_iter().flatten());
 
-        if published != published_tags(&expected) {
-            let exists = self.tags.contains(PUBLISHED);
-            plan.writes.push(IndexChange { entry: None, path: dir.join(PUBLISHED), exists });
+        if pushed != pushed_tags(&expected) {
+            let exists = self.tags.contains(PUSHED_TAG);
+            plan.writes.push(IndexChange { entry: None, path: dir.join(PUSHED_TAG), exists });
         }
 
         // Delete only our own tags, and keep the tags that other programs have pushed.
-        let own = self.catalog.entries().filter_map(version_tag).chain(published.into_keys());
+        let own = self.catalog.entries().filter_map(version_tag).chain(pushed.into_keys());
         let hidden = own.filter(|tag| self.tags.contains(tag) && !expected.contains_key(tag));
         plan.deletes = self.with_content(hidden.collect(), &dir).await?;
         Ok(())
@@ -140,12 +140,12 @@ impl TagPlanner<'_> {
 
     /// Reads the `published` tag. If it is missing or invalid, the result is empty, so that all tags
     /// are written again.
-    async fn read_published(&self) -> Result<PushedTags, Diagnostic> {
-        if !self.tags.contains(PUBLISHED) {
+    async fn read_pushed(&self) -> Result<PushedTags, Diagnostic> {
+        if !self.tags.contains(PUSHED_TAG) {
             return Ok(PushedTags::new());
         }
 
-        let (bytes, _) = self.repository.read(PUBLISHED).await?.unzip();
+        let (bytes, _) = self.repository.read(PUSHED_TAG).await?.unzip();
         Ok(serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default())
     }
 

@@ -14,7 +14,7 @@ use crate::plan::MirrorPlan;
 pub(super) const PACKAGE_PREFIX: &str = "file_";
 pub(super) const CATALOG_PREFIX: &str = "catalog_";
 /// The tag of the [`PushedTags`].
-pub(super) const PUBLISHED: &str = "published";
+pub(super) const PUSHED_TAG: &str = "published";
 /// The default tag of a module source.
 const LATEST: &str = "latest";
 
@@ -85,7 +85,7 @@ pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<Str
     tags
 }
 
-pub(super) fn published_tags(tags: &BTreeMap<String, ManifestTag>) -> PushedTags {
+pub(super) fn pushed_tags(tags: &BTreeMap<String, ManifestTag>) -> PushedTags {
     tags.iter().map(|(name, tag)| (name.clone(), tag.digest)).collect()
 }
 

@@ -37,7 +37,7 @@ pub struct MigratedMatches {
     pub failed: Vec<String>,
     /// What was skipped, by its former address.
     #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
-    pub remainder: OmittedPackages,
+    pub omitted: OmittedPackages,
     #[serde(skip)]
     pub errors: Vec<Diagnostic>,
 }
@@ -74,9 +74,9 @@ pub(super) async fn move_matches(
     Box::pin(progress.move_providers(&moves, request.keys, run.jobs)).await?;
     Box::pin(progress.move_modules(&moves, run.jobs)).await;
 
-    let mut remainder = run.remainder.take();
-    remainder.excuse_addresses(&matches.blocked, OmissionReason::Blocked);
-    remainder.excuse_addresses(&matches.built_in, OmissionReason::BuiltIn);
+    let mut omitted = run.omitted.take();
+    omitted.omit_addresses(&matches.blocked, OmissionReason::Blocked);
+    omitted.omit_addresses(&matches.built_in, OmissionReason::BuiltIn);
     let ruled_out = matches.blocked.len() + matches.built_in.len();
 
     let mut report = progress.report.into_inner();
@@ -88,7 +88,7 @@ pub(super) async fn move_matches(
 
     if report.packages.is_empty() && report.failed.is_empty() {
         let addresses: Vec<_> = moves.iter().map(|package| package.from.to_string()).collect();
-        report.errors.extend(remainder.pattern_error(&from, &addresses));
+        report.errors.extend(omitted.pattern_error(&from, &addresses));
     }
 
     let dry_run = request.mode == WriteMode::DryRun;
@@ -96,7 +96,7 @@ pub(super) async fn move_matches(
         address: to.to_string(),
         from: from.to_string(),
         dry_run,
-        remainder,
+        omitted,
         ..report
     })
 }

@@ -145,7 +145,7 @@ struct MigrationRun<'a> {
     /// [`Migration::storing`] by folded name, so that two spellings cannot both be stored.
     locks: RefCell<BTreeMap<String, Rc<Mutex<()>>>>,
     /// What is skipped of the matches of a pattern.
-    remainder: RefCell<OmittedPackages>,
+    omitted: RefCell<OmittedPackages>,
 }
 
 /// The parsed arguments for one package.
@@ -175,7 +175,7 @@ struct Migration<'a> {
 ///
 /// Fails if an address is invalid, the destination cannot be opened, the versions of a named package
 /// cannot be listed, or a key is not accepted.
-pub async fn move_in(
+pub async fn migrate(
     context: &MirrorContext<'_>,
     request: &MigrationRequest<'_>,
 ) -> Result<MigrationReport, Diagnostic> {
@@ -247,7 +247,7 @@ impl<'a> MigrationRun<'a> {
             jobs,
             permits: Semaphore::new(jobs),
             locks: RefCell::default(),
-            remainder: RefCell::default(),
+            omitted: RefCell::default(),
         })
     }
 }
@@ -296,32 +296,32 @@ impl<'a> Migration<'a> {
         Self { run, from, to, only, is_matched: false, storing, is_stopped: Cell::new(false) }
     }
 
-    /// Leaves out a match, or one `version` of it, if there is an `excuse`. Returns whether it does.
-    fn skip(&self, version: Option<&String>, excuse: Option<OmissionReason>) -> bool {
-        let Some(excuse) = excuse else { return false };
+    /// Leaves out a match, or one `version` of it, if there is an `reason`. Returns whether it does.
+    fn skip(&self, version: Option<&String>, reason: Option<OmissionReason>) -> bool {
+        let Some(reason) = reason else { return false };
 
         if self.is_matched {
             let name = PackageName {
                 version: version.cloned(),
                 ..PackageName::new(self.from.to_string())
             };
-            self.run.remainder.borrow_mut().excuse(name, excuse);
+            self.run.omitted.borrow_mut().omit(name, reason);
         }
         self.is_matched
     }
 
     /// Keeps the `versions`, each with its name, that the user asks for. Of a match, it skips those
-    /// that have an `excuse`.
+    /// that have an `reason`.
     ///
     /// Fails if a named package has none.
     fn select<V>(
         &self,
         mut versions: Vec<(String, V)>,
-        excuse: impl Fn(&V) -> Option<OmissionReason>,
+        reason: impl Fn(&V) -> Option<OmissionReason>,
     ) -> Result<Vec<(String, V)>, Diagnostic> {
         versions.retain(|(name, _)| self.only.as_ref().is_none_or(|only| only == name));
         if !versions.is_empty() || self.skip(None, Some(OmissionReason::NoRelease)) {
-            versions.retain(|(name, version)| !self.skip(Some(name), excuse(version)));
+            versions.retain(|(name, version)| !self.skip(Some(name), reason(version)));
             return Ok(versions);
         }
 

@@ -41,10 +41,10 @@ impl Migration<'_> {
         versions.sort_by(|a, b| b.total_cmp(a));
 
         let named = versions.into_iter().map(|version| (version.normalized().to_string(), version));
-        let excuse = |version: &ModuleVersion| {
+        let reason = |version: &ModuleVersion| {
             rules.check_module(addr, version).is_err().then_some(OmissionReason::Denied)
         };
-        let versions = self.select(named.collect(), excuse)?;
+        let versions = self.select(named.collect(), reason)?;
 
         let publish =
             async |id, version: &ModuleVersion| self.publish_module(id, addr, version).await;

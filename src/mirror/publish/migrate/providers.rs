@@ -66,11 +66,11 @@ impl Migration<'_> {
         };
 
         let named = listed.versions.iter().rev().map(|entry| (entry.version.to_string(), entry));
-        let excuse = |entry: &&AvailableVersion| match rules.check_provider(addr, &entry.version) {
+        let reason = |entry: &&AvailableVersion| match rules.check_provider(addr, &entry.version) {
             Ok(()) => entry.is_unsupported().then_some(OmissionReason::Unrunnable),
             Err(_) => Some(OmissionReason::Denied),
         };
-        let selected = self.select(named.collect(), excuse)?;
+        let selected = self.select(named.collect(), reason)?;
 
         let describe = async |(name, entry)| match self.describe(addr, entry).await {
             Err(SourceError::Unsupported(_))
@@ -246,9 +246,9 @@ impl Migration<'_> {
         let slot = WorkerSlot::acquire(&Arc::new(Semaphore::new(1))).await;
 
         let reporter = self.run.context.reporter();
-        let fetcher = self.run.clients.fetcher(&*reporter, None);
+        let downloader = self.run.clients.downloader(&*reporter, None);
         let download =
-            Box::pin(fetcher.fetch(meta, &target, file, &slot, UnpackMode::Nothing)).await;
+            Box::pin(downloader.fetch(meta, &target, file, &slot, UnpackMode::Nothing)).await;
         reporter.on_download_end(&meta.id);
 
         Ok(download.with_context(|| format!("cannot download {}", meta.id))?.file)

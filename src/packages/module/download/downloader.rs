@@ -111,7 +111,7 @@ impl ModuleDownloader {
             return Ok(None);
         }
 
-        let getter = self.http_getter(module.specified_by)?;
+        let getter = self.http_downloader(module.specified_by)?;
         getter.resolve_redirect(source.url(), self.tool).await
     }
 
@@ -154,12 +154,12 @@ impl ModuleDownloader {
         let source = &module.module;
         match source.getter() {
             Getter::Http | Getter::Https => {
-                let getter = self.http_getter(module.specified_by)?;
+                let getter = self.http_downloader(module.specified_by)?;
                 let digest = getter.fetch_and_unpack(source.url(), dest, self.tool).await?;
                 Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
             Getter::S3 | Getter::Gcs => {
-                let getter = self.archive_getter(module).await?;
+                let getter = self.archive_downloader(module).await?;
                 let digest = getter.fetch_objects(source.url(), dest, self.tool).await?;
                 Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
@@ -201,7 +201,8 @@ impl ModuleDownloader {
         archive: &DirectArchive,
         dest: &ConfinedPath,
     ) -> Result<PackageIdentity, ModuleDownloadError> {
-        let digest = self.http_getter(archive.specified_by)?.fetch_direct(archive, dest).await?;
+        let digest =
+            self.http_downloader(archive.specified_by)?.fetch_direct(archive, dest).await?;
         Ok(PackageIdentity::Archive(digest))
     }
 
@@ -215,7 +216,7 @@ impl ModuleDownloader {
         module: &SpecifiedModule,
         near: &ConfinedPath,
     ) -> Result<(TempFile, Sha256Digest), ModuleDownloadError> {
-        let getter = self.archive_getter(module).await?;
+        let getter = self.archive_downloader(module).await?;
         let url = module.module.url();
         getter.fetch_archive(url, near, self.tool).await
     }
@@ -234,7 +235,7 @@ impl ModuleDownloader {
         Ok(unpack_module(archive, format, dest, self.limits)?)
     }
 
-    fn http_getter(
+    fn http_downloader(
         &self,
         specified_by: SpecifiedBy,
     ) -> Result<HttpModuleDownloader, ModuleDownloadError> {
@@ -247,11 +248,11 @@ impl ModuleDownloader {
         })
     }
 
-    async fn archive_getter(
+    async fn archive_downloader(
         &self,
         module: &SpecifiedModule,
     ) -> Result<HttpModuleDownloader, ModuleDownloadError> {
-        let mut getter = self.http_getter(module.specified_by)?;
+        let mut getter = self.http_downloader(module.specified_by)?;
         if matches!(module.module.getter(), Getter::S3 | Getter::Gcs) {
             getter.bucket =
                 Some(BucketModuleDownloader::open(module, &getter.http, &self.environment).await?);

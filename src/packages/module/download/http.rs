@@ -309,9 +309,9 @@ impl HttpModuleDownloader {
 fn status_error(response: &Response) -> ModuleDownloadError {
     let url = RedactedUrl::new(&response.final_url);
     let mut error = source_errors::unexpected_status(&url, response.status)
-        .with_request_failure(response.evidence.request_failure());
+        .with_request_failure(response.details.request_failure());
     if error.hints().is_empty() {
-        error = error.with_hints(response.evidence.hints(RequestedResource::Package));
+        error = error.with_hints(response.details.hints(RequestedResource::Package));
     }
     ModuleDownloadError::from_status(response.status, error)
 }

@@ -39,7 +39,7 @@ pub struct InstallModuleRequest {
 /// fetched or written. The directory is then unchanged.
 pub async fn install_module(
     resolver: &ModuleResolver,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     request: &InstallModuleRequest,
 ) -> Result<Summary, Diagnostic> {
     let dir = request.dir.clone();
@@ -53,7 +53,7 @@ pub async fn install_module(
     let call = UnresolvedCall::from_command_line(0, module, request.constraints.clone());
 
     let span = labelled_span(&request.module.addr);
-    let installed = install(resolver, fetcher, call, &request.dir).instrument(span).await;
+    let installed = install(resolver, downloader, call, &request.dir).instrument(span).await;
     if let Err(ModuleInstallError::Fetch(ModuleDownloadError::Disk(error))) = &installed
         && is_not_empty_error(error)
     {
@@ -64,7 +64,7 @@ pub async fn install_module(
         .map_err(|error| resolver.explain(error))
         .with_context(|| format!("cannot install module `{source}`"))?;
     let outcome = ModuleOutcome::new("", source, version.as_ref(), Action::Installed);
-    fetcher.reporter.on_module_change(&outcome);
+    downloader.reporter.on_module_change(&outcome);
     Ok(Summary { modules: vec![outcome], ..Summary::default() })
 }
 
@@ -75,7 +75,7 @@ pub async fn install_module(
 /// unchanged.
 pub async fn copy_module(
     resolver: &ModuleResolver,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     source: &ModuleSource,
     dir: &Path,
 ) -> Result<(), Diagnostic> {
@@ -86,7 +86,9 @@ pub async fn copy_module(
         let call = UnresolvedCall::from_command_line(0, source.clone(), None);
         resolver.register_call_host(&call);
         let files = staged.path().join("module").checked()?.to_owned();
-        install(resolver, fetcher, call, &files).await.map_err(|error| resolver.explain(error))?;
+        install(resolver, downloader, call, &files)
+            .await
+            .map_err(|error| resolver.explain(error))?;
         files
     };
 
@@ -103,11 +105,11 @@ pub async fn copy_module(
 
 async fn install(
     resolver: &ModuleResolver,
-    fetcher: &ProviderDownloader<'_>,
+    downloader: &ProviderDownloader<'_>,
     call: UnresolvedCall,
     dir: &Path,
 ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
-    let module_fetcher = CachedModuleFetcher::new(resolver, fetcher.cache);
+    let module_fetcher = CachedModuleFetcher::new(resolver, downloader.cache);
     let resolved =
         resolver.resolve(ModuleJob::new(call, None), module_fetcher.offline_versions()).await;
     let resolved = resolved.map_err(|(_, error)| error)?;

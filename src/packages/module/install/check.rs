@@ -73,7 +73,7 @@ impl ModuleInstaller<'_> {
             root,
             tree: self.read_tree(root, &modules_dir, lock, WriteMode::DryRun)?,
             fixed: Vec::new(),
-            unread: Vec::new(),
+            unresolved: Vec::new(),
             changed: Vec::new(),
             result: ModuleCheck::default(),
         };
@@ -86,10 +86,10 @@ impl ModuleInstaller<'_> {
             Ok(mut walk) => checker.follow_calls(&mut walk).await,
             Err(error) => {
                 tracing::info!("going by the module manifest: {error}");
-                checker.unread.push(String::new());
+                checker.unresolved.push(String::new());
             }
         }
-        checker.check_unread_calls().await;
+        checker.check_unresolved_calls().await;
 
         Ok(checker.result)
     }
@@ -101,7 +101,7 @@ struct TreeChecker<'c> {
     /// The calls so far whose content is fixed by a lock entry or a pinned commit.
     fixed: Vec<CallKey>,
     /// The keys of the calls that could not be followed.
-    unread: Vec<String>,
+    unresolved: Vec<String>,
     changed: Vec<(CallKey, ModuleChanges)>,
     result: ModuleCheck,
 }
@@ -121,7 +121,7 @@ impl TreeChecker<'_> {
             for call in calls {
                 let Some(kept) = self.check_call(&call).await else {
                     walk.skip_call(&call.key);
-                    self.unread.push(call.key.to_string());
+                    self.unresolved.push(call.key.to_string());
                     continue;
                 };
 
@@ -132,16 +132,16 @@ impl TreeChecker<'_> {
             }
         }
 
-        self.unread.extend(walk.failures.iter().map(|failure| failure.key.clone()));
+        self.unresolved.extend(walk.failures.iter().map(|failure| failure.key.clone()));
         for (key, module) in &walk.modules {
             self.check_dir(key, &module.dir);
         }
     }
 
     /// Checks the locked calls that the walk has not reached, with their sources in the manifest.
-    async fn check_unread_calls(&mut self) {
+    async fn check_unresolved_calls(&mut self) {
         for key in self.tree.finder.lock.calls.keys() {
-            if self.unread.iter().any(|unread| is_at_or_below(key, unread))
+            if self.unresolved.iter().any(|unresolved| is_at_or_below(key, unresolved))
                 && !self.fixed.contains(key)
                 && let Some(call) = self.listed_call(key)
                 && find_lock_entry(self.tree.finder.lock, &call).is_some()

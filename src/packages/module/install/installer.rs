@@ -605,7 +605,7 @@ impl TreeInstaller<'_, '_> {
 
         // Otherwise the part of the configuration that the record belongs to has its own warning.
         if let Some(key) = self.manifest.foreign_keys().next()
-            && self.walk.unread_parts().is_empty()
+            && self.walk.unresolved_parts().is_empty()
         {
             let cause =
                 UnsupportedSyntax(format!("the record `{}` in `modules.json`", key.escape_debug()));
@@ -630,7 +630,7 @@ pub fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
     let is_empty =
         walk.modules.get("").is_some_and(|module| module.scan.declarations.files.is_empty());
-    if is_empty && !walk.has_unknown_parts() && walk.unread_parts().is_empty() {
+    if is_empty && !walk.has_unknown_parts() && walk.unresolved_parts().is_empty() {
         return Err(no_configuration(root));
     }
 

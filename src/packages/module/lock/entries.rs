@@ -169,7 +169,7 @@ pub fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool {
 }
 
 /// Why the module lock does not cover a call; `None` if the call is locked.
-pub fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<UnlockedReason> {
+pub fn find_unlocked_reason(lock: &ModuleLock, call: &UnresolvedCall) -> Option<UnlockedReason> {
     match (find_lock_entry(lock, call), lock.calls.get(&call.key)) {
         (Some(locked), _) if pins_package(locked, &call.source) => None,
         (Some(_), _) => Some(UnlockedReason::Incomplete),
@@ -214,20 +214,20 @@ impl<'l> ModuleLockCheck<'l> {
         let mut rejected = Vec::new();
         for call in open {
             self.has_calls = true;
-            let gap = match self.lock {
-                Some(lock) => find_lock_gap(lock, &call),
+            let unlocked_reason = match self.lock {
+                Some(lock) => find_unlocked_reason(lock, &call),
                 // Nothing is locked, whether the module lock was deleted or never written.
                 None => Some(UnlockedReason::Absent),
             };
 
-            let gap = if call.needs_lock_entry() { gap } else { None };
-            if gap.is_some() {
+            let unlocked_reason = if call.needs_lock_entry() { unlocked_reason } else { None };
+            if unlocked_reason.is_some() {
                 self.unlocked.insert(call.key.clone());
             }
 
-            match gap {
-                Some(gap) if self.mode == LockMode::Locked => {
-                    let error = ModuleInstallError::Call(gap.error(&call));
+            match unlocked_reason {
+                Some(unlocked_reason) if self.mode == LockMode::Locked => {
+                    let error = ModuleInstallError::Call(unlocked_reason.error(&call));
                     rejected.push((call, error));
                 }
                 Some(_) | None => allowed.push(call),

@@ -26,7 +26,7 @@ use crate::provider::verify::{PublishedHashes, TrustSource, VerifiedPackage};
 #[derive(Clone, Copy)]
 pub struct CachedProviderFetcher<'a> {
     pub source: &'a dyn PackageSource,
-    pub fetcher: &'a ProviderDownloader<'a>,
+    pub downloader: &'a ProviderDownloader<'a>,
 }
 
 /// A verified package and the location of its bytes.
@@ -91,7 +91,7 @@ impl Drop for FetchedProviderPackage {
 impl CachedProviderFetcher<'_> {
     /// The package cache, which resolves `localterraform.com` as the source does.
     pub fn cache(&self) -> Option<PackageCache> {
-        Some(self.fetcher.cache?.with_backend_host(self.source.policy().rules.backend_host()))
+        Some(self.downloader.cache?.with_backend_host(self.source.policy().rules.backend_host()))
     }
 
     /// Entries of the cache that may have what is `needed` of the package. Empty if the package is
@@ -147,7 +147,7 @@ impl CachedProviderFetcher<'_> {
         }
 
         for digest in candidates {
-            let entry = lock_entry(&cache, digest, id, self.fetcher.reporter).await?;
+            let entry = lock_entry(&cache, digest, id, self.downloader.reporter).await?;
             let Some(entry) = entry else { continue };
 
             let id = id.clone();
@@ -213,7 +213,7 @@ impl CachedProviderFetcher<'_> {
 
         let is_missing =
             |hash: &PackageHash| !locked.contains(hash) && !cached.published.signed.contains(hash);
-        match self.fetcher.enforcement {
+        match self.downloader.enforcement {
             GpgEnforcement::Lenient => recorded.for_release().any(is_missing),
             GpgEnforcement::Strict => recorded.signed.iter().any(is_missing),
         }
@@ -221,7 +221,7 @@ impl CachedProviderFetcher<'_> {
 
     fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {
         let verdict = package.verdict();
-        self.fetcher.accepts(verdict)
+        self.downloader.accepts(verdict)
             && self.source.accepts_cached_verdict(package.id(), verdict, trust_source)
     }
 
@@ -256,12 +256,12 @@ impl CachedProviderFetcher<'_> {
 
         let file = open_download_file(meta, target)?;
         let Some(shared) = shared else {
-            let fetched = self.fetcher.fetch_into(meta, file, slot, unpack_mode).await?;
+            let fetched = self.downloader.fetch_into(meta, file, slot, unpack_mode).await?;
             return Ok(FetchedProviderPackage::from_download(meta, fetched, None));
         };
 
         // A shared cache only saves downloads: its archives are copied out and hashed.
-        let fetched = self.fetcher.fetch(meta, target, file, slot, unpack_mode).await?;
+        let fetched = self.downloader.fetch(meta, target, file, slot, unpack_mode).await?;
         let acquired = FetchedProviderPackage::from_download(meta, fetched, None);
         if let Some(entry) = self.lock_entry_for(shared, None, &acquired.package).await? {
             let package = Arc::clone(&acquired.package);
@@ -283,7 +283,7 @@ impl CachedProviderFetcher<'_> {
         unpack_mode: UnpackMode,
         needed: NeededContent,
     ) -> Result<Option<FetchedProviderPackage>, PackageError> {
-        let reporter = self.fetcher.reporter;
+        let reporter = self.downloader.reporter;
 
         let mut entry = None;
         if let Some(digest) = expected_digest(meta).await? {
@@ -296,7 +296,7 @@ impl CachedProviderFetcher<'_> {
 
             if let Some(archive) = archive {
                 let package = archive.authenticate(&meta.id, meta.expectation())?;
-                self.fetcher.enforce_signature_policy(&package)?;
+                self.downloader.enforce_signature_policy(&package)?;
                 let published = meta.published_hashes();
                 return Ok(Some(FetchedProviderPackage {
                     package: Arc::new(package),
@@ -312,7 +312,7 @@ impl CachedProviderFetcher<'_> {
         let file = open_download_file(meta, &cache.new_archive_path()).map_err(CacheError::from);
         let Some(file) = tolerate_cache_error(file)? else { return Ok(None) };
 
-        match self.fetcher.fetch_into(meta, file, slot, unpack_mode).await {
+        match self.downloader.fetch_into(meta, file, slot, unpack_mode).await {
             Ok(fetched) => {
                 let entry = self.lock_entry_for(cache, entry, &fetched.package).await?;
                 Ok(Some(FetchedProviderPackage::from_download(meta, fetched, entry)))
@@ -340,7 +340,7 @@ impl CachedProviderFetcher<'_> {
         let expected_entry = expected_entry.filter(|entry| entry.digest() == digest);
         match expected_entry {
             Some(entry) => Ok(Some(entry)),
-            None => Ok(lock_entry(cache, digest, id, self.fetcher.reporter).await?),
+            None => Ok(lock_entry(cache, digest, id, self.downloader.reporter).await?),
         }
     }
 }

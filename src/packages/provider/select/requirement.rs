@@ -22,7 +22,7 @@ pub struct ProviderRequirement {
     pub by: Option<String>,
     /// Who chose the provider's registry.
     pub host_by: SpecifiedBy,
-    pub necessity: RequirementKind,
+    pub kind: RequirementKind,
 }
 
 impl ProviderRequirement {
@@ -30,7 +30,7 @@ impl ProviderRequirement {
     pub(crate) fn is_module_dependency(&self) -> bool {
         self.host_by == SpecifiedBy::ThirdParty
             && self.choice == VersionChoice::Newest
-            && self.necessity != RequirementKind::Required
+            && self.kind != RequirementKind::Required
     }
 }
 

@@ -178,8 +178,8 @@ async fn resolve_provider(
 
         let candidates =
             VersionCandidates::new(source, addr, &response, requirement.previous.as_ref());
-        let ProviderRequirement { constraints, choice, necessity, .. } = requirement;
-        match candidates.select(constraints, choice, prereleases, necessity).await {
+        let ProviderRequirement { constraints, choice, kind, .. } = requirement;
+        match candidates.select(constraints, choice, prereleases, kind).await {
             Ok(chosen) => {
                 if let Some(name) = &requirement.by {
                     let retained = resolution.by.entry(name.clone()).or_default();
@@ -188,13 +188,13 @@ async fn resolve_provider(
                         .or_default()
                         .extend(chosen.versions.iter().cloned());
                 }
-                choices.push((chosen, necessity));
+                choices.push((chosen, kind));
             }
             Err(ChoiceError::Refused(mut refused)) => {
                 refused.needed_by.extend(requirement.by.clone());
                 resolution.refuse(*refused);
             }
-            Err(ChoiceError::NoMatch(_)) if *necessity == RequirementKind::Matched => {
+            Err(ChoiceError::NoMatch(_)) if *kind == RequirementKind::Matched => {
                 resolution.skipped.insert(addr.clone(), SkipReason::NoRelease);
             }
             Err(ChoiceError::NoMatch(error) | ChoiceError::Other(error)) => {
@@ -219,7 +219,7 @@ impl Resolution {
     ) {
         let mut failed = requirements.to_vec();
         if let Some(reason) = SkipReason::from_error(&error, addr, rules) {
-            failed.retain(|requirement| requirement.necessity != RequirementKind::Matched);
+            failed.retain(|requirement| requirement.kind != RequirementKind::Matched);
             if failed.is_empty() {
                 self.skipped.insert(addr.clone(), reason);
                 return;
@@ -232,7 +232,7 @@ impl Resolution {
     /// Adds the failure of `requirements`. If it is permanent, and the run can do without all of them,
     /// its hints say how.
     fn fail(&mut self, error: Diagnostic, requirements: &[&ProviderRequirement]) {
-        let hints = requirements.iter().map(|requirement| requirement.necessity.hint());
+        let hints = requirements.iter().map(|requirement| requirement.kind.hint());
         let hints: Option<BTreeSet<_>> = if error.is_permanent() { hints.collect() } else { None };
 
         self.failures.push(error.with_hints(hints.unwrap_or_default()));
@@ -248,13 +248,13 @@ impl Resolution {
 
     /// Records the versions of one provider that only patterns lead to.
     fn add_matched(&mut self, addr: &ProviderAddr, choices: &[(ChosenVersions, &RequirementKind)]) {
-        let named = choices.iter().filter(|(_, necessity)| !necessity.is_from_pattern());
+        let named = choices.iter().filter(|(_, kind)| !kind.is_from_pattern());
         let named: BTreeSet<_> = named.flat_map(|(chosen, _)| &chosen.versions).collect();
 
-        for (chosen, necessity) in choices {
+        for (chosen, kind) in choices {
             for version in chosen.versions.iter().filter(|version| !named.contains(version)) {
                 let hints = self.matched.entry((addr.clone(), version.clone())).or_default();
-                hints.extend(necessity.hint().map(str::to_owned));
+                hints.extend(kind.hint().map(str::to_owned));
             }
         }
     }
@@ -267,8 +267,8 @@ impl Resolution {
         platforms: &PlatformChoice,
         response: &AvailableVersions,
     ) {
-        let needed = choices.iter().filter(|(_, necessity)| {
-            matches!(necessity, RequirementKind::Required | RequirementKind::IfUsable)
+        let needed = choices.iter().filter(|(_, kind)| {
+            matches!(kind, RequirementKind::Required | RequirementKind::IfUsable)
         });
         let newest: BTreeSet<_> =
             needed.filter_map(|(chosen, _)| chosen.versions.first()).collect();

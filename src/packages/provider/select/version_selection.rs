@@ -209,13 +209,13 @@ impl<'a> VersionCandidates<'a> {
         constraints: &VersionConstraints,
         choice: &VersionChoice,
         prereleases: Prereleases,
-        necessity: &RequirementKind,
+        kind: &RequirementKind,
     ) -> Result<ChosenVersions, ChoiceError> {
         let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
         let matching = constraints.matching(newest_first, prereleases);
 
         let mut selection = match choice {
-            VersionChoice::Newest if *necessity == RequirementKind::Matched => {
+            VersionChoice::Newest if *kind == RequirementKind::Matched => {
                 let check = async |version| self.check_one_of_many(version).await;
                 select_latest(matching, LatestVersions::ONE, check).await?
             }
@@ -230,7 +230,7 @@ impl<'a> VersionCandidates<'a> {
             VersionChoice::Exactly(version) => return self.select_exactly(version).await,
         };
 
-        if *necessity != RequirementKind::Required && selection.has_only_unusable() {
+        if *kind != RequirementKind::Required && selection.has_only_unusable() {
             return Ok(ChosenVersions { versions: Vec::new(), unsupported: selection.unsupported });
         }
 

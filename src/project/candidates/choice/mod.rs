@@ -52,7 +52,7 @@ impl UpgradeBlocker {
 pub struct HeldBackRelease {
     /// `None` if the releases are unknown.
     pub release: Option<Release>,
-    pub obstacle: UpgradeBlocker,
+    pub blocker: UpgradeBlocker,
 }
 
 /// The releases of a dependency that have turned out not to work. The current one is exempt.
@@ -109,8 +109,8 @@ impl UpgradeChoice {
         if !matches!(dependency.goal, UpgradeGoal::Exactly(_)) {
             for release in dependency.releases.iter() {
                 if let Some(reason) = &release.deprecation {
-                    let obstacle = UpgradeBlocker::Other(format!("it is deprecated: {reason}"));
-                    rejections.releases.insert(release.clone(), obstacle);
+                    let blocker = UpgradeBlocker::Other(format!("it is deprecated: {reason}"));
+                    rejections.releases.insert(release.clone(), blocker);
                 }
             }
         }
@@ -210,8 +210,8 @@ impl UpgradeChoice {
     /// Explains why the newest release within the goal was not chosen, if it was not.
     pub(super) fn held_back(&self) -> Option<HeldBackRelease> {
         if self.dependency.error.is_some() {
-            let obstacle = UpgradeBlocker::Other("its versions cannot be listed".to_owned());
-            return Some(HeldBackRelease { release: None, obstacle });
+            let blocker = UpgradeBlocker::Other("its versions cannot be listed".to_owned());
+            return Some(HeldBackRelease { release: None, blocker });
         }
 
         let best = self.dependency.releases_in_goal().next()?;
@@ -219,11 +219,11 @@ impl UpgradeChoice {
             return None;
         }
 
-        let obstacle = match self.rejection(best) {
-            Some(obstacle) => obstacle.clone(),
+        let blocker = match self.rejection(best) {
+            Some(blocker) => blocker.clone(),
             None => UpgradeBlocker::Other(self.explain_exclusion(best)?),
         };
-        Some(HeldBackRelease { release: Some(best.clone()), obstacle })
+        Some(HeldBackRelease { release: Some(best.clone()), blocker })
     }
 
     /// Names a constraint that excludes `release`. A shared one is only named if it is the cause.
@@ -267,7 +267,7 @@ impl UpgradeChoice {
             }
 
             if let Some(held_back) = self.held_back() {
-                let error = ExitCode::NotFound.error(held_back.obstacle.reason());
+                let error = ExitCode::NotFound.error(held_back.blocker.reason());
                 let error = error.context(format!("cannot select `{package}` {version}"));
                 return Some(error.hint("name another version, or edit the constraints by hand"));
             }
@@ -282,9 +282,9 @@ impl UpgradeChoice {
         let mut reasons: Vec<String> =
             constraints.map(|constraint| constraint.explanation.clone()).collect();
         if let Some(best) = dependency.releases_in_goal().next()
-            && let Some(obstacle) = self.rejection(best)
+            && let Some(blocker) = self.rejection(best)
         {
-            reasons.push(format!("{best} is held back: {}", obstacle.reason()));
+            reasons.push(format!("{best} is held back: {}", blocker.reason()));
         }
 
         let hint = if dependency.newest.allowed.is_some() {

@@ -119,7 +119,7 @@ fn shared_constraint_moves_as_far_as_all_users_accept() {
 
         let choices = choose([free, limited]);
         assert_eq!(choices.each_ref().map(describe), expected, "{shared}");
-        assert_eq!(choices[1].held_back().unwrap().obstacle.reason(), "m: < 1.5");
+        assert_eq!(choices[1].held_back().unwrap().blocker.reason(), "m: < 1.5");
     }
 }
 

@@ -29,7 +29,7 @@ impl ReleaseChecks<'_> {
 
         let mut checked = CheckedReleases::default();
         for release in releases.take_while(|release| !choice.is_current(release)) {
-            let obstacle = if let Some(blocked) = policy.check(release).await? {
+            let blocker = if let Some(blocked) = policy.check(release).await? {
                 if checked.rejections.releases.is_empty() {
                     tracing::warn!("{blocked}");
                 }
@@ -42,10 +42,10 @@ impl ReleaseChecks<'_> {
             };
 
             if checked.rejections.releases.len() == MAX_REJECTED {
-                checked.rejections.rest = Some(obstacle);
+                checked.rejections.rest = Some(blocker);
                 break;
             }
-            checked.rejections.releases.insert(release.clone(), obstacle);
+            checked.rejections.releases.insert(release.clone(), blocker);
         }
 
         Ok(checked)

@@ -54,7 +54,7 @@ impl<'r> UpgradePlanner<'r> {
     ///
     /// Fails if none has a dependency that the user names.
     pub(crate) async fn new(
-        fetcher: &'r ProviderDownloader<'r>,
+        downloader: &'r ProviderDownloader<'r>,
         request: &'r UpgradeRequest<'r>,
         files: ModuleFiles,
     ) -> Result<Self, Diagnostic> {
@@ -62,14 +62,14 @@ impl<'r> UpgradePlanner<'r> {
             verb: "read",
             scope: DependencyScope::All,
             files,
-            cache: fetcher.cache,
-            reporter: fetcher.reporter,
+            cache: downloader.cache,
+            reporter: downloader.reporter,
             jobs: request.options.jobs,
             temp_dir: &request.options.temp_dir,
         };
         let mut planner = Self {
             roots: request.roots.iter().map(UpgradePlan::new).collect(),
-            locked_platforms: LockedPlatforms::new(fetcher, &request.options),
+            locked_platforms: LockedPlatforms::new(downloader, &request.options),
             request,
             resolver: Resolver::new(request.roots, options),
             files: ConfigFiles::default(),
@@ -196,7 +196,7 @@ impl<'r> UpgradePlanner<'r> {
     fn reject_conflicts(&mut self, search: ConflictSearch) -> bool {
         let mut has_rejected = false;
         for plan in &mut self.roots {
-            has_rejected |= plan.reject_unread_modules() || plan.reject_conflicts(search);
+            has_rejected |= plan.reject_unresolved_modules() || plan.reject_conflicts(search);
         }
         has_rejected
     }

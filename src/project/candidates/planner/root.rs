@@ -15,7 +15,7 @@ use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editab
 use crate::candidates::files::{Edits, TextSpan};
 use crate::candidates::release::Release;
 use crate::candidates::resolution::{
-    OriginalDeclarations, ResolvedDependencies, unread_constraints,
+    OriginalDeclarations, ResolvedDependencies, unresolved_constraints,
 };
 use crate::candidates::unselected_roots::ProtectedFiles;
 use crate::lock::ToleratedFailures;
@@ -45,7 +45,7 @@ pub(crate) struct UpgradePlan<'r> {
     pub(super) own: OriginalDeclarations,
     pub(super) provider_locks: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     /// The constraints that the lock file has for parts that were not read.
-    unread_constraints: BTreeMap<ProviderAddr, VersionConstraints>,
+    unresolved_constraints: BTreeMap<ProviderAddr, VersionConstraints>,
 
     rejections: BTreeMap<DependencyId, RejectedReleases>,
     /// The releases that have the minimum age and all platforms.
@@ -69,7 +69,7 @@ impl<'r> UpgradePlan<'r> {
             choices: BTreeMap::new(),
             own: OriginalDeclarations::default(),
             provider_locks: BTreeMap::new(),
-            unread_constraints: BTreeMap::new(),
+            unresolved_constraints: BTreeMap::new(),
             rejections: BTreeMap::new(),
             passed: BTreeSet::new(),
             unhashable: BTreeSet::new(),
@@ -83,10 +83,11 @@ impl<'r> UpgradePlan<'r> {
     pub(super) fn keep_locks(&mut self, resolved: &ResolvedRoot) {
         self.provider_locks.clone_from(&resolved.locks().usable.providers);
 
-        if !resolved.required().unread.is_empty() {
+        if !resolved.required().unresolved.is_empty() {
             for addr in resolved.required().requirements.keys() {
-                let constraints = unread_constraints(resolved, addr).parse().unwrap_or_default();
-                self.unread_constraints.insert(addr.clone(), constraints);
+                let constraints =
+                    unresolved_constraints(resolved, addr).parse().unwrap_or_default();
+                self.unresolved_constraints.insert(addr.clone(), constraints);
             }
         }
     }
@@ -106,8 +107,8 @@ impl<'r> UpgradePlan<'r> {
         if self.is_active() {
             for (id, choice) in &self.choices {
                 // Skip a call whose package has failed: that error already gives the cause.
-                let unread = id.key().and_then(|key| self.latest.unread.get(key.as_str()));
-                if unread.is_none_or(Option::is_none) {
+                let unresolved = id.key().and_then(|key| self.latest.unresolved.get(key.as_str()));
+                if unresolved.is_none_or(Option::is_none) {
                     errors.extend(choice.error().filter(|error| !errors.contains(error)));
                 }
             }
@@ -200,9 +201,9 @@ impl<'r> UpgradePlan<'r> {
     /// Makes `lock` keep the old entries of the dependencies in [`Self::errors`], and write the rest.
     pub(crate) fn keep(&self) -> ToleratedFailures {
         ToleratedFailures {
-            calls: self.latest.unread.keys().cloned().collect(),
+            calls: self.latest.unresolved.keys().cloned().collect(),
             has_reported_sources: true,
-            constraints: self.unread_constraints.clone(),
+            constraints: self.unresolved_constraints.clone(),
         }
     }
 
@@ -241,14 +242,14 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Rejects the new modules that are unreadable, or that call an unreadable module.
-    pub(super) fn reject_unread_modules(&mut self) -> bool {
+    pub(super) fn reject_unresolved_modules(&mut self) -> bool {
         let moved = self.moved_calls();
         let latest = Rc::clone(&self.latest);
 
         let mut has_rejected = false;
-        for (key, error) in &latest.unread {
+        for (key, error) in &latest.unresolved {
             let Some(call) = moved.responsible_for(key) else { continue };
-            if call.as_str() != key && self.before.unread.contains_key(key) {
+            if call.as_str() != key && self.before.unresolved.contains_key(key) {
                 continue;
             }
 
@@ -314,20 +315,20 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Rejects the chosen release. Returns `false` if that is the current one.
-    fn reject(&mut self, id: &DependencyId, obstacle: UpgradeBlocker) -> bool {
+    fn reject(&mut self, id: &DependencyId, blocker: UpgradeBlocker) -> bool {
         let Some(release) = self.choices.get(id).and_then(UpgradeChoice::new_release) else {
             return false;
         };
 
         let rejections = self.rejections.entry(id.clone()).or_default();
-        rejections.releases.entry(release.clone()).or_insert(obstacle);
+        rejections.releases.entry(release.clone()).or_insert(blocker);
         true
     }
 
     /// Keeps a dependency at its current release, and fails the command.
     fn give_up(&mut self, id: &DependencyId, error: Diagnostic) {
-        let obstacle = UpgradeBlocker::Other("its source has failed".to_owned());
-        self.rejections.entry(id.clone()).or_default().rest = Some(obstacle);
+        let blocker = UpgradeBlocker::Other("its source has failed".to_owned());
+        self.rejections.entry(id.clone()).or_default().rest = Some(blocker);
         self.failures.push(error);
     }
 

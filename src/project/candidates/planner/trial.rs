@@ -79,19 +79,22 @@ impl<'r> UpgradePlanner<'r> {
         let mut indices = Vec::new();
         let mut inputs = Vec::new();
         for (index, plan) in self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active()) {
-            let (root, pins) = self.input(index, &plan.moves, plan.edits());
+            let (root, overrides) = self.input(index, &plan.moves, plan.edits());
             indices.push(index);
-            inputs.push((root, VersionOverrides { providers: plan.provider_versions(), ..pins }));
+            inputs.push((
+                root,
+                VersionOverrides { providers: plan.provider_versions(), ..overrides },
+            ));
         }
 
         let results = self.resolve_modules(&inputs).await;
-        let pinned: Vec<_> = inputs.iter().map(|(root, pins)| (root, pins)).collect();
+        let pinned: Vec<_> = inputs.iter().map(|(root, overrides)| (root, overrides)).collect();
 
         // The other providers keep their entries.
         let chosen = |index: usize, resolved: &ResolvedRoot| {
-            let (_, pins) = &inputs[index];
+            let (_, overrides) = &inputs[index];
             let mut constraints = resolved.constraints().clone();
-            constraints.retain(|addr, _| pins.providers.contains_key(addr));
+            constraints.retain(|addr, _| overrides.providers.contains_key(addr));
             constraints
         };
         let results = self.resolver.resolve_providers(&pinned, results, &chosen).await;
@@ -106,16 +109,16 @@ impl<'r> UpgradePlanner<'r> {
         moves: &ModuleUpgrades,
         mut edits: Edits,
     ) -> (ConfiguredRoot<'r>, VersionOverrides) {
-        let mut pins = VersionOverrides::default();
+        let mut overrides = VersionOverrides::default();
         for (key, (release, own_edits)) in moves {
             edits.extend(own_edits.clone());
 
             match &release.kind {
                 ReleaseKind::Module => {
-                    pins.modules.insert(key.clone(), release.version.clone());
+                    overrides.modules.insert(key.clone(), release.version.clone());
                 }
                 ReleaseKind::Commit => {
-                    pins.followed_branches.insert(key.clone());
+                    overrides.followed_branches.insert(key.clone());
                 }
                 ReleaseKind::Provider { .. } | ReleaseKind::Tag { .. } | ReleaseKind::Reference => {
                 }
@@ -127,14 +130,14 @@ impl<'r> UpgradePlanner<'r> {
             files.iter().flat_map(|file| file.paths().map(|path| (path.clone(), file.new.clone())));
         let mut root = self.roots[index].root.clone();
         root.module.repository = root.module.repository.with_overlay(texts.collect());
-        (root, pins)
+        (root, overrides)
     }
 
     pub(super) fn resolve_modules<'a>(
         &'a self,
         inputs: &'a [(ConfiguredRoot<'r>, VersionOverrides)],
     ) -> LocalBoxFuture<'a, Vec<Result<ResolvedRoot, Diagnostic>>> {
-        let pinned: Vec<_> = inputs.iter().map(|(root, pins)| (root, pins)).collect();
+        let pinned: Vec<_> = inputs.iter().map(|(root, overrides)| (root, overrides)).collect();
         async move { self.resolver.resolve_modules(&pinned).await }.boxed_local()
     }
 
@@ -153,27 +156,27 @@ impl<'r> UpgradePlanner<'r> {
                 goals,
             };
 
-            let (resolution, drafts) = reader.read(&mut plan.own);
-            plan.is_selected |=
-                goals.named.is_empty() || drafts.iter().any(|draft| draft.dependency.is_selected());
-            resolutions.push((index, resolution, drafts));
+            let (resolution, declarations) = reader.read(&mut plan.own);
+            plan.is_selected |= goals.named.is_empty()
+                || declarations.iter().any(|declared| declared.dependency.is_selected());
+            resolutions.push((index, resolution, declarations));
         }
 
         let mut pending = Vec::new();
-        for (index, _, drafts) in &mut resolutions {
+        for (index, _, declarations) in &mut resolutions {
             let plan = &self.roots[*index];
             if plan.is_selected {
-                pending.extend(drafts.iter_mut().map(|draft| (plan.root, draft)));
+                pending.extend(declarations.iter_mut().map(|declared| (plan.root, declared)));
             }
         }
 
         let lookups = stream::iter(pending)
-            .map(|(root, draft)| self.lookup.complete(root, draft).boxed_local());
+            .map(|(root, declared)| self.lookup.complete(root, declared).boxed_local());
         lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;
 
-        for (index, mut resolution, drafts) in resolutions {
+        for (index, mut resolution, declarations) in resolutions {
             let plan = &mut self.roots[index];
-            for DeclaredDependency { dependency, .. } in drafts {
+            for DeclaredDependency { dependency, .. } in declarations {
                 let dependency = Rc::new(dependency);
                 if dependency.is_own {
                     plan.own.calls.insert(dependency.id.clone(), Rc::clone(&dependency));

@@ -63,22 +63,25 @@ impl DependencyReader<'_> {
         let required = self.resolved.required();
         let mut resolution = ResolvedDependencies {
             tool_constraints: tool_constraints(&required.graph),
-            unread: required.unread.calls.iter().map(|key| (key.clone(), None)).collect(),
-            unknown_sources: required.unread.unknown_sources.len()
+            unresolved: required.unresolved.calls.iter().map(|key| (key.clone(), None)).collect(),
+            unknown_sources: required.unresolved.unknown_sources.len()
                 + required
-                    .unread
+                    .unresolved
                     .parts
                     .iter()
                     .filter(|part| part.kind == UnresolvedPartKind::Download)
                     .count()
-                + usize::from(required.unread.is_everything && required.unread.calls.is_empty()),
+                + usize::from(
+                    required.unresolved.is_everything && required.unresolved.calls.is_empty(),
+                ),
             errors: self.resolved.errors().cloned().collect(),
             ..ResolvedDependencies::default()
         };
 
-        let mut drafts = Vec::new();
+        let mut declarations = Vec::new();
         for addr in required.requirements.keys() {
-            drafts.push(DeclaredDependency { dependency: self.provider(addr, own), git: None });
+            declarations
+                .push(DeclaredDependency { dependency: self.provider(addr, own), git: None });
         }
 
         for (key, _, written) in required.graph.calls() {
@@ -86,7 +89,7 @@ impl DependencyReader<'_> {
             let id = DependencyId::Call(key.clone());
 
             if let CallPackage::Failed { error, .. } = &called.package {
-                resolution.unread.insert(key.to_string(), Some(error.clone()));
+                resolution.unresolved.insert(key.to_string(), Some(error.clone()));
             }
             if let Some(version) = &called.version {
                 resolution.module_versions.insert(id.clone(), version.normalized());
@@ -95,11 +98,11 @@ impl DependencyReader<'_> {
             if let Some(known) = own.calls.get(&id) {
                 resolution.dependencies.insert(id, Rc::clone(known));
             } else {
-                drafts.push(self.call(called, written));
+                declarations.push(self.call(called, written));
             }
         }
 
-        for DeclaredDependency { dependency, git } in &mut drafts {
+        for DeclaredDependency { dependency, git } in &mut declarations {
             self.goals.apply(dependency);
 
             if let Some(old) = self.before.dependencies.get(&dependency.id)
@@ -110,7 +113,7 @@ impl DependencyReader<'_> {
             }
         }
 
-        (resolution, drafts)
+        (resolution, declarations)
     }
 
     fn provider(&self, addr: &ProviderAddr, own: &mut OriginalDeclarations) -> Dependency {
@@ -123,11 +126,11 @@ impl DependencyReader<'_> {
             self.resolved.locks().provider_version(addr).map(Release::from_provider);
         let inherited = required.source_version(addr).map(Release::from_provider);
         dependency.current = dependency.locked.clone().or(inherited);
-        if let Some(key) = required.unread.calls.first()
+        if let Some(key) = required.unresolved.calls.first()
             && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
         {
             dependency.blocked = Some(format!("module `{key}` was not read, and may exclude it"));
-        } else if required.unread.constraint_on(addr).is_some() {
+        } else if required.unresolved.constraint_on(addr).is_some() {
             dependency.blocked = Some("an unread part may exclude it".to_owned());
         }
 
@@ -135,7 +138,7 @@ impl DependencyReader<'_> {
             dependency.constraints.push(self.provider_constraint(key, declared, own));
         }
 
-        let text = unread_constraints(self.resolved, addr);
+        let text = unresolved_constraints(self.resolved, addr);
         if !text.is_empty() {
             let explanation = format!("the lock file has `{text}` for a part that was not read");
             let access = Editability::ReadOnly(explanation.clone());
@@ -338,14 +341,14 @@ fn lacks_only_locked_packages(resolved: &ResolvedRoot) -> bool {
         called.is_some_and(|called| find_lock_entry(lock, &called.call).is_some())
     };
 
-    let unread = &resolved.required().unread.calls;
-    !unread.is_empty() && unread.iter().all(is_locked)
+    let unresolved = &resolved.required().unresolved.calls;
+    !unresolved.is_empty() && unresolved.iter().all(is_locked)
 }
 
 /// The terms for `addr` that come from the lock file, and from no module that was read.
-pub(crate) fn unread_constraints(resolved: &ResolvedRoot, addr: &ProviderAddr) -> String {
+pub(crate) fn unresolved_constraints(resolved: &ResolvedRoot, addr: &ProviderAddr) -> String {
     let required = resolved.required();
-    if required.unread.is_empty() && !required.state_only.contains(addr) {
+    if required.unresolved.is_empty() && !required.state_only.contains(addr) {
         return String::new();
     }
 

@@ -14,7 +14,7 @@ use provender_foundation::version::ModuleVersion;
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId};
 
 pub(super) use declared::{
-    DeclaredDependency, DependencyReader, OriginalDeclarations, unread_constraints,
+    DeclaredDependency, DependencyReader, OriginalDeclarations, unresolved_constraints,
 };
 pub(super) use versions::VersionLookup;
 
@@ -27,7 +27,7 @@ pub(crate) struct ResolvedDependencies {
     /// Each `required_version`.
     pub(super) tool_constraints: Vec<Constraint>,
     /// The keys of the calls that were not read, with the error if a package has failed.
-    pub(super) unread: BTreeMap<String, Option<Diagnostic>>,
+    pub(super) unresolved: BTreeMap<String, Option<Diagnostic>>,
     /// How many unread calls have a source that cannot be computed.
     pub(super) unknown_sources: usize,
     pub(super) errors: Vec<Diagnostic>,

@@ -45,7 +45,7 @@ impl UnitSourceCheck<'_> {
     /// Names the files that differ and may stay. Fails if the tool must not start. Without
     /// `loaded`, the configuration of every module in the package counts.
     pub(super) async fn run(self, loaded: Option<&LoadedModules>) -> Result<(), Diagnostic> {
-        let evidence = self.check_commit().await?;
+        let facts = self.check_commit().await?;
         let files = DownloadFiles { loaded, ..self.files() };
 
         let mut record = files.read_record();
@@ -54,7 +54,7 @@ impl UnitSourceCheck<'_> {
             Some(record) => record,
             None => match self.locked_files(&files).await {
                 Ok(package) => VerificationRecord { package, fingerprint: None },
-                Err(error) => return self.without_files(error, evidence),
+                Err(error) => return self.without_files(error, facts),
             },
         };
 
@@ -65,8 +65,8 @@ impl UnitSourceCheck<'_> {
         }
 
         let differences = files.compare(&expected).map_err(unreadable)?;
-        let evidence = match evidence {
-            Some(evidence) => evidence,
+        let facts = match facts {
+            Some(facts) => facts,
             None if differences.is_empty() => DownloadFacts::Locked,
             None => self.ask_source(&describe(&differences, &expected).to_string()).await?,
         };
@@ -77,10 +77,9 @@ impl UnitSourceCheck<'_> {
             // The source was not asked, so added files count as the plan's, and nothing is recorded.
             return self.report(&differences, DownloadFacts::Locked, &expected);
         }
-        self.report(&differences, evidence, &expected)?;
+        self.report(&differences, facts, &expected)?;
 
-        let is_intact =
-            evidence != DownloadFacts::Missing && !differences.iter().any(is_package_file);
+        let is_intact = facts != DownloadFacts::Missing && !differences.iter().any(is_package_file);
         files.write_record(&VerificationRecord {
             fingerprint: fingerprint.filter(|_| is_intact),
             ..record
@@ -183,7 +182,7 @@ impl UnitSourceCheck<'_> {
     fn without_files(
         &self,
         error: ModuleInstallError,
-        evidence: Option<DownloadFacts>,
+        facts: Option<DownloadFacts>,
     ) -> Result<(), Diagnostic> {
         if self.mode == CheckMode::SavedPlan {
             self.context.note(
@@ -191,7 +190,7 @@ impl UnitSourceCheck<'_> {
             );
             return Ok(());
         }
-        if evidence.is_some() {
+        if facts.is_some() {
             tracing::warn!(
                 "the unit's source has the locked commit, but its files are not compared: {}",
                 with_causes(&error)
@@ -269,13 +268,13 @@ impl UnitSourceCheck<'_> {
     fn report(
         &self,
         differences: &[FileDifference],
-        evidence: DownloadFacts,
+        facts: DownloadFacts,
         expected: &FileList,
     ) -> Result<(), Diagnostic> {
         let [refused, named] =
             [UnitSourceDecision::Stop, UnitSourceDecision::Name].map(|decision| {
                 let is_match =
-                    |file: &&FileDifference| decide(file.kind, file.change, evidence) == decision;
+                    |file: &&FileDifference| decide(file.kind, file.change, facts) == decision;
                 describe(differences.iter().filter(is_match), expected)
             });
 

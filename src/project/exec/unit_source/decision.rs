@@ -46,15 +46,15 @@ pub(super) enum UnitSourceDecision {
 pub(super) fn decide(
     kind: FileKind,
     change: FileChange,
-    evidence: DownloadFacts,
+    facts: DownloadFacts,
 ) -> UnitSourceDecision {
     match kind {
         FileKind::Configuration => UnitSourceDecision::Stop,
         FileKind::OtherModule => UnitSourceDecision::Pass,
-        FileKind::Tool | FileKind::Generated if evidence != DownloadFacts::Missing => {
+        FileKind::Tool | FileKind::Generated if facts != DownloadFacts::Missing => {
             UnitSourceDecision::Pass
         }
-        FileKind::Data if change == FileChange::Added && evidence == DownloadFacts::Locked => {
+        FileKind::Data if change == FileChange::Added && facts == DownloadFacts::Locked => {
             UnitSourceDecision::Pass
         }
         FileKind::EditableConfiguration | FileKind::Generated | FileKind::Tool | FileKind::Data => {
@@ -81,7 +81,7 @@ mod tests {
             (FileKind::Tool, FileChange::Added, [Pass, Pass, Name]),
         ] {
             let all = [DownloadFacts::Locked, DownloadFacts::SourceAgrees, DownloadFacts::Missing];
-            let decisions = all.map(|evidence| decide(kind, change, evidence));
+            let decisions = all.map(|facts| decide(kind, change, facts));
 
             assert_eq!(decisions, expected, "{kind:?}, {change:?}");
         }

@@ -26,7 +26,7 @@ impl LoadedModules {
 
         let mut walk = ModuleWalk::start(&root, &root.inputs()).ok()?;
         walk.advance();
-        if !walk.failures.is_empty() || !walk.unread_parts().is_empty() {
+        if !walk.failures.is_empty() || !walk.unresolved_parts().is_empty() {
             return None;
         }
 

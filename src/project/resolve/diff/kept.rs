@@ -47,7 +47,7 @@ impl KeptProviderGroup {
         let kept = format!("{stays} locked{place}, as {reason} {it}");
 
         // Such a provider is probably in use, so `--prune` would be bad advice.
-        if *reason == KeepReason::UnreadConfiguration {
+        if *reason == KeepReason::UnresolvedConfig {
             return hint!("note: {providers} {kept}");
         }
 

@@ -159,7 +159,7 @@ impl LockDiff {
         let locked = &resolved.locks.on_disk.providers;
 
         // A module that is missing from this run may require any provider, and so may the source.
-        if required.unread.has_modules() || resolved.locks.shares_providers {
+        if required.unresolved.has_modules() || resolved.locks.shares_providers {
             return;
         }
 
@@ -206,7 +206,7 @@ impl LockDiff {
             let call = required.graph.modules.get(key).and_then(|module| module.call.as_ref());
             let is_called = call.is_some_and(|call| !matches!(call.source, ModuleSource::Local(_)));
 
-            if is_called || required.unread.may_contain(key) {
+            if is_called || required.unresolved.may_contain(key) {
                 continue;
             }
 

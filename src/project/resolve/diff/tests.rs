@@ -136,7 +136,7 @@ fn unused_provider_is_removed_only_if_nothing_can_need_it() {
 fn prune_keeps_providers_while_a_module_is_missing() {
     let mut root = empty_root();
     lock_provider(&mut root, NET, "1.0.0");
-    root.required.unread.calls.insert("site".to_owned());
+    root.required.unresolved.calls.insert("site".to_owned());
 
     assert_eq!(LockDiff::new(&root, UnusedEntries::Remove).providers, []);
 }
@@ -164,7 +164,7 @@ fn module_changes_keep_unread_calls_and_converge() {
     call_module(&mut root, "same", "1.0.0");
     call_module(&mut root, "moved", "2.0.0");
     call_module(&mut root, "new", "1.0.0");
-    root.required.unread.calls.insert("unread".to_owned());
+    root.required.unresolved.calls.insert("unread".to_owned());
 
     let diff = LockDiff::new(&root, UnusedEntries::RemoveIfSafe);
     let changed: Vec<_> = diff.modules.iter().map(|(key, _)| key.as_str()).collect();

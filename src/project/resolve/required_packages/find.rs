@@ -45,7 +45,7 @@ impl NamedRoot {
 /// Makes no request for providers, and needs nothing to be installed.
 ///
 /// A root module that is invalid, or has an invalid lock file, has only [`RequiredPackages::unknown`].
-pub async fn find_needs(
+pub async fn find_required_packages(
     roots: &[NamedRoot],
     reading: ModuleReadOptions<'_>,
 ) -> Vec<RequiredPackages> {
@@ -53,8 +53,8 @@ pub async fn find_needs(
     let mut unreached = Vec::new();
 
     for (index, (root, resolved)) in roots.iter().zip(resolve(roots, reading).await).enumerate() {
-        let (mut needs, modules) = match resolved {
-            Ok(resolved) => derive_needs(&root.module, resolved, reading),
+        let (mut required_packages, modules) = match resolved {
+            Ok(resolved) => derive_required_packages(&root.module, resolved, reading),
             Err(error) => (
                 RequiredPackages { unknown: vec![error], ..RequiredPackages::default() },
                 Vec::new(),
@@ -67,23 +67,26 @@ pub async fn find_needs(
             if parse_source(source, version.is_some(), root.module.tool)
                 .is_some_and(|source| reading.is_direct(&source, version))
             {
-                needs.direct_modules.push(source.to_owned());
+                required_packages.direct_modules.push(source.to_owned());
                 continue;
             }
 
             match job_for_entry(&root.module, module) {
                 Ok(job) => unreached.push(ModuleJob { tree_index: index, ..job }),
-                Err(error) => needs.unknown.push(error),
+                Err(error) => required_packages.unknown.push(error),
             }
         }
 
-        for error in needs.unknown.iter_mut().chain(&mut needs.unknown_modules) {
+        for error in
+            required_packages.unknown.iter_mut().chain(&mut required_packages.unknown_modules)
+        {
             *error = root.unknown_error(reading.verb, error.clone());
         }
-        all.push(needs);
+        all.push(required_packages);
     }
 
-    let mut entries = LockedModuleLoader { needs: &mut all, jobs: Some(unreached), reading };
+    let mut entries =
+        LockedModuleLoader { required_packages: &mut all, jobs: Some(unreached), reading };
     Box::pin(visit_modules(vec![reading.visit(&mut entries)], reading.jobs)).await;
     all
 }
@@ -93,7 +96,7 @@ async fn resolve(
     reading: ModuleReadOptions<'_>,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let scope = DependencyScope::All;
-    let pins = VersionOverrides::default();
+    let overrides = VersionOverrides::default();
     let packages = ParsedPackages::default();
 
     let follow_calls = async |batch: Batch<'_, NamedRoot>| {
@@ -103,7 +106,8 @@ async fn resolve(
             if !root.module.is_first_party {
                 files.locks = LoadedLocks::default();
             }
-            Ok(ModuleTree::new(&root.module, files, &pins, &packages, reading).skipping_direct())
+            Ok(ModuleTree::new(&root.module, files, &overrides, &packages, reading)
+                .skipping_direct())
         });
         resolve_trees(trees.collect(), scope, reading.jobs).await
     };
@@ -113,7 +117,7 @@ async fn resolve(
 }
 
 /// The needs without the lock entries that no call has reached, and these entries. Blocks.
-fn derive_needs(
+fn derive_required_packages(
     root: &RootModule,
     resolved: ResolvedRoot,
     reading: ModuleReadOptions<'_>,
@@ -138,20 +142,21 @@ fn derive_needs(
     let is_direct =
         |called: &ResolvedCall| reading.is_direct(&called.call.source, called.version.as_ref());
     let has_direct_source = resolved.calls.get(&CallKey::unit_source()).is_some_and(is_direct);
-    if required.unread.is_everything && !root.is_cache_only() && !has_direct_source {
+    if required.unresolved.is_everything && !root.is_cache_only() && !has_direct_source {
         tracing::warn!("using the lock files in `{dir}`: it contains no configuration files");
     }
 
-    let unit_parts = &required.unread.unit_parts;
+    let unit_parts = &required.unresolved.unit_parts;
     if !unit_parts.is_empty() && !has_lock_file {
         unknown.push(unlocked_unit_error(unit_parts, Vec::new()));
     }
 
-    let UnresolvedConfig { is_everything, calls, .. } = &required.unread;
+    let UnresolvedConfig { is_everything, calls, .. } = &required.unresolved;
     let may_call_any_module =
         *is_everything && calls.is_empty() && resolved.locks.modules.is_none();
 
-    let mut unknown_modules = required.unread.unlocked_downloads(resolved.locks.modules.as_ref());
+    let mut unknown_modules =
+        required.unresolved.unlocked_downloads(resolved.locks.modules.as_ref());
     if !unit_parts.is_empty() && has_lock_file && has_unknown_source(root, &resolved.locks) {
         unknown_modules.push(unknown_source_error(unit_parts));
     }
@@ -170,7 +175,7 @@ fn derive_needs(
         direct_modules.push(call.source.id().as_str().to_owned());
     }
 
-    let needs = RequiredPackages {
+    let required_packages = RequiredPackages {
         providers,
         modules,
         direct_modules,
@@ -181,7 +186,7 @@ fn derive_needs(
         unknown_modules,
         has_lock_file,
     };
-    (needs, unreached)
+    (required_packages, unreached)
 }
 
 /// The error for a module in `direct` whose dependencies the lock files do not list.
@@ -243,7 +248,7 @@ fn parse_source(text: &str, has_version: bool, tool: Tool) -> Option<ModuleSourc
 /// Asks the supplier for the packages of lock entries. They need not be read, since the lock files
 /// list what they call and require.
 struct LockedModuleLoader<'v> {
-    needs: &'v mut [RequiredPackages],
+    required_packages: &'v mut [RequiredPackages],
     jobs: Option<Vec<ModuleJob>>,
     reading: ModuleReadOptions<'v>,
 }
@@ -276,6 +281,6 @@ impl ModuleVisitor for LockedModuleLoader<'_> {
         };
 
         let module = ResolvedCall { call, version, installed: None, package, locked_commit };
-        self.needs[tree_index].modules.push(module);
+        self.required_packages[tree_index].modules.push(module);
     }
 }

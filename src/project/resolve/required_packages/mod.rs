@@ -21,7 +21,7 @@ use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::resolved::{CallPackage, ResolvedCall};
 
-pub use find::{NamedRoot, find_needs};
+pub use find::{NamedRoot, find_required_packages};
 
 /// The packages of a root module, including every entry that `lock` keeps.
 #[derive(Debug, Default)]
@@ -116,7 +116,7 @@ impl RequiredProviderVersions {
             locked: self.lock.as_ref().map(|lock| lock.hashes.clone()).unwrap_or_default(),
             by: Some(by.to_owned()),
             host_by: self.host_by,
-            necessity: RequirementKind::Required,
+            kind: RequirementKind::Required,
         }
     }
 }

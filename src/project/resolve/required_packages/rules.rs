@@ -54,7 +54,7 @@ impl<'r> RequirementRules<'r> {
     pub(super) fn providers(&self) -> Vec<RequiredProviderVersions> {
         let required = &self.resolved.required;
         let locks = &self.resolved.locks.usable.providers;
-        let need = |addr: &ProviderAddr| RequiredProviderVersions {
+        let provider = |addr: &ProviderAddr| RequiredProviderVersions {
             addr: addr.resolve_alias(required.backend_host.as_ref()),
             lock: locks.get(addr).cloned(),
             constraints: required.requirements.get(addr).cloned(),
@@ -66,13 +66,13 @@ impl<'r> RequirementRules<'r> {
         let kept = unrequired.filter(|addr| self.keeps_provider(addr));
 
         // No version can be selected for these. They are among the unknown needs.
-        let unlocked = required.unread.unlocked_requirements(&self.resolved.locks.usable);
+        let unlocked = required.unresolved.unlocked_requirements(&self.resolved.locks.usable);
         let is_known = |addr: &&ProviderAddr| {
             unlocked
                 .iter()
                 .all(|part| part.kind != UnresolvedPartKind::Requirement(Some((*addr).clone())))
         };
-        required.requirements.keys().filter(is_known).chain(kept).map(need).collect()
+        required.requirements.keys().filter(is_known).chain(kept).map(provider).collect()
     }
 
     fn keeps_provider(&self, addr: &ProviderAddr) -> bool {
@@ -112,7 +112,7 @@ impl<'r> RequirementRules<'r> {
             let is_reached =
                 called.is_some_and(|called| find_lock_entry(lock, &called.call).is_some());
 
-            if !is_reached && (self.is_stale() || resolved.required.unread.may_contain(key)) {
+            if !is_reached && (self.is_stale() || resolved.required.unresolved.may_contain(key)) {
                 let is_nested = lock.calls.keys().any(|other| may_call(other, key));
                 unreached.push(UnreachedModule {
                     key: key.clone(),
@@ -137,13 +137,13 @@ impl<'r> RequirementRules<'r> {
     ) -> (Vec<Diagnostic>, Vec<Diagnostic>) {
         let mut covered = Vec::new();
         let mut unknown = Vec::new();
-        let unread = &self.resolved.required.unread;
+        let unresolved = &self.resolved.required.unresolved;
 
-        for call in &unread.unknown_sources {
+        for call in &unresolved.unknown_sources {
             let modules = self.resolved.locks.modules.as_ref();
             let is_locked = modules.is_some_and(|lock| lock.calls.contains_key(call.key.as_str()));
 
-            if call.is_not_understood && !is_locked {
+            if call.is_unsupported && !is_locked {
                 // It is among the unlocked downloads, and its providers may be unknown, too.
                 continue;
             }
@@ -151,12 +151,12 @@ impl<'r> RequirementRules<'r> {
                 .push(call.error.clone());
         }
 
-        let unlocked = unread.unlocked_requirements(&self.resolved.locks.usable);
-        for part in unread.parts.iter().filter(|part| !part.is_not_understood()) {
+        let unlocked = unresolved.unlocked_requirements(&self.resolved.locks.usable);
+        for part in unresolved.parts.iter().filter(|part| !part.is_unsupported()) {
             if unlocked.contains(&part) { &mut unknown } else { &mut covered }
                 .push(part.to_diagnostic());
         }
-        unknown.extend(unread.unlocked_providers(&self.resolved.locks.usable));
+        unknown.extend(unresolved.unlocked_providers(&self.resolved.locks.usable));
 
         (covered, unknown)
     }

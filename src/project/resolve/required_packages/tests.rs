@@ -59,7 +59,7 @@ fn call(root: &mut ResolvedRoot, key: &str, constraints: &str) {
 /// The needed versions: an exact one, or the constraints for the newest.
 fn versions(root: &ResolvedRoot) -> Vec<String> {
     let providers = RequirementRules::new(root, true).providers();
-    let requirements = providers.iter().flat_map(|need| need.requirements("root"));
+    let requirements = providers.iter().flat_map(|provider| provider.requirements("root"));
 
     let versions = requirements.map(|requirement| match requirement.choice {
         VersionChoice::Exactly(version) => version.to_string(),
@@ -123,11 +123,11 @@ fn module_lock_stands_in_only_for_the_calls_that_it_has() {
     let mut root = root(None, None);
     lock_modules(&mut root, &["locked", "locked.inner", "removed"]);
     for key in ["locked", "new"] {
-        let unread = &mut root.required.unread;
-        unread.calls.insert(key.to_owned());
+        let unresolved = &mut root.required.unresolved;
+        unresolved.calls.insert(key.to_owned());
         let error = ExitCode::Local.error(key);
-        let call = UnknownSource { key: key.to_owned(), error, is_not_understood: false };
-        unread.unknown_sources.push(call);
+        let call = UnknownSource { key: key.to_owned(), error, is_unsupported: false };
+        unresolved.unknown_sources.push(call);
     }
 
     assert_eq!(unreached(&root), ["locked true", "locked.inner false"]);

@@ -74,7 +74,7 @@ impl RangeSource {
         Self {
             client: client.with_specified_by(stream.specified_by),
             url: stream.url.clone(),
-            bearer: if stream.evidence.sent == SentAuthentication::Token {
+            bearer: if stream.details.sent == SentAuthentication::Token {
                 bearer.cloned()
             } else {
                 None

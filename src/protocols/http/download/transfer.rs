@@ -266,7 +266,7 @@ impl<'a> Transfer<'a> {
             416 if is_range_request => return Err(self.reject_range(&stream.url)),
             _ => {
                 let retry_after = header_str(stream.response.headers(), "retry-after");
-                return Err(AttemptError::from_status(&stream.url, &stream.evidence, retry_after));
+                return Err(AttemptError::from_status(&stream.url, &stream.details, retry_after));
             }
         }
 

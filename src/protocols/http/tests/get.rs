@@ -40,7 +40,7 @@ async fn response_has_status_headers_and_body() {
     assert_eq!(response.content_length, Some(4));
     assert_eq!(response.header("x-terraform-get"), Some("./a"));
     assert_eq!(
-        (response.body.as_slice(), response.evidence.had_credentials()),
+        (response.body.as_slice(), response.details.had_credentials()),
         (&b"none"[..], false)
     );
 

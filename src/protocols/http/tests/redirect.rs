@@ -23,7 +23,7 @@ async fn token_follows_same_origin_redirects() {
     let response = client().get(&request).await.unwrap();
 
     assert_eq!(response.final_url, server.url("/b"));
-    assert!(response.evidence.had_credentials());
+    assert!(response.details.had_credentials());
     assert!(server.requests().iter().all(|sent| sent.contains(TOKEN)));
 }
 
@@ -47,7 +47,7 @@ async fn token_is_dropped_for_another_port_and_stays_dropped() {
 
     let response = client().get(&request).await.unwrap();
 
-    assert_eq!((response.status, response.evidence.had_credentials()), (401, false));
+    assert_eq!((response.status, response.details.had_credentials()), (401, false));
     let origin_requests = origin.requests();
     let other_requests = other.requests();
     assert!(origin_requests[0].contains(TOKEN));

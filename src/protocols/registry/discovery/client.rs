@@ -206,14 +206,14 @@ fn parse_response(
                 "`{host}` responded with status {status} to the service discovery request `{url}`"
             );
             let is_token_denied =
-                credentials.token_source(host).is_some() && !response.evidence.had_credentials();
+                credentials.token_source(host).is_some() && !response.details.had_credentials();
             let token = if is_token_denied {
-                allow_host_hint(&response.evidence.host).into()
+                allow_host_hint(&response.details.host).into()
             } else {
                 credentials.refusal_hint(host)
             };
 
-            let hints = response.evidence.hints(RequestedResource::Api(token));
+            let hints = response.details.hints(RequestedResource::Api(token));
             return Err(match status {
                 401 | 403 | 407 => ExitCode::Authentication.error(message).with_hints(hints),
                 408 | 429 | 451 | 500.. => ExitCode::Remote.error(message).with_hints(hints),
@@ -223,7 +223,7 @@ fn parse_response(
     }
 
     // Most web sites answer every path with a page, so only a detour points at the network.
-    if response.evidence.proxy.is_some() || response.evidence.is_redirected {
+    if response.details.proxy.is_some() || response.details.is_redirected {
         response.reject_web_page()?;
     }
 
@@ -264,7 +264,7 @@ mod tests {
             content_length: None,
             headers: Vec::new(),
             body: body.as_bytes().to_vec(),
-            evidence: crate::http::ResponseDetails { status, ..Default::default() },
+            details: crate::http::ResponseDetails { status, ..Default::default() },
         }
     }
 

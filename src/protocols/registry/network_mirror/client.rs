@@ -255,7 +255,7 @@ pub fn require_mirror_success(
     credentials: &Credentials,
 ) -> Result<(), Diagnostic> {
     let url = RedactedUrl::new(&response.final_url);
-    let error = match (response.status, response.evidence.had_credentials()) {
+    let error = match (response.status, response.details.had_credentials()) {
         (200, _) => return Ok(response.reject_web_page()?),
         (status @ (401 | 403), true) => ExitCode::Authentication
             .error(format!("the network mirror rejected the credentials ({status} from `{url}`)")),
@@ -266,10 +266,10 @@ pub fn require_mirror_success(
         )),
     };
 
-    let error = error.with_request_failure(response.evidence.request_failure());
+    let error = error.with_request_failure(response.details.request_failure());
     let token = mirror_host(&response.final_url).map(|host| credentials.refusal_hint(&host));
     Err(error.with_hints(
-        response.evidence.hints(token.map_or(RequestedResource::Document, RequestedResource::Api)),
+        response.details.hints(token.map_or(RequestedResource::Document, RequestedResource::Api)),
     ))
 }
 

@@ -29,7 +29,7 @@ fn release(address: &str) -> ProviderSpec {
 /// Each row of the remainder as `NAME REASON`.
 fn reasons(outcome: &Outcome) -> Vec<String> {
     let result = outcome.result();
-    let rows = result["remainder"].as_array().unwrap().iter();
+    let rows = result["omitted"].as_array().unwrap().iter();
 
     rows.map(|row| {
         let name = row["address"].as_str().unwrap().splitn(3, '/').last().unwrap();

@@ -24,24 +24,26 @@ mod listings;
 mod location;
 #[cfg(unix)]
 mod many_modules;
+#[cfg(unix)]
+mod mirror_requirements;
 mod module_lock;
 #[cfg(unix)]
 mod module_policy;
 pub(super) mod modules;
 #[cfg(unix)]
-mod needs;
-#[cfg(unix)]
 mod newer_catalogs;
 #[cfg(unix)]
 mod oci;
 mod old_releases;
+mod omitted;
 mod patterns;
 mod policy;
 pub(super) mod prune;
-mod remainder;
 mod reported;
 #[cfg(unix)]
 mod repositories;
+#[cfg(unix)]
+mod required_packages;
 mod selection;
 #[cfg(unix)]
 mod storage;
@@ -51,6 +53,4 @@ mod tofu_index;
 mod transfer_losses;
 #[cfg(unix)]
 mod unindexed;
-#[cfg(unix)]
-mod wanted;
 mod without_catalog;

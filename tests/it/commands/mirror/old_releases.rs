@@ -54,7 +54,7 @@ fn unsupported_releases_are_skipped_and_named() {
 
     let outcome = fixture.mirror([NET, "--all-versions", "--json"]).expect_code(0);
     let release = |version| json!({ "address": NET, "version": version, "reason": "unrunnable" });
-    assert_eq!(outcome.result()["remainder"], json!([release("1.0.0"), release("4.0.0")]));
+    assert_eq!(outcome.result()["omitted"], json!([release("1.0.0"), release("4.0.0")]));
 }
 
 #[test]

@@ -55,7 +55,7 @@ fn send(fixture: &Fixture, method: Method, from: &str, options: &str) -> Outcome
 /// The reason for each package that a successful command with `--json` names.
 fn reasons(outcome: Outcome) -> Vec<String> {
     let result = outcome.expect_code(0).result();
-    let rows = result["remainder"].as_array().into_iter().flatten();
+    let rows = result["omitted"].as_array().into_iter().flatten();
     rows.map(|row| row["reason"].as_str().unwrap().to_owned()).collect()
 }
 

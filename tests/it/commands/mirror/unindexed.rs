@@ -118,7 +118,7 @@ fn denied_unpacked_provider_is_not_exported() {
     let export = run(&fixture.cx, &format!("{EXPORT} --json")).expect_code(0).result();
 
     assert_eq!(export["packages"], 0);
-    assert_eq!(export["remainder"][0]["reason"], "denied");
+    assert_eq!(export["omitted"][0]["reason"], "denied");
 }
 
 #[cfg(unix)]

@@ -140,7 +140,7 @@ fn installs_unless_named(
 
 /// What the last command says that its destination does not serve, as `ADDRESS@VERSION`.
 fn remainders(transcript: &Transcript) -> BTreeSet<String> {
-    transcript.json_list("remainder").iter().map(release_address).collect()
+    transcript.json_list("omitted").iter().map(release_address).collect()
 }
 
 /// What `target` denied before the step, and no longer does.

@@ -19,7 +19,7 @@ const DNS: &str = "registry.example.test/acme/dns";
 #[track_caller]
 fn reasons(outcome: Outcome) -> Value {
     let result = outcome.expect_code(0).result();
-    let rows = result["remainder"].as_array().unwrap().iter();
+    let rows = result["omitted"].as_array().unwrap().iter();
     rows.map(|row| json!([row["version"], row["reason"]])).collect()
 }
 
@@ -77,7 +77,7 @@ fn modules_that_options_leave_out_are_named() {
         let outcome =
             fixture.run(["mirror", "--to", "part", "--platform", LINUX, "--json", option]);
         let row = json!({ "address": app(), "version": "1.0.0", "reason": "filtered" });
-        assert_eq!(outcome.expect_code(0).result()["remainder"][0], row);
+        assert_eq!(outcome.expect_code(0).result()["omitted"][0], row);
     }
 }
 
