@@ -13,7 +13,7 @@ use std::process;
 use serde_json::Value;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::{Secret, sanitize_server_text};
 use provender_protocols::credentials::{
     CredentialsResponse, HELPER_PROGRAM, KeyringError, KeyringHosts, keyring, token_variable_name,
@@ -52,7 +52,7 @@ pub(super) fn run_helper(args: &[OsString], printer: &Printer) -> process::ExitC
         Ok(None) => {}
         Err(error) => {
             printer.error(&error);
-            return process::ExitCode::from(error.exit_code().number());
+            return process::ExitCode::from(error.kind().number());
         }
     }
 
@@ -61,7 +61,7 @@ pub(super) fn run_helper(args: &[OsString], printer: &Printer) -> process::ExitC
 }
 
 fn usage_error() -> Diagnostic {
-    ExitCode::Local
+    ErrorKind::Local
         .error("a credentials helper expects the arguments `get`, `store` or `forget`, and a host")
 }
 
@@ -73,7 +73,7 @@ fn execute(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
     let host = parse_host(host)?;
     let data_dir = user_data_dir(&Environment::from_process()).ok_or_else(|| {
         let message = "cannot find the user's data directory without a home directory";
-        ExitCode::Local.error(message).hint("set `HOME`")
+        ErrorKind::Local.error(message).hint("set `HOME`")
     })?;
     let hosts = KeyringHosts::in_dir(&data_dir);
 
@@ -105,7 +105,7 @@ fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnost
             let error = Diagnostic::from(source)
                 .context(format!("cannot get the token for `{host}` from the keyring"));
             let variable = token_variable_name(host).map(|name| format!("or set `{name}`"));
-            return Err(error.with_exit_code(ExitCode::Local).with_hints(variable));
+            return Err(error.with_kind(ErrorKind::Local).with_hints(variable));
         }
         Err(error) => return Err(error.into()),
     };
@@ -138,7 +138,7 @@ fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), Di
 /// The tools pass the host name in punycode, which `Hostname` does not accept from users.
 fn parse_host(text: &str) -> Result<Hostname, Diagnostic> {
     Hostname::lenient_display(text).parse().map_err(|_| {
-        ExitCode::Local.error(format!("`{}` is not a host name", sanitize_server_text(text)))
+        ErrorKind::Local.error(format!("`{}` is not a host name", sanitize_server_text(text)))
     })
 }
 
@@ -147,7 +147,7 @@ fn read_input() -> Result<Vec<u8>, Diagnostic> {
     let mut bytes = Vec::new();
     let mut stdin = io::stdin().lock();
     stdin.by_ref().take(MAX_INPUT_BYTES).read_to_end(&mut bytes).map_err(|error| {
-        ExitCode::Local.error("cannot read the credentials to store").caused_by(&error)
+        ErrorKind::Local.error("cannot read the credentials to store").caused_by(&error)
     })?;
 
     Ok(bytes)
@@ -155,7 +155,7 @@ fn read_input() -> Result<Vec<u8>, Diagnostic> {
 
 fn parse_token(input: &[u8]) -> Result<Secret, Diagnostic> {
     let no_token = || {
-        ExitCode::Local
+        ErrorKind::Local
             .error("the credentials to store are not a JSON object with a string `token`")
     };
 
@@ -165,7 +165,7 @@ fn parse_token(input: &[u8]) -> Result<Secret, Diagnostic> {
     if let Some(name) = fields.keys().find(|name| *name != "token") {
         let message =
             format!("cannot store the member `{}` of the credentials", sanitize_server_text(name));
-        return Err(ExitCode::Local.error(message));
+        return Err(ErrorKind::Local.error(message));
     }
 
     let token = fields.get("token").and_then(Value::as_str);

@@ -4,7 +4,7 @@ use std::future::pending;
 
 use url::Url;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_server::serve;
 use provender_settings::Environment;
 
@@ -24,9 +24,9 @@ pub async fn serve_embedded(
     on_start: &dyn Fn(&Url),
 ) -> Result<(), Diagnostic> {
     let cli: Cli = clap::Parser::try_parse_from(args)
-        .map_err(|error| Diagnostic::from_error(ExitCode::Usage, &error))?;
+        .map_err(|error| Diagnostic::from_error(ErrorKind::Usage, &error))?;
     let Command::Serve(command) = &cli.command else {
-        return Err(ExitCode::Usage.error("the command is not `serve`"));
+        return Err(ErrorKind::Usage.error("the command is not `serve`"));
     };
 
     let printer = plain_printer(Format::Text);

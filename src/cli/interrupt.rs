@@ -7,7 +7,7 @@ use std::{io, thread};
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::cancel_lock_waits;
 use provender_foundation::process::{
     defer_interruption, has_foreground_command, kill_all, restore_terminal,
@@ -113,7 +113,7 @@ fn run_with_timeout(print_error: impl FnOnce() + Send + 'static) {
 #[expect(clippy::exit, reason = "nothing else ends a computation")]
 fn exit_now() {
     kill_all();
-    std::process::exit(ExitCode::Interrupted.number().into());
+    std::process::exit(ErrorKind::Interrupted.number().into());
 }
 
 /// Resolves at the first signal after its first poll.
@@ -169,5 +169,5 @@ async fn wait_forever_on_error(result: io::Result<()>) {
 
 fn interrupted() -> Diagnostic {
     let hint = "finished work is kept; run the command again to continue";
-    ExitCode::Interrupted.error("interrupted").hint(hint)
+    ErrorKind::Interrupted.error("interrupted").hint(hint)
 }

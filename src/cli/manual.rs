@@ -2,7 +2,7 @@
 //!
 //! The tests in `tests/it/generated` write the pages, and check that they match the code.
 
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_packages::report::{FindingKind, Fixability};
 
 /// The forms of an address, for `--help` and the main manual page.
@@ -46,9 +46,9 @@ fn addresses() -> Section {
 }
 
 fn exit_status() -> Section {
-    let entry = |code: ExitCode| (code.number().to_string(), code.meaning().to_owned());
+    let entry = |code: ErrorKind| (code.number().to_string(), code.meaning().to_owned());
     let mut entries = vec![("0".to_owned(), "done".to_owned())];
-    entries.extend(ExitCode::ALL.map(entry));
+    entries.extend(ErrorKind::ALL.map(entry));
 
     Section {
         title: "EXIT STATUS",
@@ -80,7 +80,7 @@ fn problems() -> Section {
     let entry = |kind: FindingKind| {
         let name = kind.name();
         let meaning = kind.description();
-        let code = kind.exit_code().number();
+        let code = kind.error_kind().number();
         let fix_note = match kind.fixability() {
             Fixability::Automatic => ", `--fix` may repair it",
             Fixability::Manual => "",
@@ -118,7 +118,7 @@ fn json_document() -> Section {
         JSON_FIELDS,
     );
 
-    let kinds = ExitCode::ALL.map(|code| format!("`{}`", code.kind()));
+    let kinds = ErrorKind::ALL.map(|code| format!("`{}`", code.name()));
     section.entries.push(("errors[].kind".to_owned(), format!("One of {}.", kinds.join(", "))));
 
     let results = JSON_RESULTS.iter().map(|&(term, fields)| (term.to_owned(), fields.to_owned()));

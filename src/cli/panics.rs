@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, set_hook};
 
 use parking_lot::Mutex;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 /// The message of the first panic in this process, on any thread.
 static FIRST_PANIC: Mutex<Option<String>> = Mutex::new(None);
@@ -41,13 +41,13 @@ fn payload_message(payload: &(dyn Any + Send)) -> &str {
 }
 
 fn bug(panic: &str) -> Diagnostic {
-    let error = ExitCode::Local.error(format!("this is a bug in `provender`: {panic}"));
+    let error = ErrorKind::Local.error(format!("this is a bug in `provender`: {panic}"));
     error.hint("please report it, including the command that you ran")
 }
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::ExitCode;
+    use provender_foundation::diagnostic::ErrorKind;
 
     use super::*;
 
@@ -62,7 +62,7 @@ mod tests {
         };
 
         let error = catch_panics(on_thread).unwrap_err();
-        assert_eq!(error.exit_code(), ExitCode::Local);
+        assert_eq!(error.kind(), ErrorKind::Local);
         let message = error.to_string();
         assert!(message.starts_with("this is a bug in `provender`: src"), "{message}");
         assert!(message.ends_with(": no such luck"), "{message}");

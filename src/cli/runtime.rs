@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::runtime::{Builder, Runtime};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::process::{
     is_in_foreground, kill_all, raise_open_file_limit, share_terminal,
 };
@@ -34,10 +34,10 @@ pub(super) fn finish(
     if let Some(cause) = printer.take_write_error() {
         let error = stdout_error(&cause);
         printer.error(&error);
-        code = Some(error.exit_code());
+        code = Some(error.kind());
     }
 
-    process::ExitCode::from(code.map_or(0, ExitCode::number))
+    process::ExitCode::from(code.map_or(0, ErrorKind::number))
 }
 
 /// Tokio's usual runtime, but without its variable `TOKIO_WORKER_THREADS`, which panics if it is
@@ -56,7 +56,7 @@ fn build_runtime() -> io::Result<Runtime> {
 
 fn thread_start_error(cause: &io::Error) -> Diagnostic {
     let hint = "raise the limits on processes and open files; `ulimit -u -n` shows them";
-    ExitCode::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
+    ErrorKind::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
 }
 
 /// Runs `work` in the session of a command, until it ends or a signal interrupts it.
@@ -68,11 +68,11 @@ pub(super) fn with_session<T>(
 ) -> Result<T, Diagnostic> {
     if let Some(name) = environment.non_unicode_variable() {
         let error = format!("the environment variable `{name}` is not valid UTF-8");
-        return Err(ExitCode::Usage.error(error).hint("change its value, or unset it"));
+        return Err(ErrorKind::Usage.error(error).hint("change its value, or unset it"));
     }
     if let Some(name) = find_invalid_duration_variable(environment) {
         let error = format!("the environment variable `{name}` is not a duration above 0");
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(error)
             .hint("write a number with a unit, such as `30s`, or unset it"));
     }

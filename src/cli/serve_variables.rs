@@ -7,11 +7,11 @@ use std::any::TypeId;
 use std::error::Error as _;
 use std::ffi::OsString;
 
-use clap::error::ErrorKind;
+use clap::error::ErrorKind as ClapErrorKind;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory as _};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_server::RequiredClaim;
 use provender_settings::Environment;
 use provender_settings::environment::{
@@ -137,7 +137,7 @@ impl OptionEnvVar<'_> {
         let argument = format!("--{}={value}", self.long);
 
         if let Err(error) = self.serve.clone().try_get_matches_from(["serve", argument.as_str()])
-            && matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation)
+            && matches!(error.kind(), ClapErrorKind::InvalidValue | ClapErrorKind::ValueValidation)
         {
             let hint = format!("see `--{}` in `provender serve --help`", self.long);
             let invalid = self.invalid().hint(hint);
@@ -151,7 +151,7 @@ impl OptionEnvVar<'_> {
     }
 
     fn invalid(&self) -> Diagnostic {
-        ExitCode::Usage.error(format!("invalid value in the environment variable `{}`", self.name))
+        ErrorKind::Usage.error(format!("invalid value in the environment variable `{}`", self.name))
     }
 }
 

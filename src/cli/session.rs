@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use provender_configuration::VariableArg;
 use provender_foundation::address::{DirPattern, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, shorten_paths_in};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, shorten_paths_in};
 use provender_foundation::fs;
 use provender_mirror::MirrorContext;
 use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
@@ -32,13 +32,13 @@ impl<'e> Session<'e> {
         printer: Printer,
     ) -> Result<Self, Diagnostic> {
         if args.tool == Some(ToolName::Both) && !command.allows_both_tools {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("`--tool both` works only with `mirror`")
                 .hint("choose one: `--tool terraform` or `--tool tofu`"));
         }
 
         let working_dir = std::env::current_dir().map_err(|error| {
-            ExitCode::Local.error("cannot determine the current directory").caused_by(&error)
+            ErrorKind::Local.error("cannot determine the current directory").caused_by(&error)
         })?;
         let options = run_options(args, command, &working_dir);
 

@@ -9,7 +9,7 @@ use std::process::{self, ExitStatus};
 use clap::Parser as _;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::resolve_mirror;
 use provender_project::{
     InstallCheckpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram,
@@ -31,7 +31,7 @@ pub(super) fn run_shim(
 ) -> process::ExitCode {
     let code = catch_panics(|| shim(tool, args, environment)).unwrap_or_else(|error| {
         plain_printer(Format::Text).error(&error);
-        error.exit_code()
+        error.kind()
     });
     process::ExitCode::from(code.number())
 }
@@ -40,7 +40,7 @@ fn shim(
     tool: &ToolProgram,
     args: &[OsString],
     environment: &Environment,
-) -> Result<ExitCode, Diagnostic> {
+) -> Result<ErrorKind, Diagnostic> {
     let mut real_tool = RealTool::for_call(tool, args, environment)?;
     let tool = real_tool.tool;
 
@@ -68,7 +68,7 @@ fn shim(
             })
         }
         Ok(NextStep::Stop(errors)) => Ok(fail_like_tool(tool, &call, &errors, &printer)),
-        Err(error) if error.exit_code() == ExitCode::Interrupted => Err(error),
+        Err(error) if error.kind() == ErrorKind::Interrupted => Err(error),
         Err(error) => Ok(fail_like_tool(tool, &call, &[error], &printer)),
     }
 }
@@ -79,7 +79,7 @@ fn fail_like_tool(
     call: &ToolCall,
     errors: &[Diagnostic],
     printer: &Printer,
-) -> ExitCode {
+) -> ErrorKind {
     if call.switch("json") == Some(true) {
         for error in errors {
             printer.json_line(&tool_diagnostic(tool, error));
@@ -88,7 +88,7 @@ fn fail_like_tool(
         printer.errors(errors);
     }
 
-    ExitCode::Local
+    ErrorKind::Local
 }
 
 /// A call of the tool, with the options of `provender exec`.
@@ -152,7 +152,7 @@ impl<'s> Shim<'s> {
 
     /// Checks what the tool has added, even if it has failed. Returns an exit code to replace the
     /// tool's.
-    fn finish(&self, checkpoint: InstallCheckpoint, status: ExitStatus) -> Option<ExitCode> {
+    fn finish(&self, checkpoint: InstallCheckpoint, status: ExitStatus) -> Option<ErrorKind> {
         let violations = checkpoint.audit().map_or(Ok(Vec::new()), |audit| {
             with_session(&self.cli, &self.environment, &self.printer, async |session| {
                 audit.find_violations(session).await

@@ -4,10 +4,10 @@ use std::ffi::OsString;
 use std::{io, process};
 
 use clap::CommandFactory as _;
-use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind as ClapErrorKind};
 use url::Url;
 
-use provender_foundation::diagnostic::{ExitCode, Hint, hint};
+use provender_foundation::diagnostic::{ErrorKind, Hint, hint};
 use provender_foundation::secret::register_path_tokens;
 
 use crate::commands::has_hcp_token;
@@ -39,13 +39,13 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
 
     let format = requested_format(args);
     if has_hcp_token(&error.to_string()) {
-        let failure = ExitCode::Usage
+        let failure = ErrorKind::Usage
             .error("an argument looks like a token; tokens are read from standard input")
             .hint("to store it, run `provender login HOST --token-stdin < FILE`");
         return finish(&plain_printer(format), &command, Err(failure));
     }
     if matches!(command.as_str(), "login" | "auth login") && may_repeat_token(args, &error) {
-        let failure = ExitCode::Usage
+        let failure = ErrorKind::Usage
             .error("`login` takes one host name, and reads a token only from standard input")
             .hint("run `provender login HOST --token-stdin < FILE`");
         return finish(&plain_printer(format), &command, Err(failure));
@@ -58,7 +58,7 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
     }
 
     let hint = hint.unwrap_or_else(|| clap_hint(&error));
-    let failure = ExitCode::Usage.error(clap_message(&error)).hint(hint);
+    let failure = ErrorKind::Usage.error(clap_message(&error)).hint(hint);
     finish(&plain_printer(format), &command, Err(failure))
 }
 
@@ -69,12 +69,12 @@ fn may_repeat_token(args: &[OsString], error: &clap::Error) -> bool {
     let rejected = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
 
     if rejected.starts_with("--") {
-        return error.kind() == ErrorKind::TooManyValues && rejected.contains("token");
+        return error.kind() == ClapErrorKind::TooManyValues && rejected.contains("token");
     }
-    if error.kind() == ErrorKind::UnknownArgument {
+    if error.kind() == ClapErrorKind::UnknownArgument {
         return has_token_option || !rejected.starts_with('-');
     }
-    has_token_option && error.kind() == ErrorKind::ValueValidation
+    has_token_option && error.kind() == ClapErrorKind::ValueValidation
 }
 
 /// Removes clap's tip to write an unknown option after `--`, where it would be an address or a path.
@@ -124,22 +124,22 @@ fn print_clap_message(error: &clap::Error) -> process::ExitCode {
     let code = match error.print() {
         Err(cause) if cause.kind() != io::ErrorKind::BrokenPipe => {
             eprintln!("error: cannot write to standard output: {cause}");
-            ExitCode::Local.number()
+            ErrorKind::Local.number()
         }
         Ok(()) | Err(_) if is_help_or_version => 0,
-        Ok(()) | Err(_) => ExitCode::Usage.number(),
+        Ok(()) | Err(_) => ErrorKind::Usage.number(),
     };
 
     process::ExitCode::from(code)
 }
 
 fn is_help_or_version(error: &clap::Error) -> bool {
-    matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion)
+    matches!(error.kind(), ClapErrorKind::DisplayHelp | ClapErrorKind::DisplayVersion)
 }
 
 /// The message on one line, without the usage text that follows a blank line.
 fn clap_message(error: &clap::Error) -> String {
-    if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
+    if error.kind() == ClapErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         return "a subcommand is required".to_owned();
     }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ModuleSourceError, Tool};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, Location, LocationStyle, Suggestion,
+    Classification, Classify, Diagnostic, ErrorKind, Location, LocationStyle, Suggestion,
     UserDisplay, hint,
 };
 
@@ -55,7 +55,7 @@ pub enum ModuleCallErrorKind {
 impl ModuleCallErrorKind {
     /// The error for a module that has to be read, but is not installed.
     pub fn not_installed() -> Self {
-        ExitCode::Local
+        ErrorKind::Local
             .error("it is not installed, and it may require providers")
             .hint(hint!("run ", Suggestion::InstallModules, " first"))
             .into()
@@ -92,13 +92,13 @@ impl ModuleCallError {
 impl Classify for ModuleCallErrorKind {
     fn classify(&self) -> Classification {
         match self {
-            Self::Evaluation { problem, tool } => ExitCode::NotFound.hints(problem.hints(*tool)),
-            Self::Source(source) => ExitCode::Local.hints(source.hints()),
+            Self::Evaluation { problem, tool } => ErrorKind::NotFound.hints(problem.hints(*tool)),
+            Self::Source(source) => ErrorKind::Local.hints(source.hints()),
             Self::UnsupportedSyntax(cause) => cause.classify(),
             Self::Scan(source) => source.classify(),
             Self::Other(error) => error.classify(),
             Self::Cycle(_) | Self::NoDirectory { .. } | Self::OutsidePackage { .. } => {
-                ExitCode::Local.into()
+                ErrorKind::Local.into()
             }
         }
     }

@@ -24,7 +24,7 @@ use serde::de::IgnoredAny;
 use unicode_normalization::UnicodeNormalization as _;
 
 use provender_foundation::address::{ProviderAddr, ProviderSource, Tool, clean_path};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, ReadRoot, ReadRootError};
 use provender_foundation::json;
@@ -117,7 +117,7 @@ const MAX_WARNINGS: usize = 100;
 /// The error for a state file whose content has this `problem`.
 fn invalid_state_error(path: &Path, problem: &str) -> Diagnostic {
     let path = path.user_display();
-    ExitCode::Local.error(format!("the state file `{path}` {problem}")).hint(format!(
+    ErrorKind::Local.error(format!("the state file `{path}` {problem}")).hint(format!(
         "restore `{path}` from a backup, e.g. `{path}.backup`, or move it elsewhere if it is not needed"
     ))
 }
@@ -141,7 +141,7 @@ pub fn read_state_providers(
         }
         Err(cause) => {
             let message = format!("cannot read the state file `{}`", path.user_display());
-            return Err(ExitCode::Local.error(message).caused_by(&cause));
+            return Err(ErrorKind::Local.error(message).caused_by(&cause));
         }
     };
     if bytes.trim_ascii().is_empty() {
@@ -243,7 +243,7 @@ fn backend_state_files(
             "cannot find the state, because `{}` is a link or names no workspace",
             file.unchecked().user_display()
         );
-        ExitCode::Local.error(message).hint("remove it, or set `TF_WORKSPACE`")
+        ErrorKind::Local.error(message).hint("remove it, or set `TF_WORKSPACE`")
     };
     let selected = root.workspace().map_err(unknown)?;
     // With a backend, `init` replaces a selected workspace that does not exist.

@@ -5,7 +5,7 @@
 
 use provender_foundation::address::{ProviderAddr, RemoteModule, Tool};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, Location, LocationStyle,
+    Classification, Classify, Diagnostic, ErrorKind, Location, LocationStyle,
 };
 
 use crate::eval::EvalError;
@@ -41,7 +41,7 @@ impl UnsupportedSyntax {
 
 impl Classify for UnsupportedSyntax {
     fn classify(&self) -> Classification {
-        ExitCode::Local.hint("if your tool accepts it, a newer `provender` may understand it")
+        ErrorKind::Local.hint("if your tool accepts it, a newer `provender` may understand it")
     }
 }
 
@@ -106,7 +106,7 @@ impl UnresolvedPart {
             UnresolvedReason::UnsupportedSyntax(cause) => {
                 cause.to_diagnostic().context("cannot read a part of the configuration")
             }
-            UnresolvedReason::Evaluation { name, error, tool } => ExitCode::NotFound
+            UnresolvedReason::Evaluation { name, error, tool } => ErrorKind::NotFound
                 .error(format!("cannot compute the requirement of the provider `{name}`"))
                 .caused_by(error)
                 .with_hints(error.hints(*tool)),

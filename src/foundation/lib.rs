@@ -3,7 +3,7 @@
 //! | folder | holds |
 //! |---|---|
 //! | [`address`], [`hash`], [`version`] | values that are always valid: addresses, module sources, platforms, digests, constraints |
-//! | [`diagnostic`] | errors, hints and exit codes |
+//! | [`diagnostic`] | errors, hints and error kinds |
 //! | [`secret`] | tokens, and masking them in messages |
 //! | [`hcl`], [`json`] | the two syntaxes, without Terraform's meaning |
 //! | [`fs`] | atomic writes, file locks, paths that follow no symlink |

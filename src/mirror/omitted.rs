@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::address::{ModuleAddr, PackageId, PackagePattern, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ErrorScope, ExitCode, Hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope, Hint};
 use provender_packages::provider::SkipReason;
 use provender_settings::ReleaseRules;
 
@@ -131,11 +131,11 @@ impl OmittedPackages {
         }
 
         let error = if matches.iter().any(lacks_platform) {
-            ExitCode::NotFound
+            ErrorKind::NotFound
                 .error(format!("no match of `{pattern}` has the requested platforms"))
                 .hint("check the platforms, or pass `--platform all`")
         } else {
-            ExitCode::NotFound
+            ErrorKind::NotFound
                 .error(format!("no match of `{pattern}` has a suitable release"))
                 .hint("check the pattern and its version constraint")
         };
@@ -318,7 +318,7 @@ impl OmissionReason {
         }
 
         let is_about_host = error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Host));
-        (error.exit_code() == ExitCode::NotFound && !is_about_host).then_some(Self::Unknown)
+        (error.kind() == ErrorKind::NotFound && !is_about_host).then_some(Self::Unknown)
     }
 
     /// The word in JSON output.

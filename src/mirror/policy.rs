@@ -10,7 +10,7 @@ use std::sync::Arc;
 use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_packages::provider::{ReleasePolicy, RetainedVersions};
 use provender_packages::report::{
     Action, PackageOutcome, PolicyDecision, PolicyOutcome, Summary, WriteMode,
@@ -196,7 +196,7 @@ impl PolicyRun {
 
     fn all_denied_error(&self) -> Diagnostic {
         let location = self.mirror.backend().location();
-        ExitCode::Local
+        ErrorKind::Local
             .error(format!("the project file denies every version in `{location}`"))
             .hint("the mirror stays as it is; correct the `deny` blocks")
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_packages::context::{PackageSources, RunContext};
 use provender_packages::provider::ReleaseChecksums;
@@ -87,7 +87,7 @@ impl TrustError {
 
 impl Classify for TrustError {
     fn classify(&self) -> Classification {
-        ExitCode::Verification.hint(match self {
+        ErrorKind::Verification.hint(match self {
             Self::Unsigned => {
                 "use a source that passes the signature on; if the registry itself no longer has one, ask the publisher why"
             }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::{WriteMode, format_names};
 
@@ -110,7 +110,7 @@ fn check_error(rows: &[UpgradeCandidates], options: &OutdatedOptions<'_>) -> Opt
     let is_major = behind.iter().all(|row| !row.can_upgrade() && row.has_new_major());
     let version = if is_major { "a new major version" } else { "a newer version" };
     let error =
-        ExitCode::Difference.error(format!("the constraints allow {version} of {packages}"));
+        ErrorKind::Difference.error(format!("the constraints allow {version} of {packages}"));
 
     let failed: BTreeSet<_> = behind.iter().filter_map(|row| row.root.as_ref()).collect();
     if behind.iter().any(|row| row.compatible < row.allowed) {

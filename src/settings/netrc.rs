@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
 use provender_foundation::secret::Secret;
@@ -55,7 +55,7 @@ fn read(path: Option<PathBuf>) -> Result<Vec<NetrcEntry>, Diagnostic> {
     parse(&text).map_err(|line| {
         // The tools refuse such files too.
         let path = path.unwrap_or_default();
-        ExitCode::Local
+        ErrorKind::Local
             .error(format!("`{}` has an unexpected word in line {line}", path.user_display()))
             .hint("write entries as `machine HOST login USER password PASSWORD`")
     })

@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 use clap::Args;
 
 use provender_foundation::address::DirPattern;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_project::directory_hint;
 
 #[derive(Debug, Clone, Default, Args)]
@@ -50,7 +50,7 @@ impl RootModuleArgs {
             if !self.recursive {
                 self.root.push(path.into());
             } else if Path::new(&path) != Path::new(".") {
-                return Err(ExitCode::Usage
+                return Err(ErrorKind::Usage
                     .error(format!("the path `{path}` cannot be used with `--recursive`"))
                     .hint(directory_hint(&path, true)));
             }

@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use clap::{Args, Subcommand};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::cache::{CacheDir, CacheGcRequest};
 use provender_packages::context::not_a_directory;
 use provender_packages::report::WriteMode;
@@ -118,7 +118,7 @@ impl CacheGcArgs {
 
 fn cache_dir(session: &Session<'_>) -> Result<CacheDir, Diagnostic> {
     let dir = session.cache.dir().ok_or_else(|| {
-        ExitCode::Usage.error("there is no package cache").hint("name one with `--cache-dir DIR`")
+        ErrorKind::Usage.error("there is no package cache").hint("name one with `--cache-dir DIR`")
     })?;
     if dir.exists() && !dir.is_dir() {
         return Err(not_a_directory(dir));

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::context::parse_platforms;
 use provender_packages::provider::LockMode;
 use provender_project::{
@@ -91,7 +91,7 @@ impl InstallArgs {
 
         let installs_addresses = self.dir.is_some() || !self.addresses.is_empty();
         if installs_addresses && !self.roots.root.is_empty() {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("`--root` cannot be used with addresses or `--dir`")
                 .hint("a path means `--root`; to install addresses there, use `--dir DIR`"));
         }
@@ -140,7 +140,7 @@ impl InstallArgs {
 
         match (requested.next(), requested.next()) {
             (Some(platform), None) => Ok(platform),
-            (Some(_) | None, _) => Err(ExitCode::Usage
+            (Some(_) | None, _) => Err(ErrorKind::Usage
                 .error(format!("a root module can only be installed for one platform, got {count}"))
                 .hint(
                     hint!(
@@ -168,7 +168,7 @@ impl InstallArgs {
 
         reject_directories(session, &self.addresses)?;
 
-        Err(ExitCode::Usage
+        Err(ErrorKind::Usage
             .error(format!("`install {}` needs a target directory", self.addresses.join(" ")))
             .hint(hint!("add `--dir DIR`").and(hint!(
                 "without an address, ",

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_project::{inventory, list};
 
 use crate::args::{RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
@@ -42,7 +42,7 @@ impl ListArgs {
         }
 
         if let Some(mirror) = &self.source.mirror {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("`list` reads a mirror only with `--format cyclonedx`")
                 .hint(hint!(
                     "to see what it holds, run ",

@@ -3,7 +3,7 @@
 use clap::Args;
 
 use provender_foundation::address::{OciNameError, RepositoryTemplate};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
@@ -92,7 +92,7 @@ impl LockArgs {
 
         if !self.addresses.is_empty() && (self.prune || self.modules_only) {
             let option = if self.prune { "--prune" } else { "--modules-only" };
-            return Err(ExitCode::Usage.error(format!("`{option}` cannot be used with addresses")));
+            return Err(ErrorKind::Usage.error(format!("`{option}` cannot be used with addresses")));
         }
 
         Ok(())

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::Args;
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_protocols::login::{BrowserMode, LoginOutcome, LoginRequest, TokenSource, log_in};
 use provender_settings::parse_duration;
 
@@ -56,7 +56,7 @@ pub(crate) fn has_hcp_token(text: &str) -> bool {
 fn default_host(tool: Tool) -> Result<Hostname, Diagnostic> {
     match tool {
         Tool::Terraform => Ok("app.terraform.io".parse::<Hostname>()?),
-        Tool::Tofu => Err(ExitCode::Usage
+        Tool::Tofu => Err(ErrorKind::Usage
             .error("`login` needs a host, because OpenTofu has no default one")
             .hint("run `provender login HOST`")),
     }

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_project::{
     UpgradeGoal, UpgradeGoals, UpgradeOptions, UpgradeReport, reject_directories, upgrade,
 };
@@ -93,7 +93,7 @@ impl UpgradeArgs {
 
             let version = version.parse().map_err(|_| {
                 let error = format!("`{text}` has no version after the `@`");
-                ExitCode::Usage.error(error).hint("name one version, e.g. `@5.80.0`")
+                ErrorKind::Usage.error(error).hint("name one version, e.g. `@5.80.0`")
             })?;
             named.push((address.to_owned(), UpgradeGoal::Exactly(version)));
         }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_mirror::reject_mirrors_as_roots;
 use provender_packages::context::parse_platforms;
 use provender_packages::report::VerifyReport;
@@ -88,14 +88,14 @@ impl VerifyArgs {
         }
 
         if !self.lock.is_empty() {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("`--lock` works only with `--registry`")
                 .hint("to check installed packages, use `--root DIR` instead of `--lock`")
                 .hint("to compare it with a mirror, add `--registry --mirror LOCATION`"));
         }
 
         if self.expiry.expired_keys.is_some() && !self.fix {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("`--expired-keys` has no effect here, because no signatures are checked")
                 .hint(hint!(
                     "signatures are checked by `provender mirror verify` and ",

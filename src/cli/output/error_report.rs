@@ -8,7 +8,7 @@ use std::hash::Hash;
 use std::path::MAIN_SEPARATOR;
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorScope, ExitCode, Hint, Problem, ReasonKind, RequestFailure, Snippet,
+    Diagnostic, ErrorKind, ErrorScope, Hint, Problem, ReasonKind, RequestFailure, Snippet,
     UserDisplay,
 };
 
@@ -31,7 +31,7 @@ pub(super) struct ErrorReport {
 /// Equal for the errors that are printed as one.
 #[derive(PartialEq, Eq, Hash)]
 enum ErrorGroupKey<'e> {
-    Reason(&'e ReasonKind, ExitCode, Option<&'e RequestFailure>),
+    Reason(&'e ReasonKind, ErrorKind, Option<&'e RequestFailure>),
     /// The messages of an error in one of several root modules, without its paths and locations.
     Messages(Vec<String>),
     Error(&'e Diagnostic),
@@ -44,7 +44,7 @@ impl<'e> ErrorGroupKey<'e> {
                 let is_host = matches!(reason.kind, ReasonKind::Host(_));
                 Self::Reason(
                     &reason.kind,
-                    error.exit_code(),
+                    error.kind(),
                     error.request_failure().filter(|_| is_host),
                 )
             }
@@ -161,8 +161,8 @@ impl ErrorReport {
 
         // A difference is the result of a check, so it is never reported as "cannot ...".
         let report = match ErrorGroupKey::new(errors[0]) {
-            ErrorGroupKey::Reason(kind, code, _)
-                if code == ExitCode::Difference || has_variants() =>
+            ErrorGroupKey::Reason(kind, error_kind, _)
+                if error_kind == ErrorKind::Difference || has_variants() =>
             {
                 Self::for_reason(kind, errors)
             }
@@ -235,7 +235,7 @@ mod tests {
 
     #[test]
     fn repeated_causes_are_omitted_and_problems_are_listed_separately() {
-        let inner = ExitCode::Verification.error("the signature is by another key");
+        let inner = ErrorKind::Verification.error("the signature is by another key");
         let inner = inner.caused_by(&Problems::from_messages(&["a", "b"]));
 
         let report =
@@ -263,7 +263,7 @@ mod tests {
         let error = |dir: &str| {
             let location = Location::new(format!("{dir}/main.tf"), 3);
             let error =
-                ExitCode::Local.error("no module").citing(&location, LocationStyle::Parentheses);
+                ErrorKind::Local.error("no module").citing(&location, LocationStyle::Parentheses);
             error.hint(hint!("run ", Suggestion::Install)).in_root("lock", Some(dir))
         };
 
@@ -280,7 +280,7 @@ mod tests {
     fn failures_of_a_host_share_a_report_only_for_the_same_server_and_status() {
         let error = |message: &str, server: &str, status| {
             let failure = RequestFailure { server: server.to_owned(), status };
-            let error = ExitCode::Remote.error(message).with_request_failure(failure);
+            let error = ErrorKind::Remote.error(message).with_request_failure(failure);
             error.context("cannot lock").with_reason(ReasonKind::Host("r.test".to_owned()).with([]))
         };
 

@@ -438,7 +438,7 @@ impl Printer {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::{ExitCode, Problems};
+    use provender_foundation::diagnostic::{ErrorKind, Problems};
 
     use super::*;
     use crate::output::Table;
@@ -467,7 +467,7 @@ mod tests {
 
     fn broken() -> Diagnostic {
         let problems = Problems::from_messages(&["line 1", "::error::line 2\nhint: run it"]);
-        let cause = ExitCode::Local.error("it has 2 problems\nhint: forged").caused_by(&problems);
+        let cause = ErrorKind::Local.error("it has 2 problems\nhint: forged").caused_by(&problems);
         cause.context("broken").hint("mend it")
     }
 

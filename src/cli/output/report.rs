@@ -4,7 +4,7 @@ use std::io;
 
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::SummaryDocument;
 
 use crate::output::json::Envelope;
@@ -42,7 +42,7 @@ impl Report for () {
 /// Any [`Report`]. `Serialize` keeps that trait from being used as `dyn Report`.
 pub(crate) struct AnyReport(Box<PrintReport>);
 
-type PrintReport = dyn FnOnce(&Printer, &str) -> Option<ExitCode>;
+type PrintReport = dyn FnOnce(&Printer, &str) -> Option<ErrorKind>;
 
 impl AnyReport {
     pub(crate) fn new(report: impl Report + 'static) -> Self {
@@ -58,7 +58,7 @@ impl AnyReport {
     }
 
     /// See [`Printer::report`].
-    pub(crate) fn print(self, printer: &Printer, command: &str) -> Option<ExitCode> {
+    pub(crate) fn print(self, printer: &Printer, command: &str) -> Option<ErrorKind> {
         (self.0)(printer, command)
     }
 }
@@ -83,9 +83,9 @@ impl Report for FailureReport {
 impl Printer {
     /// Prints the result and the errors of `command`, such as `cache gc`. Returns the exit code, or
     /// `None` for success.
-    pub(crate) fn report(&self, command: &str, report: &impl Report) -> Option<ExitCode> {
+    pub(crate) fn report(&self, command: &str, report: &impl Report) -> Option<ErrorKind> {
         let errors = report.errors();
-        let exit_code = ExitCode::most_severe(errors.iter().map(Diagnostic::exit_code));
+        let error_kind = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));
 
         if !report.replaces_changes() {
             self.print_changes();
@@ -112,12 +112,12 @@ impl Printer {
             }
         }
 
-        exit_code
+        error_kind
     }
 }
 
 /// The error for a result that cannot be printed.
 pub(crate) fn stdout_error(cause: &io::Error) -> Diagnostic {
     let hint = "the command itself has finished; free some space, or write the output elsewhere";
-    ExitCode::Local.error("cannot write to standard output").caused_by(cause).hint(hint)
+    ErrorKind::Local.error("cannot write to standard output").caused_by(cause).hint(hint)
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, UserDisplay, shell_word,
+    Classification, Classify, Diagnostic, ErrorKind, UserDisplay, shell_word,
 };
 use provender_foundation::fs::DiskError;
 
@@ -62,7 +62,7 @@ pub(super) fn describe_ungenerated(stacks: &[UngeneratedStack]) -> Option<String
 
 pub(super) fn ungenerated_error(stacks: &[UngeneratedStack]) -> Option<Diagnostic> {
     let Some(message) = describe_ungenerated(stacks) else { return stale_error(stacks) };
-    Some(ExitCode::Local.error(message).hint(GENERATE_HINT).hint(TEMPLATE_HINT))
+    Some(ErrorKind::Local.error(message).hint(GENERATE_HINT).hint(TEMPLATE_HINT))
 }
 
 pub(super) fn stale_error(stacks: &[UngeneratedStack]) -> Option<Diagnostic> {
@@ -88,7 +88,7 @@ pub fn stale_stacks_error(dirs: &[&Path]) -> Option<Diagnostic> {
         }
         _ => GENERATE_HINT.to_owned(),
     };
-    Some(ExitCode::Local.error(message).hint(hint))
+    Some(ErrorKind::Local.error(message).hint(hint))
 }
 
 /// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.
@@ -110,7 +110,7 @@ pub enum RootModuleSearchError {
 impl Classify for RootModuleSearchError {
     fn classify(&self) -> Classification {
         match self {
-            Self::NotFound { .. } => ExitCode::Local
+            Self::NotFound { .. } => ErrorKind::Local
                 .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
             Self::NotGenerated { error, .. } | Self::Other(error) => error.classify(),
         }

@@ -35,11 +35,11 @@ pub use error::{RootModuleSearchError, stale_stacks_error};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs;
-use std::io::ErrorKind;
+use std::io;
 use std::path::{Component, Path, PathBuf};
 
 use provender_foundation::address::{DirPattern, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::{DiskError, ReadRoot};
 use provender_foundation::task::parallel_map;
 use provender_settings::{
@@ -146,7 +146,7 @@ impl DiscoveredRootModules {
         }
 
         Some(
-            ExitCode::Local
+            ErrorKind::Local
                 .error(format!("some configuration cannot be checked: {}", skipped.join("; ")))
                 .hint("if it has no configuration of yours, skip it with `--exclude GLOB`"),
         )
@@ -281,7 +281,7 @@ impl<'s> DiscoveryWalk<'s> {
 
         let too_large = |message: String| {
             let hint = "choose a directory closer to the root modules with `--chdir DIR`";
-            Err(ExitCode::Local.error(message).hint(hint))
+            Err(ErrorKind::Local.error(message).hint(hint))
         };
         if self.visited.len() > self.limit {
             let top = top.user_display();
@@ -573,7 +573,9 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
 fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, DiskError> {
     let real = match provender_foundation::fs::real_path(link) {
         Ok(real) if real.is_dir() => real,
-        Err(error) if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+        Err(error)
+            if !matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) =>
+        {
             return Err(DiskError::wrap("follow the link", link)(error));
         }
         Ok(_) | Err(_) => return Ok(None),

@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, Suggestion, UserDisplay, hint, shell_word,
+    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, shell_word,
 };
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
@@ -69,7 +69,7 @@ pub fn no_lock_file(path: &Path) -> Diagnostic {
     };
 
     let message = format!("the lock file `{}` does not exist", path.user_display());
-    ExitCode::Local.error(message).hint(hint)
+    ErrorKind::Local.error(message).hint(hint)
 }
 
 /// The text of a lock file of either kind.
@@ -119,7 +119,7 @@ impl LockFileText {
         };
 
         let error =
-            ExitCode::Local.error(format!("the lock file `{}` is invalid", path.user_display()));
+            ErrorKind::Local.error(format!("the lock file `{}` is invalid", path.user_display()));
         let hint = "files outside the repository are not quoted; for details, replace the link with a copy";
         LockFileError::Other(error.caused_by(&outside_error).hint(hint))
     }

@@ -42,7 +42,7 @@ use std::sync::Arc;
 use provender_foundation::address::{
     CallKey, Hostname, ModuleSource, ProviderAddr, SourceAuthor, Tool, clean_path, contains_git_dir,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Location, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ReadRoot, ReadRootError, SafePath};
 use provender_foundation::task::share_large_stack;
@@ -468,7 +468,7 @@ impl ModuleWalk {
     /// Once a limit is exceeded, no more files are read.
     fn check_limits(&self) -> Result<(), ModuleCallErrorKind> {
         if self.call_count > MAX_MODULES {
-            return Err(ExitCode::Local
+            return Err(ErrorKind::Local
                 .error(format!("there are more than {MAX_MODULES} modules"))
                 .into());
         }
@@ -580,7 +580,7 @@ impl ModuleWalk {
         call: &ModuleCall,
     ) -> Result<CallKey, ModuleCallErrorKind> {
         let bad_name =
-            |message: String| ExitCode::Local.error(message).hint("rename the module call");
+            |message: String| ErrorKind::Local.error(message).hint("rename the module call");
         let key = caller.call(&call.key()).map_err(|error| bad_name(error.to_string()))?;
         key.parse::<SafePath>().map_err(|error| bad_name(error.to_string()))?;
 
@@ -672,7 +672,7 @@ impl ModuleWalk {
 
         if let Some(package) = &caller.package {
             return match package.resolve(&dir) {
-                Ok(_) if contains_git_dir(&resolved) => Err(ExitCode::Local
+                Ok(_) if contains_git_dir(&resolved) => Err(ErrorKind::Local
                     .error("it is in a directory `.git` of its package, which no hash covers")
                     .hint("ask the module's author to move it out of `.git`")
                     .into()),
@@ -684,7 +684,7 @@ impl ModuleWalk {
         if self.repository.as_ref().is_some_and(|repository| repository.is_replaceable(&real)) {
             // `install` could replace the files after they were read, and the new ones could call
             // any module (promise 4).
-            return Err(ExitCode::Local
+            return Err(ErrorKind::Local
                 .error(format!("`{}` is part of an installed package", dir.user_display()))
                 .hint("use the source of that package, followed by `//DIRECTORY`")
                 .into());
@@ -769,12 +769,12 @@ fn parse_call(
         }
         // The error would quote the source (promise 5).
         let message = "its source is invalid, and in a linked file outside the repository";
-        ExitCode::Local.error(message).hint(VALIDATE_HINT).into()
+        ErrorKind::Local.error(message).hint(VALIDATE_HINT).into()
     };
     let source = source.map_err(invalid)?;
 
     let constraints = call.version.as_deref().map(str::parse).transpose();
     let constraints =
-        constraints.map_err(|error| Diagnostic::from(error).with_exit_code(ExitCode::Local))?;
+        constraints.map_err(|error| Diagnostic::from(error).with_kind(ErrorKind::Local))?;
     Ok((source, constraints))
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use provender_foundation::address::{CallKey, Tool};
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::task::parallel_map;
 
@@ -62,7 +62,7 @@ impl ModuleReader {
             self.modules[&request.cache_key(tool)].clone().map_err(|key| {
                 let message =
                     format!("its directory cannot be read; see the error for module `{key}`");
-                ExitCode::Local.error(message).into()
+                ErrorKind::Local.error(message).into()
             })
         });
         modules.collect()

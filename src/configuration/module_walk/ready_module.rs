@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use provender_foundation::address::{CallKey, Hostname, ModuleSource, Organisation, SourceAuthor};
-use provender_foundation::diagnostic::{ExitCode, Location};
+use provender_foundation::diagnostic::{ErrorKind, Location};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::version::ModuleVersion;
 
@@ -49,7 +49,7 @@ impl ReadyModule {
         };
         if ancestor.depth > MAX_DEPTH {
             let message = format!("it is nested more than {MAX_DEPTH} modules deep");
-            return Err(ExitCode::Local.error(message).into());
+            return Err(ErrorKind::Local.error(message).into());
         }
 
         self.parent.check_cycle(None, Some(&self.dir))?;

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::address::{CallKey, Hostname, ModuleSource, Tool, clean_path};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ReadRoot};
 
 use crate::eval::{ModuleInputs, ValueRestriction};
@@ -246,7 +246,7 @@ fn read_source_locks(
     tool: Tool,
 ) -> Result<Locks, Diagnostic> {
     let unusable = || {
-        ExitCode::Local
+        ErrorKind::Local
             .error(format!("the `{LOCK_FILE_NAME}` in the unit's source is unreadable or invalid"))
             .hint(format!("to go on without it, create an empty `{LOCK_FILE_NAME}` in the unit"))
     };

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, ExitCode, Location, Problems, UserDisplay,
+    Classification, Classify, ErrorKind, Location, Problems, UserDisplay,
 };
 
 /// One error in a configuration file.
@@ -123,10 +123,10 @@ impl Classify for ScanError {
     fn classify(&self) -> Classification {
         match self {
             Self::Directory { .. } => {
-                ExitCode::Local.hint("choose the root module's directory with `--chdir DIR`")
+                ErrorKind::Local.hint("choose the root module's directory with `--chdir DIR`")
             }
             Self::Invalid { problems, .. } => {
-                ExitCode::Local.hints(problems.iter().find_map(|problem| problem.hint))
+                ErrorKind::Local.hints(problems.iter().find_map(|problem| problem.hint))
             }
         }
     }

@@ -19,7 +19,7 @@ use url::Url;
 
 use crate::address::idn;
 use crate::address::idn::Idn;
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::serialize_as_string;
 
 /// OpenTofu uses the second name for its `remote` backend.
@@ -228,19 +228,19 @@ pub enum HostnameError {
 impl Classify for HostnameError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Url(text) => ExitCode::Usage.hints(url_hint(text)),
-            Self::Punycode { label, .. } => ExitCode::Usage.hints(unicode_label_hint(label)),
+            Self::Url(text) => ErrorKind::Usage.hints(url_hint(text)),
+            Self::Punycode { label, .. } => ErrorKind::Usage.hints(unicode_label_hint(label)),
             Self::InvalidCharacters(text) if text.contains('/') => {
-                ExitCode::Usage.hint("give only the host name, without a path")
+                ErrorKind::Usage.hint("give only the host name, without a path")
             }
             Self::InvalidCharacters(text) if text.contains('@') => {
-                ExitCode::Usage.hint("give only the host name, without a user name")
+                ErrorKind::Usage.hint("give only the host name, without a user name")
             }
             Self::Empty(_)
             | Self::EmptyLabel(_)
             | Self::InvalidPort(_)
             | Self::InvalidIpAddress(_)
-            | Self::InvalidCharacters(_) => ExitCode::Usage.into(),
+            | Self::InvalidCharacters(_) => ErrorKind::Usage.into(),
         }
     }
 }

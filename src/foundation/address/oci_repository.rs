@@ -10,7 +10,7 @@ use std::str::FromStr;
 use url::Url;
 
 use crate::address::provider::ProviderAddr;
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::secret::redact_url;
 
 const MAX_NAME_LEN: usize = 255;
@@ -45,11 +45,11 @@ pub enum OciNameError {
 impl Classify for OciNameError {
     fn classify(&self) -> Classification {
         match self {
-            Self::NotARepository(_) | Self::InvalidTemplate(_) => ExitCode::Usage.into(),
+            Self::NotARepository(_) | Self::InvalidTemplate(_) => ErrorKind::Usage.into(),
             Self::AmbiguousTemplate(_) => {
-                ExitCode::Usage.hint("put a slash or a dot between the names")
+                ErrorKind::Usage.hint("put a slash or a dot between the names")
             }
-            Self::InvalidName(_) | Self::InvalidTag(_) => ExitCode::Local.into(),
+            Self::InvalidName(_) | Self::InvalidTag(_) => ErrorKind::Local.into(),
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::address::hostname::Hostname;
 use crate::address::module::{ModuleAddr, ModulePattern, invalid_constraint};
 use crate::address::provider::{ProviderAddr, ProviderPattern, WILDCARD};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use crate::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use crate::version::{ModuleConstraints, VersionConstraints};
 
 /// The last part of a pattern for both providers and modules.
@@ -46,7 +46,7 @@ impl PackagePattern {
             return Ok(());
         }
 
-        Err(ExitCode::Usage
+        Err(ErrorKind::Usage
             .error(format!("`{text}` is a pattern, but this command needs an address"))
             .hint("name each package; only `mirror` and `publish --from` take patterns"))
     }
@@ -71,7 +71,7 @@ impl PackagePattern {
     pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
         let pattern = match text.split('/').collect::<Vec<_>>()[..] {
             ["http:" | "https:", ..] => {
-                return Err(ExitCode::Usage
+                return Err(ErrorKind::Usage
                     .error("a pattern is not a URL")
                     .hint("begin with the host, as in `tf.example.com/**`"));
             }
@@ -84,7 +84,7 @@ impl PackagePattern {
                 Self::parse_both(text, &format!("{host}/{namespace}"), tool)?
             }
             [host, WILDCARD] if host.contains(['.', ':']) => {
-                return Err(ExitCode::Usage
+                return Err(ErrorKind::Usage
                     .error(format!("`{text}` has too few parts for an address"))
                     .hint(format!("write `{host}/**` for all providers and modules")));
             }
@@ -99,7 +99,7 @@ impl PackagePattern {
         };
 
         pattern.ok_or_else(|| {
-            ExitCode::Usage
+            ErrorKind::Usage
                 .error(format!("`{text}` does not say which registry to list"))
                 .hint("begin with a host or a namespace, as in `tf.example.com/**` or `acme/*`")
         })
@@ -198,7 +198,7 @@ impl PatternRequest {
         let mut request = Self::new(PackagePattern::parse(address, tool)?);
         let message = || invalid_constraint(text);
         if constraint.trim().is_empty() {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error(message())
                 .hint("remove the `@` to allow any version"));
         }
@@ -215,13 +215,13 @@ impl PatternRequest {
 }
 
 fn invalid(text: &str) -> Diagnostic {
-    ExitCode::Usage.error(format!("`{text}` is not a valid pattern")).hint(FORMS_HINT)
+    ErrorKind::Usage.error(format!("`{text}` is not a valid pattern")).hint(FORMS_HINT)
 }
 
 fn missing_host(text: &str, namespace: &str, tool: Tool) -> Diagnostic {
     let host = tool.default_host();
 
-    ExitCode::Usage
+    ErrorKind::Usage
         .error(format!("`{text}` has `**`, but does not begin with a host"))
         .hint(format!("write `{namespace}/*` for providers, or `{namespace}/*/*` for modules"))
         .hint(format!("for both, write `{host}/{namespace}/**`"))

@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
@@ -160,7 +160,7 @@ pub struct PlatformError(pub(crate) String);
 impl Classify for PlatformError {
     fn classify(&self) -> Classification {
         if self.0 == "*" || self.0.eq_ignore_ascii_case("all") {
-            return ExitCode::Usage.hint(
+            return ErrorKind::Usage.hint(
                 "list each platform that you use; only `provender mirror --platform all` takes every published one",
             );
         }
@@ -170,7 +170,7 @@ impl Classify for PlatformError {
             .parse()
             .map(|platform: Platform| Platform::new(go_os(platform.os()), platform.arch()));
         let example = guess.unwrap_or_else(|_| Platform::current());
-        ExitCode::Usage.hint(format!("try `{example}`"))
+        ErrorKind::Usage.hint(format!("try `{example}`"))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 
 /// Terraform or OpenTofu. Comments call the two "the tools".
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -72,7 +72,7 @@ pub struct ToolError(pub(crate) String);
 
 impl Classify for ToolError {
     fn classify(&self) -> Classification {
-        ExitCode::Usage.into()
+        ErrorKind::Usage.into()
     }
 }
 

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
+use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs;
 use crate::fs::UnsafePathReason;
 
@@ -59,9 +59,9 @@ impl Classify for ArchiveError {
     fn classify(&self) -> Classification {
         match self {
             Self::Read { source, .. } | Self::Write { source, .. } => {
-                ExitCode::Local.hints(fs::io_error_hint(source))
+                ErrorKind::Local.hints(fs::io_error_hint(source))
             }
-            Self::DestinationNotEmpty { .. } => ExitCode::Local.into(),
+            Self::DestinationNotEmpty { .. } => ErrorKind::Local.into(),
             Self::InvalidZip { .. }
             | Self::HiddenEntries { .. }
             | Self::Empty
@@ -76,7 +76,7 @@ impl Classify for ArchiveError {
             | Self::ChecksumMismatch { .. }
             | Self::UnsafeName { .. }
             | Self::Collision { .. }
-            | Self::NoExecutable { .. } => ExitCode::Verification
+            | Self::NoExecutable { .. } => ErrorKind::Verification
                 .hint("do not use this package: it was published broken or damaged in storage; report it to its source"),
         }
     }

@@ -18,7 +18,7 @@ use std::{fs, io};
 
 use sha2::Digest as _;
 
-use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
+use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_path, walk};
 use crate::hash::{PackageHash, Sha256Digest, Sha256Hasher};
 
@@ -50,9 +50,9 @@ pub enum DirectoryHashError {
 impl Classify for DirectoryHashError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Read { .. } => ExitCode::Local.into(),
+            Self::Read { .. } => ErrorKind::Local.into(),
             Self::NotRegularFile { .. } | Self::TooLarge { .. } | Self::InvalidName { .. } => {
-                ExitCode::Verification.into()
+                ErrorKind::Verification.into()
             }
         }
     }

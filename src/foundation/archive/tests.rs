@@ -11,7 +11,7 @@ use crate::archive::error::ArchiveError;
 use crate::archive::h1::{hash_directory, hash_zip};
 use crate::archive::streaming::{StreamedContents, StreamingArchive};
 use crate::archive::unpack::{PackageContents, inspect, unpack};
-use crate::diagnostic::{Classify as _, ExitCode};
+use crate::diagnostic::{Classify as _, ErrorKind};
 use crate::fs::{ConfinedPath, UnsafePathReason};
 
 const PLUGIN: &str = "terraform-provider-net_v1.0.0";
@@ -171,7 +171,7 @@ impl TestArchive {
         let inspected = inspect(&self.path(), "net").unwrap_err();
 
         assert_eq!(error.to_string(), inspected.to_string());
-        assert_eq!(error.exit_code(), ExitCode::Verification, "{error}");
+        assert_eq!(error.kind(), ErrorKind::Verification, "{error}");
         assert!(
             fs::read_dir(self.directory.path()).unwrap().count() <= 2,
             "something was written outside the target"
@@ -567,7 +567,7 @@ fn rejects_invalid_and_truncated_archives() {
     assert!(matches!(TestArchive::from_entries(&[]).expect_rejection(), ArchiveError::Empty));
     let missing = unpack(Path::new("/no/such/file"), &ConfinedPath::new("/no/such/target"), "net")
         .unwrap_err();
-    assert_eq!(missing.exit_code(), ExitCode::Local);
+    assert_eq!(missing.kind(), ErrorKind::Local);
 }
 
 #[test]
@@ -599,7 +599,7 @@ fn rejects_a_non_empty_target() {
     let error = unpack(&archive.path(), &ConfinedPath::new(archive.target()), "net").unwrap_err();
 
     assert!(matches!(error, ArchiveError::DestinationNotEmpty { .. }));
-    assert_eq!(error.exit_code(), ExitCode::Local);
+    assert_eq!(error.kind(), ErrorKind::Local);
 }
 
 #[test]

@@ -1,18 +1,18 @@
-//! [`Classify`], which gives a typed error its exit code and hints.
+//! [`Classify`], which gives a typed error its error kind and hints.
 
 use std::error::Error;
 use std::sync::Arc;
 
-use crate::diagnostic::error_kind::ExitCode;
+use crate::diagnostic::error_kind::ErrorKind;
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::reason::{Reason, RequestFailure};
 use crate::diagnostic::value::Diagnostic;
 
-/// The exit code and the hints of a typed error.
+/// The error kind and the hints of a typed error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Classification {
-    /// The exit code if this is the only failure.
-    pub(crate) exit_code: ExitCode,
+    /// The error kind.
+    pub(crate) kind: ErrorKind,
     pub hints: Vec<Hint>,
     reason: Option<Reason>,
     request_failure: Option<RequestFailure>,
@@ -40,7 +40,7 @@ impl Classification {
 
     /// A diagnostic with the message and the causes of `error`.
     pub fn into_diagnostic(self, error: &dyn Error) -> Diagnostic {
-        let diagnostic = Diagnostic::from_error(self.exit_code, error);
+        let diagnostic = Diagnostic::from_error(self.kind, error);
         diagnostic
             .with_hints(self.hints)
             .with_reason(self.reason)
@@ -49,39 +49,33 @@ impl Classification {
     }
 }
 
-impl ExitCode {
-    /// This exit code with one hint.
+impl ErrorKind {
+    /// This error kind with one hint.
     pub fn hint(self, hint: impl Into<Hint>) -> Classification {
         self.hints([hint])
     }
 
-    /// This exit code with any number of hints.
+    /// This error kind with any number of hints.
     pub fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
         Classification { hints: hints.into_iter().map(Into::into).collect(), ..self.into() }
     }
 }
 
 /// Without hints.
-impl From<ExitCode> for Classification {
-    fn from(exit_code: ExitCode) -> Self {
-        Self {
-            exit_code,
-            hints: Vec::new(),
-            reason: None,
-            request_failure: None,
-            is_permanent: false,
-        }
+impl From<ErrorKind> for Classification {
+    fn from(kind: ErrorKind) -> Self {
+        Self { kind, hints: Vec::new(), reason: None, request_failure: None, is_permanent: false }
     }
 }
 
 /// A typed error that `?` converts to a [`Diagnostic`].
 pub trait Classify: Error {
-    /// The exit code and the hints.
+    /// The error kind and the hints.
     fn classify(&self) -> Classification;
 
-    /// The exit code if this is the only failure.
-    fn exit_code(&self) -> ExitCode {
-        self.classify().exit_code
+    /// The error kind.
+    fn kind(&self) -> ErrorKind {
+        self.classify().kind
     }
 
     /// What the user can do.
@@ -89,7 +83,7 @@ pub trait Classify: Error {
         self.classify().hints
     }
 
-    /// Copies message, causes, exit code and hints. Override it to add a location, or to keep the
+    /// Copies message, causes, error kind and hints. Override it to add a location, or to keep the
     /// location of a [`Diagnostic`] in a transparent variant.
     fn to_diagnostic(&self) -> Diagnostic {
         self.classify().into_diagnostic(&self)
@@ -117,9 +111,9 @@ impl<E: Classify> Classify for Arc<E> {
 }
 
 impl Diagnostic {
-    /// Exit code and hints, for a typed error that wraps this one.
+    /// Error kind and hints, for a typed error that wraps this one.
     pub fn classify(&self) -> Classification {
-        let classification = self.exit_code().hints(self.hints());
+        let classification = self.kind().hints(self.hints());
         classification
             .with_reason(self.reason().cloned())
             .with_request_failure(self.request_failure().cloned())

@@ -2,7 +2,7 @@
 
 /// The kind of a failure. [`Self::number`] is the exit status of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum ExitCode {
+pub enum ErrorKind {
     /// 1: local error, such as I/O, unreadable configuration or lock file, or a bug.
     Local,
     /// 2: invalid command line or project file.
@@ -21,7 +21,7 @@ pub enum ExitCode {
     Interrupted,
 }
 
-impl ExitCode {
+impl ErrorKind {
     /// In ascending order.
     pub const ALL: [Self; 8] = [
         Self::Local,
@@ -70,7 +70,7 @@ impl ExitCode {
     }
 
     /// The name in JSON reports, e.g. `not_found`.
-    pub fn kind(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::Local => "local",
             Self::Usage => "usage",
@@ -86,15 +86,15 @@ impl ExitCode {
     /// The exit code of a run with several failures: 10, 4, 12, 13, 11, 2, 1, in that order. An
     /// interruption comes first.
     pub fn most_severe(codes: impl IntoIterator<Item = Self>) -> Option<Self> {
-        const ORDER: [ExitCode; 8] = [
-            ExitCode::Interrupted,
-            ExitCode::Verification,
-            ExitCode::Authentication,
-            ExitCode::NotFound,
-            ExitCode::Remote,
-            ExitCode::Difference,
-            ExitCode::Usage,
-            ExitCode::Local,
+        const ORDER: [ErrorKind; 8] = [
+            ErrorKind::Interrupted,
+            ErrorKind::Verification,
+            ErrorKind::Authentication,
+            ErrorKind::NotFound,
+            ErrorKind::Remote,
+            ErrorKind::Difference,
+            ErrorKind::Usage,
+            ErrorKind::Local,
         ];
 
         let seen: Vec<Self> = codes.into_iter().collect();
@@ -108,20 +108,20 @@ mod tests {
 
     #[test]
     fn all_codes_are_listed_once_in_order() {
-        let numbers = ExitCode::ALL.map(ExitCode::number);
+        let numbers = ErrorKind::ALL.map(ErrorKind::number);
         assert!(numbers.is_sorted_by(|a, b| a < b), "{numbers:?}");
         // A code missing from the list would also be missing from the manual.
-        assert_eq!(ExitCode::most_severe(ExitCode::ALL), Some(ExitCode::Interrupted));
+        assert_eq!(ErrorKind::most_severe(ErrorKind::ALL), Some(ErrorKind::Interrupted));
     }
 
     #[test]
     fn most_severe_follows_the_documented_order() {
-        use ExitCode::{Authentication, Difference, Local, NotFound, Remote, Verification};
+        use ErrorKind::{Authentication, Difference, Local, NotFound, Remote, Verification};
 
-        assert_eq!(ExitCode::most_severe([]), None);
-        assert_eq!(ExitCode::most_severe([Local, Difference, Remote]), Some(Remote));
-        assert_eq!(ExitCode::most_severe([Remote, NotFound]), Some(NotFound));
-        assert_eq!(ExitCode::most_severe([NotFound, Authentication]), Some(Authentication));
-        assert_eq!(ExitCode::most_severe([Authentication, Verification]), Some(Verification));
+        assert_eq!(ErrorKind::most_severe([]), None);
+        assert_eq!(ErrorKind::most_severe([Local, Difference, Remote]), Some(Remote));
+        assert_eq!(ErrorKind::most_severe([Remote, NotFound]), Some(NotFound));
+        assert_eq!(ErrorKind::most_severe([NotFound, Authentication]), Some(Authentication));
+        assert_eq!(ErrorKind::most_severe([Authentication, Verification]), Some(Verification));
     }
 }

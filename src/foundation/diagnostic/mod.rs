@@ -1,10 +1,10 @@
-//! Errors: [`Diagnostic`], its exit code and its hints.
+//! Errors: [`Diagnostic`], its error kind and its hints.
 //!
 //! A message says what is wrong. Hints are separate, so that they can be printed after the message
 //! and its causes. An error has a type of its own only if a caller matches on it; that type
 //! implements [`Classify`].
 //!
-//! `value` has [`Diagnostic`], `error_kind` has [`ExitCode`], `hint` has the `hint!` macro, and
+//! `value` has [`Diagnostic`], `error_kind` has [`ErrorKind`], `hint` has the `hint!` macro, and
 //! `source_text` finds the line of a file that an error shows. `user_path` shortens paths.
 //! `suggestion` has the commands in hints, and `reason` says which errors have one cause.
 
@@ -22,7 +22,7 @@ mod value;
 
 pub use causes::with_causes;
 pub use classify::{Classification, Classify};
-pub use error_kind::ExitCode;
+pub use error_kind::ErrorKind;
 pub use hint::{Hint, LoggedHint, Suggestions, hint};
 pub use problems::{Problem, Problems};
 pub use reason::{Reason, ReasonDetail, ReasonKind, RequestFailure};

@@ -6,16 +6,16 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::diagnostic::error_kind::ExitCode;
+use crate::diagnostic::error_kind::ErrorKind;
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::problems::{Problem, Problems};
 use crate::diagnostic::reason::{Reason, ReasonKind, RequestFailure};
 use crate::diagnostic::source_text::Snippet;
 use crate::diagnostic::user_path::UserDisplay;
 
-/// An error as the user sees it: exit code, message, causes, hints and location.
+/// An error as the user sees it: error kind, message, causes, hints and location.
 ///
-/// Create it where the error arises, with `ExitCode::error`. A typed error that implements
+/// Create it where the error arises, with `ErrorKind::error`. A typed error that implements
 /// `Classify` converts with `?`. `Display` prints only the message; the causes are the
 /// `source` chain.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -23,8 +23,8 @@ pub struct Diagnostic(Box<Inner>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Inner {
-    /// The exit code. Like the hints, it is ignored if this error is the cause of another.
-    kind: ExitCode,
+    /// The error kind. Like the hints, it is ignored if this error is the cause of another.
+    kind: ErrorKind,
     hints: Vec<Hint>,
     reason: Option<Reason>,
     request_failure: Option<RequestFailure>,
@@ -90,7 +90,7 @@ pub enum ErrorScope {
     Package,
 }
 
-impl ExitCode {
+impl ErrorKind {
     /// A diagnostic of this kind. The message is lower case and has no final period.
     pub fn error(self, message: impl Into<String>) -> Diagnostic {
         Diagnostic(Box::new(Inner {
@@ -112,7 +112,7 @@ impl ExitCode {
 
 impl Diagnostic {
     /// Copies the message and the causes of any error.
-    pub fn from_error(kind: ExitCode, error: &dyn Error) -> Self {
+    pub fn from_error(kind: ErrorKind, error: &dyn Error) -> Self {
         let diagnostic = kind.error(error.to_string());
         match error.source() {
             Some(cause) => diagnostic.caused_by(cause),
@@ -120,7 +120,7 @@ impl Diagnostic {
         }
     }
 
-    /// Sets the cause. Its exit code and hints are ignored; [`Self::context`] keeps them.
+    /// Sets the cause. Its error kind and hints are ignored; [`Self::context`] keeps them.
     #[must_use]
     pub fn caused_by(mut self, cause: &(dyn Error + 'static)) -> Self {
         let known = cause.downcast_ref::<Self>().cloned();
@@ -133,7 +133,7 @@ impl Diagnostic {
         self
     }
 
-    /// Wraps this error in a new error with `message` and the same exit code, reason and hints.
+    /// Wraps this error in a new error with `message` and the same error kind, reason and hints.
     #[must_use]
     pub fn context(mut self, message: impl Into<String>) -> Self {
         let mut outer = self.0.kind.error(message);
@@ -221,9 +221,9 @@ impl Diagnostic {
         })
     }
 
-    /// Changes the exit code.
+    /// Changes the error kind.
     #[must_use]
-    pub fn with_exit_code(mut self, kind: ExitCode) -> Self {
+    pub fn with_kind(mut self, kind: ErrorKind) -> Self {
         self.0.kind = kind;
         self
     }
@@ -263,14 +263,14 @@ impl Diagnostic {
         self
     }
 
-    /// The exit code if this is the only failure.
-    pub fn exit_code(&self) -> ExitCode {
+    /// The error kind.
+    pub fn kind(&self) -> ErrorKind {
         self.0.kind
     }
 
     /// Whether a later run will fail too, because of what a source offers.
     pub fn is_permanent(&self) -> bool {
-        self.0.is_permanent || matches!(self.0.kind, ExitCode::Verification | ExitCode::NotFound)
+        self.0.is_permanent || matches!(self.0.kind, ErrorKind::Verification | ErrorKind::NotFound)
     }
 
     /// What [`Self::with_permanence`] has set.
@@ -365,14 +365,14 @@ mod tests {
     use crate::diagnostic::with_causes;
 
     #[test]
-    fn context_keeps_the_exit_code_and_the_hints() {
+    fn context_keeps_the_kind_and_the_hints() {
         let cause = std::io::Error::other("reset");
-        let error = ExitCode::Remote.error("no response").caused_by(&cause).hint("try again");
+        let error = ErrorKind::Remote.error("no response").caused_by(&cause).hint("try again");
         let location = Location::new("main.tf", 3);
 
         let error = error.context("cannot install").citing(&location, LocationStyle::Parentheses);
 
         assert_eq!(with_causes(&error), "cannot install (main.tf:3): no response: reset");
-        assert_eq!(error.classify(), ExitCode::Remote.hint("try again"));
+        assert_eq!(error.classify(), ErrorKind::Remote.hint("try again"));
     }
 }

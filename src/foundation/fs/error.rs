@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
+use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs::system;
 
 /// A failed file operation. Prints as ``cannot ACTION `PATH` ``, with the I/O error as its source.
@@ -44,7 +44,7 @@ impl DiskError {
 #[error("{message}")]
 pub struct RemoteIoError {
     pub message: String,
-    /// Replaces the exit code and hints of a local I/O error.
+    /// Replaces the error kind and hints of a local I/O error.
     pub classification: Classification,
 }
 
@@ -76,7 +76,7 @@ impl Classify for DiskError {
         if let Some(remote) = cause {
             return remote.classification.clone();
         }
-        ExitCode::Local.hints(io_error_hint(&self.source))
+        ErrorKind::Local.hints(io_error_hint(&self.source))
     }
 }
 
@@ -127,7 +127,7 @@ mod tests {
         let error = read_error(io::Error::from(io::ErrorKind::NotFound));
         assert_eq!(error.to_string(), "cannot read `some/file`");
         assert_eq!(error.source().unwrap().to_string(), "entity not found");
-        assert_eq!(error.exit_code(), ExitCode::Local);
+        assert_eq!(error.kind(), ErrorKind::Local);
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use sha2::Digest;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::hash::hasher::Sha256Hasher;
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
@@ -73,7 +73,7 @@ pub struct DigestError(pub(crate) String);
 
 impl Classify for DigestError {
     fn classify(&self) -> Classification {
-        ExitCode::Local.into()
+        ErrorKind::Local.into()
     }
 }
 

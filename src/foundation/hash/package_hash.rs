@@ -7,7 +7,7 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::hash::digest::Sha256Digest;
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
@@ -111,7 +111,7 @@ impl Classify for PackageHashError {
         let digest = self.0.parse::<Sha256Digest>().ok();
         let hint = digest
             .map(|digest| format!("write the hash of an archive as `{}`", PackageHash::zh(digest)));
-        ExitCode::Local.hints(hint)
+        ErrorKind::Local.hints(hint)
     }
 }
 

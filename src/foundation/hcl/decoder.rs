@@ -11,7 +11,7 @@ use std::error::Error;
 use std::fmt;
 
 use crate::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, Hint, Position, Problems, Snippet, SourceText,
+    Classification, Classify, Diagnostic, ErrorKind, Hint, Position, Problems, Snippet, SourceText,
     with_causes,
 };
 use crate::hcl;
@@ -302,11 +302,11 @@ impl Classify for HclFileError {
             }
         }
 
-        ExitCode::Local.hints(hints.into_iter().cloned())
+        ErrorKind::Local.hints(hints.into_iter().cloned())
     }
 
     fn to_diagnostic(&self) -> Diagnostic {
-        let error = Diagnostic::from_error(ExitCode::Local, self).with_hints(self.hints());
+        let error = Diagnostic::from_error(ErrorKind::Local, self).with_hints(self.hints());
         match &self.problems[..] {
             [only] => error.with_snippet(only.snippet.clone()),
             [..] => error,

@@ -19,7 +19,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::json::case_insensitive::CaseInsensitive;
 
 /// Reads a document that is a single JSON value.
@@ -155,13 +155,13 @@ impl JsonError {
 impl Classify for JsonError {
     fn classify(&self) -> Classification {
         match self {
-            Self::FormatVersion { .. } => ExitCode::Local
+            Self::FormatVersion { .. } => ErrorKind::Local
                 .hint("use the version of `provender` that wrote the document, or a newer one"),
             Self::Empty
             | Self::Syntax(_)
             | Self::Unexpected { .. }
             | Self::Invalid { .. }
-            | Self::TooManyValues => ExitCode::Local.into(),
+            | Self::TooManyValues => ErrorKind::Local.into(),
         }
     }
 }

@@ -4,7 +4,7 @@ use std::io;
 use std::process::{Command, ExitStatus};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 
 static HAS_COMMAND: AtomicBool = AtomicBool::new(false);
 
@@ -18,7 +18,7 @@ pub fn has_foreground_command() -> bool {
 #[expect(clippy::exit, reason = "an exit code has more than 8 bits on Windows")]
 pub fn run_and_exit(
     mut command: Command,
-    after: impl FnOnce(ExitStatus) -> Option<ExitCode>,
+    after: impl FnOnce(ExitStatus) -> Option<ErrorKind>,
 ) -> Diagnostic {
     HAS_COMMAND.store(true, Ordering::Relaxed);
     let status = match run(&mut command) {
@@ -46,7 +46,7 @@ pub fn run_and_exit(
 /// The error for a command that cannot be started.
 pub(super) fn start_error(command: &Command, error: &io::Error) -> Diagnostic {
     let message = format!("cannot run `{}`", command.get_program().user_display());
-    ExitCode::Local.error(message).caused_by(error)
+    ErrorKind::Local.error(message).caused_by(error)
 }
 
 #[cfg(unix)]

@@ -23,7 +23,7 @@ pub use terminal::{
     is_terminal_shared, restore_terminal, save_terminal, share_terminal, write_to_terminal,
 };
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ErrorKind};
 
 /// The groups of all running processes; `None` once the program ends.
 static RUNNING: Mutex<Option<BTreeSet<u32>>> = Mutex::new(Some(BTreeSet::new()));
@@ -92,7 +92,7 @@ pub fn raise_open_file_limit() {}
 /// Fails if the system does not report it, as on Linux without `/proc`.
 pub fn current_program() -> Result<std::path::PathBuf, Diagnostic> {
     std::env::current_exe().map_err(|error| {
-        ExitCode::Local.error("cannot determine the path of this program").caused_by(&error)
+        ErrorKind::Local.error("cannot determine the path of this program").caused_by(&error)
     })
 }
 
@@ -108,7 +108,7 @@ impl ProcessTree {
     /// Starts `command` in its own process group.
     ///
     /// Fails if the program cannot be started, or [`kill_all`] has been called
-    /// (`ErrorKind::Interrupted`).
+    /// (`io::ErrorKind::Interrupted`).
     pub fn spawn(command: &mut Command) -> io::Result<Self> {
         own_group(command);
         Self::spawn_in_foreground(command)

@@ -1,6 +1,6 @@
 //! The error type of provider version constraints, with hints for common mistakes.
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::version::scan::ScanError;
 
 /// The invalid term, and what is wrong with it.
@@ -90,22 +90,22 @@ impl Classify for ConstraintsError {
     fn classify(&self) -> Classification {
         match self.problem {
             TermErrorKind::UnsupportedOperator(Some(replacement)) => {
-                ExitCode::Usage.hint(format!("use `{replacement}` instead"))
+                ErrorKind::Usage.hint(format!("use `{replacement}` instead"))
             }
-            TermErrorKind::SeveralTerms if self.term.contains('|') => ExitCode::Usage
+            TermErrorKind::SeveralTerms if self.term.contains('|') => ErrorKind::Usage
                 .hint("Terraform does not support alternatives; use a range, e.g. `>= 1.0, < 3.0`"),
             TermErrorKind::SeveralTerms => {
-                ExitCode::Usage.hint("separate terms with commas, e.g. `>= 1.0, < 2.0`")
+                ErrorKind::Usage.hint("separate terms with commas, e.g. `>= 1.0, < 2.0`")
             }
-            TermErrorKind::Wildcard => ExitCode::Usage.hint(
+            TermErrorKind::Wildcard => ErrorKind::Usage.hint(
                 "use `~> 1.2.0` for `1.2.*` and `~> 1.0` for `1.*`, or no constraint for `*`",
             ),
-            TermErrorKind::VPrefix => ExitCode::Usage.hint("remove the `v`"),
+            TermErrorKind::VPrefix => ErrorKind::Usage.hint("remove the `v`"),
             TermErrorKind::Empty
             | TermErrorKind::TooMany
             | TermErrorKind::UnsupportedOperator(None)
             | TermErrorKind::ExtraWhitespace
-            | TermErrorKind::InvalidNumber(_) => ExitCode::Usage.into(),
+            | TermErrorKind::InvalidNumber(_) => ErrorKind::Usage.into(),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::version::constraint::Prereleases;
 use crate::version::module_version::ModuleVersion;
 
@@ -220,7 +220,7 @@ pub struct ModuleConstraintsError {
 
 impl Classify for ModuleConstraintsError {
     fn classify(&self) -> Classification {
-        ExitCode::Usage.hint(if self.text.trim().is_empty() {
+        ErrorKind::Usage.hint(if self.text.trim().is_empty() {
             "remove the `version` argument to allow any version"
         } else {
             "write terms as `[OPERATOR] VERSION`, separated by commas, e.g. `>= 1.0, < 2.0`"

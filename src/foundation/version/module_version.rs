@@ -9,7 +9,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 
 /// The minimum count of numbers in the normal form.
@@ -212,7 +212,7 @@ pub struct ModuleVersionError(String);
 
 impl Classify for ModuleVersionError {
     fn classify(&self) -> Classification {
-        ExitCode::Usage.into()
+        ErrorKind::Usage.into()
     }
 }
 

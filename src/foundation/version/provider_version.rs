@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use semver::{BuildMetadata, Prerelease};
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 use crate::version::precedence::compare_prereleases;
 use crate::version::scan;
@@ -151,17 +151,17 @@ impl Classify for VersionError {
     fn classify(&self) -> Classification {
         match self.problem {
             ScanError::VPrefix => {
-                ExitCode::Usage.hint(format!("remove the `v`: `{}`", &self.text[1..]))
+                ErrorKind::Usage.hint(format!("remove the `v`: `{}`", &self.text[1..]))
             }
             ScanError::NotANumber if self.text.starts_with(['=', '~', '>', '<', '!']) => {
-                ExitCode::Usage.hint("use an exact version without an operator")
+                ErrorKind::Usage.hint("use an exact version without an operator")
             }
             ScanError::Empty
             | ScanError::NotANumber
             | ScanError::TooLarge
             | ScanError::TooManyNumbers
             | ScanError::InvalidSuffix
-            | ScanError::InvalidIdentifier => ExitCode::Usage.into(),
+            | ScanError::InvalidIdentifier => ErrorKind::Usage.into(),
         }
     }
 }

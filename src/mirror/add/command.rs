@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use provender_configuration::has_configuration;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
 use provender_packages::provider::{RequirementKind, VersionLimit};
@@ -90,7 +90,7 @@ async fn find_groups<'a>(
         && let Some(path) = context.project.path()
     {
         let file = path.user_display();
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!(
                 "there is nothing to mirror, and the rules of `{file}` only select versions"
             ))
@@ -102,7 +102,7 @@ async fn find_groups<'a>(
 }
 
 fn no_targets_error(context: &RunContext<'_>) -> Diagnostic {
-    let error = ExitCode::Usage.error("nothing to mirror is specified").hint(format!(
+    let error = ErrorKind::Usage.error("nothing to mirror is specified").hint(format!(
         "pass an address such as `hashicorp/aws`, `--root DIR`, `--recursive` or `--lock FILE`, or list packages in `{PROJECT_FILE_NAME}`"
     ));
 

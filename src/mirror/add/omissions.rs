@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::WriteMode;
 use provender_settings::BlockedRelease;
 
@@ -133,7 +133,7 @@ impl SelectedEntries {
         for (id, platform) in self.unlisted(catalog) {
             let name =
                 PackageName { platform: platform.cloned(), ..PackageName::for_entry(catalog, id) };
-            let error = ExitCode::NotFound
+            let error = ErrorKind::NotFound
                 .error(format!("the mirror still lacks {name}"))
                 .hint("another process may have changed the mirror; run the command again");
             omitted.fail(name, error);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::address::PackagePattern;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::{Action, Summary, WriteMode};
 
 use crate::add::omissions::{OmissionContext, SelectedByCatalog};
@@ -176,7 +176,7 @@ impl MirrorUpdate {
             return Ok(());
         };
 
-        Err(ExitCode::Difference
+        Err(ErrorKind::Difference
             .error(format!("the mirror is not up to date: {reason}"))
             .hint("run the command without `--check` to update it"))
     }

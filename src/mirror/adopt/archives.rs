@@ -6,7 +6,7 @@ use std::path::Path;
 use futures_util::stream::{self, BoxStream, StreamExt};
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
@@ -202,7 +202,7 @@ impl Mirror {
     /// Neither the archive nor the index is known to be right, so both stay (promise 10).
     fn refusal(&self, path: &MirrorPath, reason: impl AsRef<str>) -> Diagnostic {
         let path = self.backend().display_path(path);
-        ExitCode::Verification
+        ErrorKind::Verification
             .error(format!("cannot adopt `{path}`: {}", reason.as_ref()))
             .hint("restore or delete the archive; until then, its provider cannot be changed")
     }

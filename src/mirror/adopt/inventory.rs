@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, with_causes};
 
 use crate::adopt::scan::MirrorScan;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
@@ -77,7 +77,7 @@ impl Mirror {
 
     fn not_a_mirror(&self) -> Diagnostic {
         let location = self.backend().location();
-        let error = ExitCode::Local.error(format!("`{location}` is not a mirror"));
+        let error = ErrorKind::Local.error(format!("`{location}` is not a mirror"));
 
         let Some(dir) = self.backend().local_dir() else {
             return error.hint("name the location that `provender mirror` has filled");
@@ -177,7 +177,7 @@ impl MirrorInventory {
     pub(crate) fn later_catalogs(&self) -> impl Iterator<Item = (&String, Diagnostic)> {
         self.later_kinds.values().map(|path| {
             let message = format!("catalogs such as `{path}` need a newer version of `provender`");
-            (path, ExitCode::Local.error(message).hint(UPGRADE_HINT))
+            (path, ErrorKind::Local.error(message).hint(UPGRADE_HINT))
         })
     }
 

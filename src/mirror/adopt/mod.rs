@@ -120,7 +120,7 @@ impl Mirror {
 
     /// Adopts what the index files of one provider list, and publishes its catalog.
     ///
-    /// Fails if the storage cannot be read or written, and with exit code 10 if an archive
+    /// Fails if the storage cannot be read or written, and with kind `Verification` if an archive
     /// contradicts its index.
     pub async fn adopt_provider(&self, addr: &ProviderAddr) -> Result<(), Diagnostic> {
         let mut snapshot = self.read(&CatalogId::Provider(addr.clone())).await?;

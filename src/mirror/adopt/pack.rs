@@ -11,7 +11,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use provender_foundation::archive::is_plugin_name;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{DiskError, TempDir, WalkLimits, is_executable, open_file, walk};
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 
@@ -72,14 +72,14 @@ impl Mirror {
 
     pub(super) fn invalid_package(&self, package: &UnindexedPackage, reason: &str) -> Diagnostic {
         let path = self.backend().display_path(&package.path);
-        ExitCode::Verification
+        ErrorKind::Verification
             .error(format!("`{path}` is not a valid package: {reason}"))
             .hint("correct it, or move it out of the mirror")
     }
 }
 
 pub(super) fn link_error(path: &str) -> Diagnostic {
-    ExitCode::Difference
+    ErrorKind::Difference
         .error(format!("`{path}` is a symlink or a special file"))
         .hint("replace it with a copy of its target, or move it out of the mirror")
 }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::{StreamExt, TryStreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::json::JsonError;
 use provender_foundation::version::Version;
@@ -465,7 +465,7 @@ impl MirrorScan {
     pub(super) fn check_index(&self) -> Result<(), Diagnostic> {
         let Some(InvalidIndex { path, reason, .. }) = self.invalid.first() else { return Ok(()) };
 
-        Err(ExitCode::Verification
+        Err(ErrorKind::Verification
             .error(reason.clone())
             .context(format!("the index file `{path}` is invalid"))
             .hint("correct it, or delete it if clients do not need its versions"))

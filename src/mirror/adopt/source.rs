@@ -10,7 +10,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, shell_word};
 use provender_foundation::fs::{canonicalize, sha256_file};
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
@@ -147,7 +147,7 @@ impl SourceMirror {
         }
 
         let path = self.backend().display_path(&package.path);
-        Err(ExitCode::Verification
+        Err(ErrorKind::Verification
             .error(format!("`{path}` has changed during the transfer"))
             .hint("run the command again"))
     }
@@ -236,7 +236,7 @@ impl SourceMirror {
             let release = format!("{addr}@{version}");
             let location = self.backend().location();
 
-            return Err(ExitCode::Difference
+            return Err(ErrorKind::Difference
                 .error("it is only unpacked, but its publisher has released an archive")
                 .hint(hint!(
                     "add the archive with ",

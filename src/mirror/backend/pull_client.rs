@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use jiff::Timestamp;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::excerpt;
 use provender_protocols::http::Response;
 use provender_protocols::registry::ReleaseResponse;
@@ -78,7 +78,7 @@ impl<'a> PullClient<'a> {
         }
 
         let message = format!("the server `{}` is still fetching {target}", self.server.location());
-        Err(ExitCode::Remote.error(message).hint("try again later"))
+        Err(ErrorKind::Remote.error(message).hint("try again later"))
     }
 
     /// The body of `response` is the server's reason.
@@ -89,8 +89,8 @@ impl<'a> PullClient<'a> {
 
         let message = format!("the server `{location}` did not provide {what}: {reason}");
         match response.status {
-            410 => ExitCode::NotFound.error(message).hint("select another version"),
-            _ => ExitCode::Remote.error(message).hint("try again later, or see the server's log"),
+            410 => ErrorKind::NotFound.error(message).hint("select another version"),
+            _ => ErrorKind::Remote.error(message).hint("try again later, or see the server's log"),
         }
     }
 }

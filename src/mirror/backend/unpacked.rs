@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::archive::{hash_directory, inspect, unpack};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{
     ConfinedPath, TempDir, TempFile, WalkLimits, fingerprint_files, walk,
 };
@@ -84,7 +84,7 @@ pub(super) async fn check_file_names(
         let mut names = fingerprint_files(staged.path().unchecked())?.into_keys();
         let Some(name) = names.find(|path| !path.split('/').all(is_inert)) else { return Ok(()) };
 
-        Err(ExitCode::Verification
+        Err(ErrorKind::Verification
             .error(format!("the package has to be stored unpacked, but a web server could show or run its file `{name}`"))
             .hint("choose a version without upper-case letters, or mirror it to a bucket"))
     })

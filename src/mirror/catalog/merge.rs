@@ -3,7 +3,7 @@
 use std::mem;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::PackageHash;
 use provender_protocols::signature::Shasums;
 
@@ -22,7 +22,7 @@ impl Catalog {
     /// the entry has, the contradicting packages leave the entry, and the caller deletes their
     /// files. Nothing replaces a published version (promise 9).
     ///
-    /// Fails with exit code 10 if `contents` are invalid for this catalog, or contradict an entry
+    /// Fails with kind `Verification` if `contents` are invalid for this catalog, or contradict an entry
     /// that may not be replaced. The catalog is then unchanged (promise 3).
     pub fn merge(
         &mut self,
@@ -32,7 +32,7 @@ impl Catalog {
         let entry = Entry::new(contents);
         if let Err(reason) = entry.contents.validate(&self.id) {
             let name = self.entry_name(&entry);
-            return Err(ExitCode::Verification.error(format!("cannot mirror {name}: {reason}")));
+            return Err(ErrorKind::Verification.error(format!("cannot mirror {name}: {reason}")));
         }
 
         let Some(unchanged) = self.unchanged_contents(&entry)? else {
@@ -83,7 +83,7 @@ impl Catalog {
 
     fn replaced_error(&self, entry: &Entry, conflict: &str) -> Diagnostic {
         let name = self.entry_name(entry);
-        ExitCode::Verification
+        ErrorKind::Verification
             .error(format!("{name} differs from what the mirror has: {conflict}"))
             .hint("if its publisher has replaced it on purpose, run again with `--replace`")
     }

@@ -38,7 +38,7 @@ pub use status::Status;
 pub(crate) use unknown::UPGRADE_HINT;
 pub use upstream::UpstreamChanges;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::sanitize_server_text;
@@ -228,7 +228,7 @@ impl Catalog {
             return Ok(bytes);
         }
 
-        Err(ExitCode::Local
+        Err(ErrorKind::Local
             .error(format!("the catalog of `{}` would exceed {max_len} bytes", self.name()))
             .hint("prune mirrored versions, or publish under another name"))
     }

@@ -3,7 +3,7 @@
 //! Not every store can create a large file conditionally. So a publisher first reserves its version
 //! in the catalog, then stores the packages, and then adds the entry. Clients see no reservation.
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::catalog::{
     Catalog, Entry, EntryContents, EntryId, Provenance, ProviderRelease, ReservationState,
@@ -90,7 +90,7 @@ impl Catalog {
 
         // Replace the hint of `merge`, because `--replace` does not apply to published versions.
         self.merge(contents, Overwrite::Refuse).map_err(|error| {
-            ExitCode::Verification.error(error.to_string()).hint("publish a new version")
+            ErrorKind::Verification.error(error.to_string()).hint("publish a new version")
         })?;
 
         self.mark_published(&entry.id(), entry.provenance.as_deref());
@@ -121,14 +121,14 @@ impl Catalog {
 
     /// What may be merged in place of `new`; `None` if its version was never published.
     ///
-    /// Fails with exit code 10 if `new` would change what clients get for a published version.
+    /// Fails with kind `Verification` if `new` would change what clients get for a published version.
     pub(super) fn unchanged_contents(
         &self,
         new: &Entry,
     ) -> Result<Option<EntryContents>, Diagnostic> {
         let id = new.id();
         let refuse = |problem: &str| {
-            ExitCode::Verification
+            ErrorKind::Verification
                 .error(format!("{} {problem}", self.entry_name(new)))
                 .hint("a published version never changes; publish a new version")
         };

@@ -8,7 +8,7 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json::JsonError;
 use provender_protocols::signature::Verdict;
 
@@ -34,7 +34,7 @@ impl Catalog {
         let Some(part) = &self.unknown.0 else { return Ok(()) };
 
         let name = self.name();
-        Err(ExitCode::Local
+        Err(ErrorKind::Local
             .error(format!(
                 "the catalog of `{name}` has {part}, which needs a newer version of `provender`"
             ))

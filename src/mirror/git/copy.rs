@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::{CommitId, Sha256Digest};
 use provender_protocols::git::{
     CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace,
@@ -52,7 +52,7 @@ pub(super) fn bundle_files(catalog: &Catalog) -> Vec<PackageFile> {
 impl RepositoryCopy {
     /// Copies the repository of a catalog.
     ///
-    /// Fails with exit code 10 if a bundle is damaged, or if the bundles lack an object.
+    /// Fails with kind `Verification` if a bundle is damaged, or if the bundles lack an object.
     pub(crate) async fn open(
         git: &GitClient,
         mirror: &ReadOnlyMirror,
@@ -66,7 +66,7 @@ impl RepositoryCopy {
 
     /// Copies the repository of `catalog` into `slot`, or updates the copy that is already there.
     ///
-    /// Fails if git cannot run or the mirror cannot be read, and with exit code 10 if a bundle is
+    /// Fails if git cannot run or the mirror cannot be read, and with kind `Verification` if a bundle is
     /// missing or damaged. `slot` is then empty.
     pub async fn open_in<'s>(
         slot: &'s mut Option<Self>,
@@ -97,7 +97,7 @@ impl RepositoryCopy {
     ) -> Result<(), Diagnostic> {
         let count = self.bundles.len();
         let damaged = |error: GitError| match error {
-            GitError::Failed { .. } => ExitCode::Verification
+            GitError::Failed { .. } => ErrorKind::Verification
                 .error(format!("the mirror's copy of `{}` is damaged", catalog.name()))
                 .caused_by(&error),
             GitError::Offline

@@ -9,7 +9,7 @@ use std::path::Path;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{
@@ -177,7 +177,7 @@ impl RepositoryWriter<'_> {
                 "`{}` was mirrored over an encrypted connection, so it is not updated over an unencrypted one",
                 old.source
             );
-            return Err(ExitCode::Verification
+            return Err(ErrorKind::Verification
                 .error(error)
                 .hint("use `https://` or `ssh://` in the module source")
                 .into());
@@ -440,7 +440,7 @@ pub(crate) async fn repair_repository(
     let urls = stored_repository(&snapshot.catalog).into_iter().flat_map(|stored| &stored.urls);
     let source = urls.into_iter().find_map(|url| GitSource::parse(url).ok());
     let mut source = source.ok_or_else(|| {
-        ExitCode::NotFound
+        ErrorKind::NotFound
             .error(format!("the mirror does not know the URL of `{}`", snapshot.catalog.name()))
             .hint("delete the damaged bundle, and mirror the module again")
     })?;

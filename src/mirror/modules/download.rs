@@ -7,7 +7,7 @@ use std::path::Path;
 
 use provender_foundation::address::{Getter, ModuleAddr, PackageDir, RemoteModule};
 use provender_foundation::archive::{check_size, pack_module};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
@@ -266,7 +266,7 @@ pub(crate) async fn repair_module(
         let name = catalog.entry_name(entry);
         let got = download.file.sha256;
         let expected = file.sha256;
-        return Err(ExitCode::Verification
+        return Err(ErrorKind::Verification
             .error(format!("{name} has changed at its origin: its SHA-256 is {got}, not {expected}"))
             .hint("ask the publisher why; to accept the new package, run `provender mirror --replace`"));
     }
@@ -282,7 +282,7 @@ fn recorded_source(
     let module = RemoteModule::parse_url(&archive.source, origins.tool()).ok();
     let module = module.filter(|module| !module.is_local_path() && !archive.source.contains("***"));
     let module = module.ok_or_else(|| {
-        ExitCode::NotFound
+        ErrorKind::NotFound
             .error(format!("the mirror does not know the whole URL of `{}`", archive.source))
             .hint("delete the damaged file, and mirror the module again")
     })?;

@@ -10,7 +10,7 @@ use provender_foundation::address::{Getter, RemoteModule, encode_pairs, query_pa
 use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
 use provender_foundation::task::run_blocking;
@@ -69,7 +69,7 @@ impl MirrorModuleReader {
 
     /// Writes the package of `module` into the empty directory `dest`.
     ///
-    /// Fails with exit code 12 if the mirror does not list it, and with 10 if it is damaged.
+    /// Fails with kind `NotFound` if the mirror does not list it, and with `Verification` if it is damaged.
     pub(crate) async fn fetch_remote(
         &self,
         module: &SpecifiedModule,
@@ -135,7 +135,7 @@ impl MirrorModuleReader {
 
     /// The commit to check out for `source`.
     ///
-    /// Fails with exit code 12 if the mirror lacks it.
+    /// Fails with kind `NotFound` if the mirror lacks it.
     async fn find_commit(
         &self,
         copy: &mut RepositoryCopy,
@@ -185,7 +185,7 @@ impl MirrorModuleReader {
     }
 
     fn not_mirrored(&self, name: &str) -> Diagnostic {
-        ExitCode::NotFound
+        ErrorKind::NotFound
             .error(format!(
                 "the mirror `{}` does not have `{name}`",
                 self.mirror.backend().location()

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
@@ -89,7 +89,7 @@ impl<'a> HashesByVersion<'a> {
             let problem = format!("none of the hashes in the lock file matches {id}");
             if is_replaced {
                 let message = format!("{problem}, so it cannot be installed");
-                errors.push(ExitCode::Verification.error(message).hint(hint!(
+                errors.push(ErrorKind::Verification.error(message).hint(hint!(
                     "run ",
                     Suggestion::VerifyPublished,
                     " to find out whether the release was replaced"

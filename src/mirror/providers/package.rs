@@ -8,7 +8,7 @@ use std::time::SystemTime;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind};
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
@@ -135,7 +135,7 @@ impl ProviderRun<'_> {
         job: &PackageJob,
         error: SourceError,
     ) -> Result<MirroredOutcome, Diagnostic> {
-        let may_keep = error.exit_code() != ExitCode::Verification;
+        let may_keep = error.kind() != ErrorKind::Verification;
         if may_keep && self.is_intact(job).await {
             return Ok((self.kept(&job.provider, job.id.clone()), None));
         }

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool, parse_packed_name};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
@@ -617,7 +617,7 @@ impl<'a> ProviderRun<'a> {
     async fn preview_download(&self, job: PackageJob) -> PackageOutcome {
         let id = job.id.clone();
         let meta = self.context.source.package_meta(&id).instrument(package_span(&id)).await;
-        if meta.as_ref().is_err_and(|error| error.exit_code() != ExitCode::Verification)
+        if meta.as_ref().is_err_and(|error| error.kind() != ErrorKind::Verification)
             && let Some(kept) = Box::pin(self.keep_unindexed(&job)).await.transpose()
         {
             return kept.unwrap_or_else(|error| PackageOutcome::failed("mirror", id, error));

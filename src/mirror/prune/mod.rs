@@ -14,7 +14,7 @@ use futures_util::future::BoxFuture;
 use jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, WriteMode, pluralize};
 use provender_settings::PROJECT_FILE_NAME;
@@ -111,7 +111,7 @@ pub async fn prune(
 
     // Fail even if there is nothing to remove, so that a scheduled job fails on its first day.
     if is_applied && matches!(request.confirmation, Confirmation::Unavailable) {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error("`--yes` is required without a terminal")
             .hint("pass `--dry-run` to see what would be removed, or `--yes` to remove it"));
     }
@@ -140,7 +140,7 @@ pub async fn prune(
 }
 
 fn no_targets_error() -> Diagnostic {
-    ExitCode::Usage
+    ErrorKind::Usage
         .error("`mirror prune` needs to know what to keep")
         .hint(format!(
             "pass `--recursive`, `--root DIR` or `--lock FILE`, or list packages in `{PROJECT_FILE_NAME}`"
@@ -159,7 +159,7 @@ async fn preview(
     let count = report.listing.entries.len();
     let difference = if request.mode == UpdateMode::Check && count > 0 {
         let options = if needs_allow_empty { "--yes --allow-empty" } else { "--yes" };
-        let error = ExitCode::Difference
+        let error = ErrorKind::Difference
             .error(format!("the mirror has {}", pluralize(count, "unused version")))
             .hint(format!("to prune it, pass `{options}` instead of `--check`"));
         Some(error)
@@ -181,7 +181,7 @@ async fn apply(
 
     if report.empties_mirror && !request.allow_empty {
         let location = mirror.backend().location();
-        return Err(ExitCode::Local
+        return Err(ErrorKind::Local
             .error(format!("nothing in `{location}` is needed, so it would become empty"))
             .hint("pass `--allow-empty` if that is what you want"));
     }
@@ -189,7 +189,7 @@ async fn apply(
     if let Confirmation::Ask(confirm) = request.confirmation {
         report.was_shown = !report.listing.entries.is_empty();
         if report.was_shown && !confirm(&report.listing.entries).await {
-            return Err(ExitCode::Local.error("cancelled; nothing was removed"));
+            return Err(ErrorKind::Local.error("cancelled; nothing was removed"));
         }
         retention.confirmed = Some(entries);
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{ProviderRequirement, ReleasePolicy};
@@ -154,7 +154,7 @@ fn require_complete(
 /// A mirror need not have all modules. But one that it has and cannot read may need anything.
 fn unreadable_modules(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
     let mut errors = module_errors(requirements);
-    errors.retain(|error| error.exit_code() != ExitCode::NotFound);
+    errors.retain(|error| error.kind() != ErrorKind::NotFound);
     errors
 }
 

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, ResultExt as _, UserDisplay as _, with_causes,
+    Diagnostic, ErrorKind, ResultExt as _, UserDisplay as _, with_causes,
 };
 use provender_packages::context::RunContext;
 use provender_protocols::git::{GitClient, TrackedFile, WorkTree};
@@ -122,7 +122,7 @@ fn require_submodule(path: &Path) -> Result<(), Diagnostic> {
         return Ok(());
     }
 
-    Err(ExitCode::Local
+    Err(ErrorKind::Local
         .error(format!("the git submodule `{}` is not checked out", path.user_display()))
         .hint("run `git submodule update --init`, or name it at the end of `.terraformignore`"))
 }

@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::RunContext;
 use provender_packages::report::format_bytes;
@@ -72,7 +72,7 @@ pub(super) async fn upload(
     let size = body.size();
     if size > max_size {
         let [size, limit] = [size, max_size].map(format_bytes);
-        return Err(ExitCode::Remote
+        return Err(ErrorKind::Remote
             .error(format!("the release has {size}, but the server accepts at most {limit}"))
             .hint(
                 "list its files with `--dry-run`, or ask the operator to raise `--max-upload-size`",
@@ -134,7 +134,7 @@ async fn report_until_stalled(context: &RunContext<'_>, sent: &AtomicU64, size: 
 
         let factor = if position < size { 1 } else { RESPONSE_TIMEOUT_FACTOR };
         if last_progress.elapsed() > context.stall_timeout().saturating_mul(factor) {
-            return ExitCode::Remote
+            return ErrorKind::Remote
                 .error("the server has stopped responding")
                 .hint("to wait longer, set `PROVENDER_STALL_TIMEOUT=5m`");
         }
@@ -154,7 +154,7 @@ fn parse_response<T: DeserializeOwned>(
 
     if let Ok(UploadError { error, hints }) = serde_json::from_slice(&response.body) {
         let hints = hints.iter().map(|hint| sanitize_server_text(hint));
-        return Err(ExitCode::Verification.error(sanitize_server_text(&error)).with_hints(hints));
+        return Err(ErrorKind::Verification.error(sanitize_server_text(&error)).with_hints(hints));
     }
 
     let status = response.status;
@@ -166,16 +166,16 @@ fn parse_response<T: DeserializeOwned>(
     };
 
     Err(match status {
-        401 => ExitCode::Authentication.error(message).hint(token_hint(host, discovery)),
+        401 => ErrorKind::Authentication.error(message).hint(token_hint(host, discovery)),
         403 if response.reject_web_page().is_err() => {
-            ExitCode::Authentication.error(message).hint(response.details.web_page_hint())
+            ErrorKind::Authentication.error(message).hint(response.details.web_page_hint())
         }
-        403 => ExitCode::Authentication.error(message),
-        413 => ExitCode::Remote
+        403 => ErrorKind::Authentication.error(message),
+        413 => ErrorKind::Remote
             .error(message)
             .hint("ask the operator to allow larger requests, also in a proxy before the server"),
-        408 | 429 | 500.. => ExitCode::Remote.error(message).hint(RETRY_HINT),
-        _ => ExitCode::Remote.error(message).hint(
+        408 | 429 | 500.. => ErrorKind::Remote.error(message).hint(RETRY_HINT),
+        _ => ErrorKind::Remote.error(message).hint(
             "only `provender serve` accepts uploads; for static hosting, pass `--mirror LOCATION`",
         ),
     })

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
 use provender_foundation::fs::{ConfinedPath, TempDir, canonicalize};
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorLocation, RunContext};
@@ -55,7 +55,7 @@ pub struct PublishReport {
 /// Checks a release, and uploads it to a server or stores it in a mirror. A dry run only reads the
 /// directory.
 ///
-/// Fails with exit code 10 if the release is invalid or its version has other content, and with 4
+/// Fails with kind `Verification` if the release is invalid or its version has other content, and with `Authentication`
 /// if the server refuses the token. Also fails if the address is invalid, or the files or the
 /// destination cannot be accessed.
 pub async fn publish(
@@ -103,7 +103,7 @@ async fn collect(
 ) -> Result<LocalFiles, Diagnostic> {
     if let ReleaseId::Provider(addr, version) = id {
         if !request.include.is_empty() {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("`--include` is only for modules")
                 .hint(ADDRESS_HINT));
         }
@@ -133,7 +133,7 @@ async fn collect(
     }
 
     if request.key.is_some() {
-        return Err(ExitCode::Usage.error("`--key` is only for providers").hint(ADDRESS_HINT));
+        return Err(ErrorKind::Usage.error("`--key` is only for providers").hint(ADDRESS_HINT));
     }
 
     let mirror =

@@ -8,7 +8,7 @@ use serde::Serialize;
 use provender_foundation::address::{
     ModuleAddr, ModuleRequest, PackagePattern, ProviderAddr, Tool,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{MirrorAccess, MirrorLocation};
 use provender_packages::report::WriteMode;
@@ -57,7 +57,7 @@ pub async fn delete(
 ) -> Result<DeleteReport, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Write, "--mirror")?;
     if matches!(location, MirrorLocation::Http(_)) {
-        return Err(ExitCode::Usage.error("cannot delete a version through a server").hint(
+        return Err(ErrorKind::Usage.error("cannot delete a version through a server").hint(
             "run this where the server's storage is, with its directory, bucket or OCI registry as `--mirror`",
         ));
     }
@@ -121,7 +121,7 @@ async fn find_candidates(
 
     if found.is_empty() {
         PackagePattern::reject(text)?;
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("`{text}` is neither one version nor a source in the mirror"))
             .hint(ADDRESS_HINT));
     }
@@ -145,7 +145,7 @@ fn parse_release(text: &str, tool: Tool) -> Option<(CatalogId, EntryId)> {
 }
 
 fn not_deletable(release: &str, location: &MirrorLocation) -> Diagnostic {
-    ExitCode::NotFound
+    ErrorKind::NotFound
         .error(format!("`{release}` is not published or denied in `{location}`"))
         .hint(hint!("list the versions with ", Suggestion::ListMirror(location.to_string())))
         .hint("to delete a mirrored package, first add a `deny` block to the project file")
@@ -166,7 +166,7 @@ async fn delete_entry(
         }
 
         begin_deletion(catalog, id, rules).ok_or_else(|| {
-            ExitCode::Local.error("another process has allowed the package; nothing was deleted")
+            ErrorKind::Local.error("another process has allowed the package; nothing was deleted")
         })
     };
     let entry = mirror.update(snapshot, begin).await?;
@@ -256,13 +256,17 @@ async fn confirm(
         Confirmation::Given => true,
         Confirmation::Ask(ask) => ask(entries).await,
         Confirmation::Unavailable => {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("`--yes` is required without a terminal")
                 .hint("this cannot be undone; pass `--yes` to delete it"));
         }
     };
 
-    if is_confirmed { Ok(()) } else { Err(ExitCode::Local.error("cancelled; nothing was deleted")) }
+    if is_confirmed {
+        Ok(())
+    } else {
+        Err(ErrorKind::Local.error("cancelled; nothing was deleted"))
+    }
 }
 
 /// Deletes the packages of `entry` under every status, and their unpacked copies.

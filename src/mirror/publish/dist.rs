@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use serde::Deserialize;
 
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::{file_names, read_capped};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
@@ -51,7 +51,7 @@ impl DistDirectory {
         let signature = self.read_signed_file(&signature_name)?;
 
         let key = self.key.as_ref().ok_or_else(|| {
-            ExitCode::Usage.error("a provider needs its public key").hint(EXPORT_HINT)
+            ErrorKind::Usage.error("a provider needs its public key").hint(EXPORT_HINT)
         })?;
         let key = String::from_utf8_lossy(&read_capped(key, Shasums::MAX_BYTES)?).into_owned();
 
@@ -95,7 +95,7 @@ impl DistDirectory {
 
         if names.is_empty() {
             let dir = self.dir.user_display();
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error(format!("`{dir}` has no `{}_OS_ARCH.zip`", self.prefix()))
                 .hint("check the directory and the version")
                 .hint(ADDRESS_HINT));

@@ -1,8 +1,8 @@
 //! The error that all checks of a release share.
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
-/// The error for an invalid release, with exit code 10.
+/// The error for an invalid release, with kind `Verification`.
 pub(super) fn invalid(message: impl Into<String>) -> Diagnostic {
-    ExitCode::Verification.error(message)
+    ErrorKind::Verification.error(message)
 }

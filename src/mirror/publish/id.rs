@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::{CatalogId, EntryId};
@@ -71,8 +71,9 @@ impl FromStr for ReleaseId {
     fn from_str(text: &str) -> Result<Self, Diagnostic> {
         PackagePattern::reject(text)?;
 
-        let invalid =
-            |problem: &str| ExitCode::Usage.error(format!("`{text}` {problem}")).hint(ADDRESS_HINT);
+        let invalid = |problem: &str| {
+            ErrorKind::Usage.error(format!("`{text}` {problem}")).hint(ADDRESS_HINT)
+        };
 
         let (address, version) = text.split_once('@').ok_or_else(|| invalid("has no version"))?;
         let version = version.strip_prefix('v').unwrap_or(version);
@@ -103,7 +104,7 @@ impl ReleaseAddress {
     /// Parses an address with a host. Errors quote `argument`, which contains it.
     pub(super) fn parse(address: &str, argument: &str) -> Result<Self, Diagnostic> {
         let invalid = |problem: &str| {
-            ExitCode::Usage.error(format!("`{argument}` {problem}")).hint(ADDRESS_HINT)
+            ErrorKind::Usage.error(format!("`{argument}` {problem}")).hint(ADDRESS_HINT)
         };
 
         // Without its host, a module would pass for a provider.
@@ -151,7 +152,7 @@ impl ReleaseAddress {
 /// Fails if `host` is a public registry.
 pub(super) fn check_own_host(host: &Hostname) -> Result<(), Diagnostic> {
     if Tool::ALL.map(Tool::default_host).contains(&host.for_comparison()) {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("`{host}` is a public registry"))
             .hint("use the host name of your own server"));
     }

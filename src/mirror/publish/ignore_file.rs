@@ -8,7 +8,7 @@ use std::path::Path;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use unicode_normalization::UnicodeNormalization as _;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::read_capped;
 
 const MAX_FILE_LEN: u64 = 1 << 20;
@@ -28,7 +28,7 @@ impl IgnoreFile {
         let bytes = read_capped(&path, MAX_FILE_LEN)?;
         Self::parse(&String::from_utf8_lossy(&bytes)).map_err(|line| {
             let path = path.user_display();
-            ExitCode::Local.error(format!("line {line} of `{path}` is not a valid pattern"))
+            ErrorKind::Local.error(format!("line {line} of `{path}` is not a valid pattern"))
         })
     }
 

@@ -9,7 +9,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use provender_configuration::is_configuration_file;
 use provender_foundation::address::{PackageDir, normalize_file_name};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::{
     ConfinedPath, DiskError, canonicalize, is_temp_name, to_slash_string,
 };
@@ -106,7 +106,7 @@ impl ModuleSelection {
     /// directory.
     pub(super) fn include(&mut self, path: &Path) -> Result<(), Diagnostic> {
         let refuse = |problem: &str| {
-            ExitCode::Usage.error(format!("cannot include `{}`: {problem}", path.display()))
+            ErrorKind::Usage.error(format!("cannot include `{}`: {problem}", path.display()))
         };
         let path_hint = format!("the path starts from `{}`", self.root.user_display());
 

@@ -87,7 +87,7 @@ pub struct CheckedRelease {
 impl Release {
     /// Makes all checks that need no mirror.
     ///
-    /// Fails with exit code 10 if the release is invalid, and with another code if the local disk
+    /// Fails with kind `Verification` if the release is invalid, and with another kind if the local disk
     /// fails.
     pub async fn check(self) -> Result<CheckedRelease, Diagnostic> {
         run_cpu_bound(move || self.check_blocking()).await

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::publish::CheckedRelease;
 use crate::publish::delete::delete_files;
@@ -147,7 +147,9 @@ impl CheckedRelease {
             let staged =
                 StagedFile::copy(mirror, &stored.id, path).await.map_err(Diagnostic::from)?;
             if staged.sha256 != file.sha256 {
-                return Err(ExitCode::Local.error("an archive has changed since its check").into());
+                return Err(ErrorKind::Local
+                    .error("an archive has changed since its check")
+                    .into());
             }
             missing.push((file, staged));
         }

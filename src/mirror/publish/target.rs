@@ -1,6 +1,6 @@
 //! [`PublishTarget`]: where `publish` puts a release.
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
@@ -32,7 +32,7 @@ impl PublishTarget {
             (WriteMode::Write, Some(location)) => location,
         };
         if matches!(location, MirrorLocation::Http(_)) {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("`--mirror` needs a directory, a bucket or an OCI registry")
                 .hint("to upload to the host of the address, leave out `--mirror`"));
         }

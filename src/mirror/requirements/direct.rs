@@ -1,7 +1,7 @@
 //! The packages that the `direct` setting keeps out of a mirror.
 
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ReasonKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ReasonKind};
 use provender_foundation::version::Version;
 use provender_packages::report::{Summary, pluralize};
 use provender_settings::ReleaseRules;
@@ -38,7 +38,7 @@ fn direct_hint(error: &Diagnostic) -> Option<String> {
     let is_public =
         host == "github.com" || Tool::ALL.into_iter().any(|tool| host == tool.default_host());
 
-    (error.exit_code() == ExitCode::Remote && !is_public).then(|| {
+    (error.kind() == ErrorKind::Remote && !is_public).then(|| {
         format!(
             "if the host exists only inside an air gap, add `direct = [\"{host}/**\"]` to `provender.hcl`"
         )

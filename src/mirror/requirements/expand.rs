@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use parking_lot::Mutex;
 
 use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::WaitGuard;
 use provender_packages::context::{Clients, RunContext};
 use provender_packages::report::pluralize;
@@ -210,7 +210,7 @@ impl PatternMatches {
     fn finish(mut self, context: &RunContext<'_>, pattern: &PackagePattern, hint: &str) -> Self {
         if self.is_empty() && self.errors.is_empty() {
             let message = format!("`{pattern}` matches no {}", noun(pattern));
-            self.errors.push(ExitCode::NotFound.error(message).hint(hint));
+            self.errors.push(ErrorKind::NotFound.error(message).hint(hint));
         }
 
         let counts: Vec<_> = [(self.providers.len(), "provider"), (self.modules.len(), "module")]
@@ -241,14 +241,14 @@ fn listing_client<'c>(
     pattern: &PackagePattern,
 ) -> Result<&'c ListingClient, Diagnostic> {
     if is_public(pattern.host()) && pattern.namespace().is_none() {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("`{pattern}` needs a namespace, because a public registry is too large"))
             .hint("name one, as in `hashicorp/*` or `terraform-aws-modules/*/aws`")
             .hint("to store whatever clients request, run `provender serve --pull-through`"));
     }
 
     clients.listing.as_ref().ok_or_else(|| {
-        ExitCode::Usage
+        ErrorKind::Usage
             .error(format!("cannot list the matches of `{pattern}` offline"))
             .hint("remove `--offline`, or name each package")
     })

@@ -8,7 +8,7 @@ use futures_util::{StreamExt, stream};
 use provender_foundation::address::{
     ModuleRequest, PackagePattern, PatternRequest, ProviderRequest, Tool,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::{LatestVersions, Prereleases};
 use provender_packages::context::RunContext;
 use provender_packages::module::prerelease_syntax;
@@ -94,7 +94,7 @@ impl NamedPackageCollector<'_> {
                 patterns.push(self.parse_pattern(text)?);
             } else if let Some(hint) = PackagePattern::hint_for_prefix(text) {
                 let message = format!("`{text}` has too few parts for an address");
-                return Err(ExitCode::Usage.error(message).hint(hint));
+                return Err(ErrorKind::Usage.error(message).hint(hint));
             } else if ModuleRequest::looks_like_module(text) {
                 let request = self.context.parse_module(text)?;
                 self.require_registry(&request.addr.for_display(self.context.tool))?;
@@ -132,7 +132,7 @@ impl NamedPackageCollector<'_> {
             return Ok(());
         }
 
-        Err(ExitCode::Usage
+        Err(ErrorKind::Usage
             .error(format!("`--from` can select only providers, and `{module}` is a module"))
             .hint(format!("remove `--from` to get modules from their registries; {COPY_HINT}")))
     }

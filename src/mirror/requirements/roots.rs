@@ -5,7 +5,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::Locks;
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, Suggestion, UserDisplay, hint, with_causes,
+    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, with_causes,
 };
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::version::{Prereleases, VersionConstraints};
@@ -199,7 +199,7 @@ fn unknown_provider_errors(
 ) -> Vec<Diagnostic> {
     let error = |module: &ResolvedCall| {
         let key = &module.call.key;
-        let mut error = ExitCode::Local.error(format!(
+        let mut error = ErrorKind::Local.error(format!(
             "module `{key}` is not available, and no lock file lists its providers"
         ));
         if let Some(cause) = module.package.error() {
@@ -244,7 +244,7 @@ fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, required_packages: 
 fn stale_error(required_packages: &RequiredPackages) -> Diagnostic {
     let changes = required_packages.stale_providers.join("; ");
 
-    ExitCode::Difference
+    ErrorKind::Difference
         .error(format!("the lock file does not match the configuration: {changes}"))
         .hint(hint!(
             "run ",

@@ -2,7 +2,7 @@
 
 use tokio::sync::OnceCell;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::MirrorLocation;
 
 use crate::adopt::MirrorInventory;
@@ -47,7 +47,7 @@ impl<'a> StoredNames<'a> {
     async fn list(&self) -> Result<(Mirror, MirrorInventory), Diagnostic> {
         let Self { context, location, .. } = *self;
         if !location.has_file_access() {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error(format!("`{location}` is a URL, which cannot be listed"))
                 .hint("use the directory or bucket that it serves, or name each package"));
         }

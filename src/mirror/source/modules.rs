@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
@@ -43,10 +43,10 @@ impl MirrorModules {
         Ok(self.sources.get_or_init(async || MirrorModuleReader::new(mirror, getter.clone())).await)
     }
 
-    /// Fails with exit code 12 if the mirror does not have the module.
+    /// Fails with kind `NotFound` if the mirror does not have the module.
     fn require_module(&self, addr: &ModuleAddr, catalog: &Catalog) -> Result<(), Diagnostic> {
         if catalog.is_empty() {
-            return Err(ExitCode::NotFound
+            return Err(ErrorKind::NotFound
                 .error(format!("the mirror `{}` does not have `{addr}`", self.reader.location))
                 .hint(self.add_hint(&addr.to_string())));
         }
@@ -86,7 +86,7 @@ impl MirrorModules {
 
         let (package, file) = stored_package(&catalog, &id).ok_or_else(|| {
             let location = &self.reader.location;
-            ExitCode::NotFound
+            ErrorKind::NotFound
                 .error(format!("the mirror `{location}` does not have `{addr}` {version}"))
                 .hint(self.add_hint(&format!("{addr}@{version}")))
         })?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 use jiff::Timestamp;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
@@ -61,7 +61,7 @@ impl MirrorReader {
         version: impl fmt::Display,
         status: &Status,
     ) -> Diagnostic {
-        ExitCode::NotFound
+        ErrorKind::NotFound
             .error(format!("`{addr}` {version} is {status} (in `{}`)", self.location))
             .hint("select another version, or ask the mirror's operator for this one")
     }
@@ -79,7 +79,7 @@ impl MirrorReader {
         document.map(|bytes| parse(&bytes)).transpose().map_err(|cause| {
             let message =
                 format!("the mirror `{}` sent an invalid list of versions", self.location);
-            ExitCode::Remote.error(message).caused_by(&cause).hint("check the mirror's URL")
+            ErrorKind::Remote.error(message).caused_by(&cause).hint("check the mirror's URL")
         })
     }
 

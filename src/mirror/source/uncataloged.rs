@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
@@ -104,7 +104,7 @@ impl ListedArchives {
                 }
             )
             .and(AIR_GAP_HINT);
-            return Err(SourceError::NotFound(ExitCode::NotFound.error(message).hint(hint)));
+            return Err(SourceError::NotFound(ErrorKind::NotFound.error(message).hint(hint)));
         }
 
         Ok(Arc::new(archives.keys().cloned().collect()))

@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::Offset;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{FileLock, TempFile};
 
 use crate::backend::MirrorWrite;
@@ -296,14 +296,14 @@ impl Mirror {
         }
 
         let path = self.backend.display_path(&file.path);
-        Err(ExitCode::Verification
+        Err(ErrorKind::Verification
             .error(format!("`{path}` exists, and differs from the package of its origin"))
             .hint(self.repair_hint()))
     }
 
     fn contention_error(&self, catalog: &Catalog) -> Diagnostic {
         let path = self.backend.display_path(&catalog.id.path());
-        ExitCode::Local
+        ErrorKind::Local
             .error(format!("other processes keep changing `{path}`"))
             .hint("run the command again")
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio::sync::Mutex;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint};
 use provender_packages::context::{
     Console, MirrorLocation, RemoteAccess, RunContext, RunOptions, not_a_directory,
 };
@@ -172,7 +172,7 @@ async fn connect(
             Arc::new(OciBackend::new(*registry, remote.registry(http), remote.temp_dir())?)
         }
         MirrorLocation::Http(_) => {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error(format!("this command cannot use a mirror at `{location}`"))
                 .hint("use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`"));
         }

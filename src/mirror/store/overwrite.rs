@@ -3,7 +3,7 @@
 /// What to do if a package exists with other bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Overwrite {
-    /// Fail with exit code 10.
+    /// Fail with kind `Verification`.
     Refuse,
     /// Replace it, for a repair.
     Replace,

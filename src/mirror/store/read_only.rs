@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
@@ -57,7 +57,7 @@ impl ReadOnlyMirror {
 
     /// Reads a catalog. One that does not exist is empty.
     ///
-    /// Fails if the storage cannot be read or the catalog has a newer format, and with exit code 10
+    /// Fails if the storage cannot be read or the catalog has a newer format, and with kind `Verification`
     /// if the catalog is damaged.
     pub async fn read(&self, id: &CatalogId) -> Result<CatalogSnapshot, Diagnostic> {
         let Some((bytes, revision)) = self.backend.read_catalog(id).await? else {
@@ -74,7 +74,7 @@ impl ReadOnlyMirror {
             Ok(_) => Err(self.damaged_error(id)),
             Err(JsonError::FormatVersion { found }) => {
                 let path = self.backend.display_path(&id.path());
-                Err(ExitCode::Local
+                Err(ErrorKind::Local
                     .error(format!(
                         "the catalog `{path}` has format {found}, which needs a newer version of `provender`"
                     ))
@@ -118,7 +118,7 @@ impl ReadOnlyMirror {
 
     fn damaged_error(&self, id: &CatalogId) -> Diagnostic {
         let path = self.backend.display_path(&id.path());
-        let error = ExitCode::Verification.error(format!("the catalog `{path}` is damaged"));
+        let error = ErrorKind::Verification.error(format!("the catalog `{path}` is damaged"));
         if !id.may_have_own_releases() {
             return error
                 .hint("restore it from a backup, or delete it and mirror its packages again");
@@ -165,12 +165,12 @@ impl ReadOnlyMirror {
 
     /// Makes a package available on this machine's disk, and verifies its digest.
     ///
-    /// Fails if the storage cannot be read, and with exit code 10 if the package is missing or
+    /// Fails if the storage cannot be read, and with kind `Verification` if the package is missing or
     /// differs from its catalog.
     pub async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
         let path = self.backend.display_path(&file.path);
         let error = |problem: &str| {
-            ExitCode::Verification.error(format!("`{path}` {problem}")).hint(self.repair_hint())
+            ErrorKind::Verification.error(format!("`{path}` {problem}")).hint(self.repair_hint())
         };
 
         let found = self.locate(file).await?.ok_or_else(|| error("is missing"))?;

@@ -5,7 +5,7 @@ use std::slice;
 
 use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Suggestion, UserDisplay, hint, shell_word,
+    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, shell_word,
 };
 use provender_foundation::fs::{self, WalkLimits};
 use provender_packages::context::{MirrorAccess, RunContext};
@@ -42,7 +42,7 @@ pub async fn destination_from_paths<'a>(
     } else {
         hint!("use `--root {word}` for a root module, or `--to {word}` for the mirror")
     };
-    Err(ExitCode::Usage.error(format!("`{path}` is not an address, and {reason}")).hint(hint))
+    Err(ErrorKind::Usage.error(format!("`{path}` is not an address, and {reason}")).hint(hint))
 }
 
 /// Catches a mirror that `verify` has got in place of a root module. `fix` is its `--fix`.
@@ -62,7 +62,7 @@ pub async fn reject_mirrors_as_roots(
             let dir = dir.user_display().to_string();
             let verify = Suggestion::VerifyMirror { mirror: dir.clone(), fix };
 
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error(format!("`{dir}` is a mirror, not a root module"))
                 .hint(hint!("run ").command(verify)));
         }

@@ -7,7 +7,7 @@ use std::path::Path;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell_word};
 use provender_foundation::fs::{ConfinedPath, Durability, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
@@ -107,7 +107,7 @@ pub async fn export(
 
 fn read_receipt(path: &Path) -> Result<Receipt, Diagnostic> {
     let unusable = || {
-        ExitCode::Local
+        ErrorKind::Local
             .error(format!("cannot use `{}` as a receipt", path.user_display()))
             .hint("write one on the other side with `provender mirror receipt FILE`")
     };
@@ -180,7 +180,7 @@ pub async fn import(
         warn_about_lacking(&update.omitted, receipt, &location.to_string());
     }
 
-    if update.summary.exit_code().is_none() {
+    if update.summary.error_kind().is_none() {
         let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
         update.changes_status |= policy.changes_status();
         policy.finish(&mut update.summary).await;
@@ -212,7 +212,7 @@ async fn open_export(
         DigestCheck::Ask(_) => None,
         DigestCheck::Unavailable => {
             let message = "`--digest` is required without a terminal";
-            return Err(ExitCode::Usage.error(message).hint(DIGEST_HINT));
+            return Err(ErrorKind::Usage.error(message).hint(DIGEST_HINT));
         }
     };
 
@@ -223,7 +223,7 @@ async fn open_export(
         && !confirm(file.digest()).await
     {
         let message = format!("the digest of `{}` was not confirmed", request.file.user_display());
-        return Err(ExitCode::Verification.error(message).hint(DIGEST_HINT));
+        return Err(ErrorKind::Verification.error(message).hint(DIGEST_HINT));
     }
 
     Ok(file)

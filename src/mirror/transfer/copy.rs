@@ -1,6 +1,6 @@
 //! `mirror copy`: adds everything that another mirror has.
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{MirrorLocation, RunContext};
 
 use crate::adopt::SourceMirror;
@@ -67,7 +67,7 @@ fn source_location<'c>(context: &'c RunContext<'_>) -> Result<&'c MirrorLocation
         None => "HOST",
     };
 
-    Err(ExitCode::Usage
+    Err(ErrorKind::Usage
         .error("only a directory, a bucket or an OCI registry can be copied as a whole")
         .hint(format!("for a server's own releases, run `provender mirror '{host}/**' --all-versions --to DEST`"))
         .hint("or name the providers: `provender mirror hashicorp/aws --from URL --to DEST`"))

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 
 use crate::{
     Catalog, Entry, EntryContents, EntryId, OmissionReason, OmittedPackages, PackageFile,
@@ -88,7 +88,7 @@ impl TransferDiff<'_> {
         for file in entry.files(&self.source.id) {
             let name = self.package_name(&file);
             if !stored.contains(&(file.platform, file.sha256)) && !omitted.contains(&name) {
-                let error = ExitCode::NotFound
+                let error = ErrorKind::NotFound
                     .error(format!("the mirror still lacks {}", self.source.entry_name(entry)))
                     .hint("another process may have changed the mirror; run the command again");
                 omitted.fail(name, error);

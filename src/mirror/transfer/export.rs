@@ -35,7 +35,7 @@ pub struct Export {
 
 /// Writes all catalogs, and the packages that are not in the receipt `since`, to `target`.
 ///
-/// Fails with exit code 10, and writes nothing, if one of these packages is missing or damaged.
+/// Fails with kind `Verification`, and writes nothing, if one of these packages is missing or damaged.
 pub(super) async fn write_export(
     mirror: &SourceMirror,
     since: Option<&Receipt>,

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use sha2::Digest;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempFile, open_file};
 use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 use provender_foundation::json::JsonError;
@@ -124,7 +124,7 @@ impl ExportWriter {
 impl ExportFile {
     /// Reads the whole file. Blocks.
     ///
-    /// Fails with exit code 10 if it does not have the `expected` digest, or is not a complete
+    /// Fails with kind `Verification` if it does not have the `expected` digest, or is not a complete
     /// export.
     pub(crate) fn open(path: &Path, expected: Option<Sha256Digest>) -> Result<Self, Diagnostic> {
         let file = open_file(path).map_err(DiskError::wrap("read", path))?;
@@ -135,7 +135,7 @@ impl ExportFile {
         let digest = reader.get_ref().digest();
         if let Some(expected) = expected.filter(|expected| *expected != digest) {
             let path = path.user_display();
-            return Err(ExitCode::Verification
+            return Err(ErrorKind::Verification
                 .error(format!("`{path}` has the digest sha256:{digest}, not sha256:{expected}"))
                 .hint("the file was damaged or changed, or the digest is that of another export"));
         }
@@ -203,13 +203,13 @@ impl ExportFile {
 }
 
 fn damaged(path: &Path) -> Diagnostic {
-    ExitCode::Verification
+    ErrorKind::Verification
         .error(format!("`{}` is damaged, or is not an export", path.user_display()))
         .hint("copy it again, or write another one with `provender mirror export`")
 }
 
 fn newer_format(path: &Path) -> Diagnostic {
-    ExitCode::Local
+    ErrorKind::Local
         .error(format!("`{}` needs a newer version of `provender`", path.user_display()))
         .hint(UPGRADE_HINT)
 }

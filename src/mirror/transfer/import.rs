@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use tokio::sync::Semaphore;
 
 use provender_foundation::archive::hash_zip;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
@@ -108,7 +108,7 @@ impl Importer<'_> {
         let catalogs = || (0..export.count_catalogs()).map(read);
 
         let verified = self.run(ImportPass::Verify(&export, temporary), catalogs()).await.summary;
-        if verified.exit_code().is_some() {
+        if verified.error_kind().is_some() {
             let failures = verified.errors().cloned().collect();
             return MirrorUpdate::from_transfer(
                 Summary { failures, ..Summary::default() },
@@ -407,7 +407,7 @@ impl Importer<'_> {
         }
 
         let error =
-            ExitCode::Verification.error(TrustError::Unsigned.to_string()).hint(UNSIGNED_HINT);
+            ErrorKind::Verification.error(TrustError::Unsigned.to_string()).hint(UNSIGNED_HINT);
         addition.fail(rejected.into_iter().map(|id| (id, error.clone())).collect());
     }
 
@@ -689,7 +689,7 @@ async fn download(
 ) -> Result<TempFile, Diagnostic> {
     let path = source.backend().display_path(&file.path);
     let error = |problem: &str| {
-        ExitCode::Verification.error(format!("`{path}` {problem}")).hint(DAMAGED_SOURCE_HINT)
+        ErrorKind::Verification.error(format!("`{path}` {problem}")).hint(DAMAGED_SOURCE_HINT)
     };
 
     let original = if let Some(archive) = source.unindexed_archive(file).await? {
@@ -722,5 +722,5 @@ async fn verify_h1(
     }
 
     let message = format!("its package has the hash `{h1}`, but its catalog has `{claimed}`");
-    Err(ExitCode::Verification.error(message).hint(DAMAGED_SOURCE_HINT))
+    Err(ErrorKind::Verification.error(message).hint(DAMAGED_SOURCE_HINT))
 }

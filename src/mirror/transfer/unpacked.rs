@@ -1,7 +1,7 @@
 //! The rule that a package made from a directory never takes the place of an archive.
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::providers::find_package;
 use crate::{Catalog, Entry};
@@ -53,7 +53,7 @@ fn displaced(source: &Catalog, existing: &Entry, id: &PackageId) -> Option<Resul
         }
         Some(old) if old.from_directory => None,
         None if release.checksums.is_none() && !release.external.contains_key(&id.platform) => None,
-        Some(_) | None => Some(Err(ExitCode::Verification
+        Some(_) | None => Some(Err(ErrorKind::Verification
             .error(format!("the unpacked {id} differs from the release that the mirror has"))
             .hint("in the other mirror, give it its own version number, or move it away"))),
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{FetchRules, MirrorAccess, MirrorLocation};
 use provender_packages::provider::{SignaturePolicy, VersionLimit};
@@ -58,13 +58,13 @@ pub async fn verify(
     let location = context.required_mirror(request.mirror, access, "--mirror")?;
 
     if request.fix && !location.has_file_access() {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("`--fix` cannot repair `{location}`, because it is a URL"))
             .hint("on the server, run `provender mirror verify --mirror DIR --fix` with the directory that it serves"));
     }
 
     match request.scope {
-        VerifyScope::Everything { .. } if !location.has_file_access() => Err(ExitCode::Usage
+        VerifyScope::Everything { .. } if !location.has_file_access() => Err(ErrorKind::Usage
             .error(format!("`{location}` is a URL, which can only be verified against a lock file"))
             .hint("add the lock file: `--lock .terraform.lock.hcl`")),
         VerifyScope::Everything { signatures, keys_file } => {

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
@@ -34,7 +34,7 @@ impl Repair {
         let entries = broken.into_iter().filter_map(|id| catalog.get(id));
 
         let errors = entries.filter(|entry| entry.is_published()).map(|entry| {
-            ExitCode::Verification
+            ErrorKind::Verification
                 .error(format!(
                     "{} is published, so no registry has a copy",
                     catalog.entry_name(entry)
@@ -82,7 +82,7 @@ impl MirrorRepairer<'_> {
 
         let backend = self.mirror.backend();
         let Some(_lock) = backend.exclude_writers().await else {
-            return Err(ExitCode::Difference
+            return Err(ErrorKind::Difference
                 .error(format!(
                     "the leftovers in `{}` may belong to a running writer",
                     backend.location()
@@ -120,7 +120,7 @@ impl MirrorRepairer<'_> {
 
         let errors = self.refetch(&snapshot.catalog, repair).await;
         let is_unavailable = !errors.is_empty()
-            && errors.iter().all(|error| error.exit_code() != ExitCode::Verification);
+            && errors.iter().all(|error| error.kind() != ErrorKind::Verification);
         if is_unavailable {
             failures.extend(errors.into_iter().map(|error| error.hint_first(AIR_GAP_HINT)));
             self.delete_damaged(&snapshot.catalog, repair).await?;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use provender_foundation::archive::{PackageContents, inspect};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::Sha256Digest;
 
@@ -19,7 +19,7 @@ impl ArchiveHashes {
     pub(crate) fn compute(path: &Path, provider_type: Option<&str>) -> Result<Self, Diagnostic> {
         let sha256 = sha256_file(path)?;
         let contents = match provider_type.map(|ty| inspect(path, ty)) {
-            Some(Err(error)) if error.exit_code() != ExitCode::Verification => {
+            Some(Err(error)) if error.kind() != ErrorKind::Verification => {
                 return Err(error.into());
             }
             contents => contents.map(|result| result.map_err(|error| with_causes(&error))),

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::archive::{PackageContents, inspect};
-use provender_foundation::diagnostic::{Classify, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Classify, ErrorKind, with_causes};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -250,7 +250,7 @@ impl LockCheckRun<'_> {
         let hash = async |meta: &PackageMeta| match &*self.hashes(meta, slot).await? {
             CheckResult::Hashes(hashes, _) => Ok(hashes.all()),
             CheckResult::Invalid(_, reason) => {
-                Err(PackageError::Other(ExitCode::Verification.error(reason.clone())))
+                Err(PackageError::Other(ErrorKind::Verification.error(reason.clone())))
             }
         };
 
@@ -363,7 +363,7 @@ fn size_on_disk(location: &PackageLocation) -> u64 {
 
 /// An invalid package is a result. A package that could not be obtained is an error.
 fn invalid_or_error(failure: PackageError) -> Result<CheckResult, PackageError> {
-    if failure.exit_code() != ExitCode::Verification {
+    if failure.kind() != ErrorKind::Verification {
         return Err(failure);
     }
 

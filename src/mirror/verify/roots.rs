@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageId, PackagePattern, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ErrorScope, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope, with_causes};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::report::{
@@ -154,7 +154,7 @@ impl CheckedRequirements {
         });
 
         for mut outcome in unselected.chain(modules.outcomes) {
-            let missing = outcome.error.take_if(|error| error.exit_code() == ExitCode::NotFound);
+            let missing = outcome.error.take_if(|error| error.kind() == ErrorKind::NotFound);
             if let Some(error) = missing {
                 let mut finding = Finding::new(FindingKind::Missing, outcome.subject());
                 finding.needs_manual_fix = denied.contains(&finding.subject);
@@ -190,7 +190,7 @@ impl CheckedRequirements {
             CallPackage::Failed { mismatch: Some(mismatch), .. } => {
                 self.findings.push(mismatch.describe(finding(FindingKind::Mismatch)).manual());
             }
-            CallPackage::Failed { error, .. } if error.exit_code() == ExitCode::NotFound => {
+            CallPackage::Failed { error, .. } if error.kind() == ErrorKind::NotFound => {
                 let missing = finding(FindingKind::Missing).because(reason(error));
                 self.findings.push(Finding { needs_manual_fix: is_denied, ..missing });
             }

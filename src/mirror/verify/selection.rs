@@ -9,7 +9,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
     PackageSource, PlatformChoice, ProviderRequirement, RequirementKind, VersionCandidates,
@@ -76,7 +76,7 @@ impl StoredProviders<'_> {
                     *releases.entry((addr, version)).or_insert(true) &= kind.is_from_pattern();
                 }
                 Ok(None) => {}
-                Err(error) if error.exit_code() == ExitCode::NotFound => {
+                Err(error) if error.kind() == ErrorKind::NotFound => {
                     let candidates = CandidateEntries::for_provider(addr, constraints);
                     let needs_manual_fix =
                         candidates.report_denial(&self.group.context, self.reader).await;
@@ -180,7 +180,7 @@ impl StoredProviders<'_> {
             }
             (PlatformChoice::Listed(listed), None) => Ok(listed.clone()),
             (PlatformChoice::All, Some(published)) => Ok(published),
-            (PlatformChoice::All, None) => Err(ExitCode::Difference
+            (PlatformChoice::All, None) => Err(ErrorKind::Difference
                 .error(format!(
                     "the mirror lacks the checksums that list the platforms of `{addr}` {version}"
                 ))

@@ -9,7 +9,7 @@ use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
     Getter, ModuleAddr, ModuleSource, PackagePattern, ProviderAddr, Tool,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, Prereleases, VersionConstraints,
 };
@@ -210,7 +210,7 @@ pub(super) fn unrunnable_errors(
     }
 
     let error = |name| {
-        ExitCode::Difference
+        ErrorKind::Difference
             .error(format!("`{name}` has matching versions that neither tool can run"))
             .hint("change `versions` in its block of the project file, or remove the block")
     };

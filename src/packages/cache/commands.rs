@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Serialize, Serializer};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::cache::contents::CacheContents;
 use crate::cache::gc::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage};
@@ -186,7 +186,7 @@ impl CacheGcReport {
 
         if count > 0 {
             let message = format!("{} would be deleted", pluralize(count, "cached package"));
-            self.failure = Some(ExitCode::Difference.error(message).hint("run without `--check`"));
+            self.failure = Some(ErrorKind::Difference.error(message).hint("run without `--check`"));
         }
         self
     }

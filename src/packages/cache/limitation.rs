@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 /// What keeps a run from relying on its package cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl CacheLimitation {
             }
         };
 
-        let cause = ExitCode::NotFound.error(self.to_string()).hint(hint);
+        let cause = ErrorKind::NotFound.error(self.to_string()).hint(hint);
         cause.context("`--offline` forbids downloading it")
     }
 

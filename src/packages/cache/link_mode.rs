@@ -10,7 +10,7 @@
 
 use std::str::FromStr;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::CopyOptions;
 
 /// The value of `--link-mode`. Each mode falls back to a copy if the file system requires it.
@@ -43,7 +43,7 @@ impl FromStr for LinkMode {
             "auto" => Ok(Self::Auto),
             "hardlink" => Ok(Self::HardLink),
             "copy" => Ok(Self::Copy),
-            _ => Err(ExitCode::Usage.error(format!(
+            _ => Err(ErrorKind::Usage.error(format!(
                 "`{text}` is not a link mode; expected `auto`, `hardlink` or `copy`"
             ))),
         }

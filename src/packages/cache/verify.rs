@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 use serde_json::json;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::run_blocking;
 
 use crate::cache::contents::CacheContents;
@@ -67,7 +67,7 @@ impl CacheVerification {
     /// files are only missing, and `None` without findings.
     pub(crate) fn failure(&self) -> Option<Diagnostic> {
         let has_mismatch = self.findings.iter().any(|finding| finding.corruption.actual.is_some());
-        let exit_code = if has_mismatch { ExitCode::Verification } else { ExitCode::Difference };
+        let error_kind = if has_mismatch { ErrorKind::Verification } else { ErrorKind::Difference };
         let problems = match self.findings.len() {
             0 => return None,
             1 => "1 problem".to_owned(),
@@ -75,7 +75,7 @@ impl CacheVerification {
         };
 
         let hint = "no action is needed: damaged entries were removed and will be restored when they are next needed";
-        Some(exit_code.error(format!("the package cache has {problems}")).hint(hint))
+        Some(error_kind.error(format!("the package cache has {problems}")).hint(hint))
     }
 }
 

@@ -226,7 +226,7 @@ impl SourceKind {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::ExitCode;
+    use provender_foundation::diagnostic::ErrorKind;
 
     use super::*;
 
@@ -249,7 +249,7 @@ mod tests {
         let columns = [
             (None, Ok(None)),
             (None, Ok(Some(dir("configured")))),
-            (None, Err(ExitCode::Usage.error("invalid"))),
+            (None, Err(ErrorKind::Usage.error("invalid"))),
             (Some(SourceOption::Mirror(dir("from"))), Ok(Some(dir("configured")))),
             (Some(SourceOption::NoMirror), Ok(Some(dir("configured")))),
         ];

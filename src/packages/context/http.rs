@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_protocols::credentials::Credentials;
 use provender_protocols::http::{
     AccessRules, BasicCredentials, Client, ClientOptions, NoProxy, Proxies, ProxyUrl, RetryPolicy,
@@ -49,7 +49,7 @@ impl RunContext<'_> {
 
         client
             .context("cannot set up the HTTP client")
-            .map_err(|error| error.with_exit_code(ExitCode::Local))
+            .map_err(|error| error.with_kind(ErrorKind::Local))
     }
 
     /// As in Go, the upper-case variable has precedence, and an invalid value means no proxy.

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::ResolvedPath;
 use provender_settings::{DirectSources, find_repository_root, home_dir, temp_dir};
 
@@ -45,7 +45,7 @@ impl RunContext<'_> {
         {
             let name = file.user_display();
             let file = file.display();
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error(format!("`{name}` names the mirror `{value}`, which is outside its repository, so it is only read"))
                 .hint(format!("to write there, name the mirror in the command or in `PROVENDER_MIRROR`, or pass `--config {file}`")));
         }
@@ -87,7 +87,7 @@ impl RunContext<'_> {
     /// Fails if `--from` names the mirror that the command adds to.
     pub fn reject_as_source(&self, destination: &MirrorLocation) -> Result<(), Diagnostic> {
         if self.settings.source_mirror().is_some_and(|source| is_same_mirror(source, destination)) {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error(format!("`{destination}` is both the source and the destination"))
                 .hint(
                     "remove `--from` to ask the registries, or name another mirror with `--to`",
@@ -120,7 +120,7 @@ impl RunContext<'_> {
         option: &str,
     ) -> Result<MirrorLocation, Diagnostic> {
         self.mirror_location(given, access)?.ok_or_else(|| {
-            ExitCode::Usage.error("no mirror is specified").hint(format!(
+            ErrorKind::Usage.error("no mirror is specified").hint(format!(
                 "pass `{option} MIRROR`, set `PROVENDER_MIRROR`, or add `mirror = \"MIRROR\"` to `provender.hcl`"
             ))
         })
@@ -132,7 +132,7 @@ impl RunContext<'_> {
     pub fn choose_temp_dir_for_mirror(&self, dir: &Path) -> Result<(), Diagnostic> {
         let temp_dir = temp_dir(self.environment);
         if resolve(&temp_dir).starts_with(resolve(dir)) {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error(format!(
                     "the temporary directory `{}` is in the mirror",
                     temp_dir.user_display()

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use url::Url;
 
 use provender_foundation::address::OciNameError;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
 use provender_protocols::bucket::{BucketLocation, BucketLocationError};
 use provender_protocols::http::is_https_or_loopback;
@@ -38,7 +38,7 @@ impl MirrorLocation {
                 Err(BucketLocationError::UnsupportedScheme(_)) => {
                     parse_http_url(text).map(Self::Http)
                 }
-                Err(error) => Err(ExitCode::Usage
+                Err(error) => Err(ErrorKind::Usage
                     .error(error.to_string())
                     .hint("use a URL such as `s3://BUCKET/PREFIX`")),
             },
@@ -66,7 +66,7 @@ fn parse_oci_url(text: &str) -> Result<OciMirrorLocation, Diagnostic> {
     text.parse().map_err(|error: OciNameError| {
         let hint =
             "use a URL such as `oci://REGISTRY/PREFIX`, and write templates in single quotes";
-        ExitCode::Usage.error(error.to_string()).hint(hint)
+        ErrorKind::Usage.error(error.to_string()).hint(hint)
     })
 }
 
@@ -80,7 +80,7 @@ fn parse_http_url(text: &str) -> Result<Url, Diagnostic> {
 
     let Some(mut url) = parsed.filter(is_allowed) else {
         let text = excerpt(text, MAX_SHOWN_LEN);
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("`{text}` is not the URL of a mirror"))
             .hint("use a directory, or a URL that starts with `https://`, `s3://`, `gs://`, `az://` or `oci://`"));
     };

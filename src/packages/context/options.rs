@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use provender_configuration::VariableArg;
 use provender_foundation::address::{DirPattern, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_protocols::http::AllowedHost;
 use provender_protocols::signature::ExpiredKeyPolicy;
 
@@ -104,5 +104,5 @@ impl Recursion {
 
 /// The error for an argument that has to name a directory.
 pub fn not_a_directory(path: &Path) -> Diagnostic {
-    ExitCode::Local.error(format!("`{}` is not a directory", path.user_display()))
+    ErrorKind::Local.error(format!("`{}` is not a directory", path.user_display()))
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use url::Url;
 
 use provender_foundation::address::{Hostname, ProviderAddr, RepositoryTemplate, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::secret::RedactedUrl;
 use provender_protocols::credentials::Credentials;
 use provender_protocols::git::UrlRewrites;
@@ -160,7 +160,7 @@ impl PackageSources {
     fn installation_chain(&self) -> Result<SourceChain, Diagnostic> {
         let plugin_dirs =
             self.plugin_dirs.as_ref().map_err(|variable| {
-                ExitCode::Usage.error(format!(
+                ErrorKind::Usage.error(format!(
                     "cannot read `-plugin-dir`: `{variable}` has an open quote or a shell operator"
                 )).hint("put arguments with characters such as `;` and `(` in single quotes")
             })?;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use provender_configuration::{ToolChoice, ToolChoiceOrigin, UnitEnvironment, VariableArg};
 use provender_foundation::address::{DirPattern, Platform, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, UserDisplay};
 use provender_protocols::http::{AllowedHosts, ClientIdentity};
 use provender_protocols::signature::{ExpiredKeyPolicy, FilenamePolicy};
 use provender_settings::{
@@ -312,7 +312,7 @@ fn is_recursive(options: &RunOptions<'_>, project: &ProjectSettings) -> Result<b
     };
 
     if !is_recursive && !options.excluded.is_empty() {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error("`--exclude` works only with `--recursive`")
             .hint("add `--recursive`, or remove `--exclude`"));
     }
@@ -338,7 +338,7 @@ fn min_age(
 
     let name = environment::PROVENDER_MIN_AGE;
     let age = environment.non_empty(name).map(parse_duration).transpose().map_err(|expected| {
-        ExitCode::Usage.error(format!("`{name}` is not valid: {expected}")).hint("set it to `7d`")
+        ErrorKind::Usage.error(format!("`{name}` is not valid: {expected}")).hint("set it to `7d`")
     })?;
 
     Ok(age.map(|value| Setting { value, origin: SettingOrigin::Variable }))
@@ -363,7 +363,7 @@ fn resolve_variables(
             let file = dir.join(file);
             if file.is_dir() || !file.exists() {
                 let error = format!("`{}` is not a file", file.user_display());
-                return Err(ExitCode::Local.error(error));
+                return Err(ErrorKind::Local.error(error));
             }
             Ok(VariableArg::File(file))
         }

@@ -2,7 +2,7 @@
 //! too.
 
 use provender_foundation::archive::{ModuleFilesError, ModuleHashError};
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
 use provender_protocols::git::GitError;
 use provender_settings::BlockedRelease;
@@ -83,7 +83,7 @@ impl Classify for ModuleInstallError {
     fn classify(&self) -> Classification {
         match self {
             Self::Fetch(error) => error.classify(),
-            Self::LockMismatch(mismatch) => ExitCode::Verification.hint(mismatch.hint(None)),
+            Self::LockMismatch(mismatch) => ErrorKind::Verification.hint(mismatch.hint(None)),
             Self::Blocked(release) => release.classify(),
             Self::Call(error) | Self::Other(error) => error.classify(),
         }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
-use provender_foundation::diagnostic::{ErrorScope, ExitCode};
+use provender_foundation::diagnostic::{ErrorKind, ErrorScope};
 use provender_foundation::hash::PackageIdentity;
 
 use crate::module::error::ModuleInstallError;
@@ -168,7 +168,7 @@ pub async fn fetch_each<T>(
         let module = if is_package_error {
             let message = format!("its package could not be installed for module `{key}` either");
             Err(ModuleInstallError::Call(
-                ExitCode::Local.error(message).with_scope(ErrorScope::Package),
+                ErrorKind::Local.error(message).with_scope(ErrorScope::Package),
             ))
         } else {
             fetch(&resolved).instrument(module_span(&resolved.job.call)).await

@@ -1,7 +1,7 @@
 //! The errors for a provider package that callers distinguish.
 
 use provender_foundation::archive::{ArchiveError, DirectoryHashError};
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
 use provender_protocols::http::HttpError;
 
@@ -41,8 +41,7 @@ impl PackageError {
     /// Whether the failure may be temporary, so that another run can resume the download.
     pub(crate) fn is_transient(&self) -> bool {
         let is_too_large = matches!(self, Self::Download(HttpError::TooLarge { .. }));
-        let is_remote =
-            matches!(self, Self::Download(error) if error.exit_code() == ExitCode::Remote);
+        let is_remote = matches!(self, Self::Download(error) if error.kind() == ErrorKind::Remote);
         is_remote && !is_too_large
     }
 
@@ -89,7 +88,7 @@ impl Classify for PackageError {
             Self::Download(error) => error.classify(),
             Self::Archive(error) => error.classify(),
             Self::DirectoryHash(error) => error.classify(),
-            Self::Unsigned => ExitCode::Verification
+            Self::Unsigned => ErrorKind::Verification
                 .hint("leave out `--require-signature` if checksums are enough"),
             Self::Unpacked(error)
             | Self::ExpiredKey(error)

@@ -1,6 +1,6 @@
 //! Checks a package against its hashes in the lock file (facts/providers 3.12).
 
-use provender_foundation::diagnostic::{ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{ErrorKind, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 
 use crate::provider::error::PackageError;
@@ -47,10 +47,10 @@ impl<'l> LockedHashes<'l> {
         hashes: &[PackageHash],
         h1: &PackageHash,
     ) -> Result<(), PackageError> {
-        let (locked, exit_code) = match self {
+        let (locked, error_kind) = match self {
             Self::Unlocked => return Ok(()),
-            Self::Locked(locked) => (locked, ExitCode::Verification),
-            Self::Required(locked) => (locked, ExitCode::Difference),
+            Self::Locked(locked) => (locked, ErrorKind::Verification),
+            Self::Required(locked) => (locked, ErrorKind::Difference),
         };
 
         let actual = match lock_match {
@@ -75,7 +75,7 @@ impl<'l> LockedHashes<'l> {
             "if only other platforms are locked, add this one with ",
             Suggestion::lock()
         ));
-        Err(PackageError::LockMismatch(exit_code.error(message).hint(hint)))
+        Err(PackageError::LockMismatch(error_kind.error(message).hint(hint)))
     }
 }
 

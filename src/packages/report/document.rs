@@ -165,10 +165,10 @@ pub struct ErrorRow {
 }
 
 impl ErrorRow {
-    /// Takes the message and the exit code of `error`, without its causes and hints.
+    /// Takes the message and the error kind of `error`, without its causes and hints.
     pub fn new(error: &Diagnostic) -> Self {
-        let code = error.exit_code();
-        Self { kind: code.kind(), exit_code: code.number(), message: error.to_string() }
+        let code = error.kind();
+        Self { kind: code.name(), exit_code: code.number(), message: error.to_string() }
     }
 }
 
@@ -231,7 +231,7 @@ impl Serialize for Finding {
             got: self.actual.as_deref(),
             expected: self.expected.as_deref(),
             explanation: self.explanation.as_deref(),
-            exit_code: self.kind.exit_code().number(),
+            exit_code: self.kind.error_kind().number(),
             fixed: self.fixed,
             root: self.lock_name.clone(),
         };

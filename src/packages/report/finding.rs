@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{ExitCode, Hint, LockSuggestion, Suggestion, hint};
+use provender_foundation::diagnostic::{ErrorKind, Hint, LockSuggestion, Suggestion, hint};
 use provender_foundation::version::Version;
 
 use crate::report::reasons::update_locks_hint;
@@ -113,54 +113,54 @@ impl FindingKind {
         Self::InvalidLockFile,
     ];
 
-    /// The name, exit code, description and hint of each kind.
+    /// The name, error kind, description and hint of each kind.
     fn spec(self) -> FindingKindSpec {
         match self {
-            Self::Mismatch => FindingKindSpec::new("mismatch", ExitCode::Verification, "bytes, a size, a listed hash, or the source or version of a module differ from what they should be")
+            Self::Mismatch => FindingKindSpec::new("mismatch", ErrorKind::Verification, "bytes, a size, a listed hash, or the source or version of a module differ from what they should be")
                 .invalidating_verdict()
                 .fixable(),
-            Self::Damaged => FindingKindSpec::new("damaged", ExitCode::Verification, "an archive or directory is malicious or broken, or cannot be hashed")
+            Self::Damaged => FindingKindSpec::new("damaged", ErrorKind::Verification, "an archive or directory is malicious or broken, or cannot be hashed")
                 .invalidating_verdict()
                 .fixable(),
-            Self::BadSignature => FindingKindSpec::new("bad-signature", ExitCode::Verification, "a signature, or the document that it signs, is not valid for the package")
+            Self::BadSignature => FindingKindSpec::new("bad-signature", ErrorKind::Verification, "a signature, or the document that it signs, is not valid for the package")
                 .invalidating_verdict()
                 .fixable(),
-            Self::Unsigned => FindingKindSpec::new("unsigned", ExitCode::Verification, "a signature is missing, although one was announced or `--require-signature` is set")
+            Self::Unsigned => FindingKindSpec::new("unsigned", ErrorKind::Verification, "a signature is missing, although one was announced or `--require-signature` is set")
                 .invalidating_verdict()
                 .fixable(),
-            Self::ChangedKey => FindingKindSpec::new("changed-key", ExitCode::Verification, "the signing key is not one of those that are known for the provider")
+            Self::ChangedKey => FindingKindSpec::new("changed-key", ErrorKind::Verification, "the signing key is not one of those that are known for the provider")
                 .invalidating_verdict()
                 .with_hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with `provender mirror ADDRESS@VERSION --accept-new-keys` and the same `--mirror` and `--keys`")),
-            Self::ExpiredKey => FindingKindSpec::new("expired-key", ExitCode::Verification, "the signing key has expired, and `--expired-keys reject` is set")
+            Self::ExpiredKey => FindingKindSpec::new("expired-key", ErrorKind::Verification, "the signing key has expired, and `--expired-keys reject` is set")
                 .invalidating_verdict()
                 .with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
-            Self::UnpublishedHash => FindingKindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced")
+            Self::UnpublishedHash => FindingKindSpec::new("unpublished-hash", ErrorKind::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced")
                 .with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
-            Self::UncheckedHash => FindingKindSpec::new("unchecked-hash", ExitCode::Verification, "a locked hash cannot be checked, because it may belong to a platform that the mirror lacks")
+            Self::UncheckedHash => FindingKindSpec::new("unchecked-hash", ErrorKind::Verification, "a locked hash cannot be checked, because it may belong to a platform that the mirror lacks")
                 .with_hint(|| hint!("add a missing platform to the mirror with `provender mirror ADDRESS@VERSION --platform OS_ARCH --to MIRROR`").or(hint!("run the check against the origin registry"))),
-            Self::WrongIndex => FindingKindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the catalog")
+            Self::WrongIndex => FindingKindSpec::new("wrong-index", ErrorKind::Verification, "an index, or another document for clients, is missing or does not match the catalog")
                 .fixable(),
-            Self::NotPublished => FindingKindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for any of the platforms")
+            Self::NotPublished => FindingKindSpec::new("not-published", ErrorKind::NotFound, "the registry does not have the version, or not for any of the platforms")
                 .with_hint(|| hint!("run ", Suggestion::relock("ADDRESS".to_owned()), " to select another version").and("a mirror may still have this one")),
-            Self::Missing => FindingKindSpec::new("missing", ExitCode::Difference, "a file, package or module is missing")
+            Self::Missing => FindingKindSpec::new("missing", ErrorKind::Difference, "a file, package or module is missing")
                 .invalidating_verdict()
                 .fixable(),
-            Self::Unlocked => FindingKindSpec::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file")
+            Self::Unlocked => FindingKindSpec::new("unlocked", ErrorKind::Difference, "a package or module is not in the lock file")
                 .with_hint(|| update_locks_hint(LockSuggestion::repair())),
-            Self::MovedSource => FindingKindSpec::new("moved-source", ExitCode::Difference, "Terragrunt would download another commit or version of a unit's source than the locked one")
+            Self::MovedSource => FindingKindSpec::new("moved-source", ErrorKind::Difference, "Terragrunt would download another commit or version of a unit's source than the locked one")
                 .with_hint(|| hint!("name a tag, a commit or an exact version in the source").or(hint!("accept the new one with ", Suggestion::relock("module.terragrunt-source".to_owned())))),
-            Self::Incomparable => FindingKindSpec::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory")
+            Self::Incomparable => FindingKindSpec::new("incomparable", ErrorKind::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory")
                 .with_hint(|| hint!("run ", Suggestion::lock(), " to add the `h1` and `zh` hashes of the package that the registry publishes")),
-            Self::NotExecutable => FindingKindSpec::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable")
+            Self::NotExecutable => FindingKindSpec::new("not-executable", ErrorKind::Difference, "the plugin of an installed package is not executable")
                 .fixable()
                 .with_hint(|| hint!("run with `--fix` to make the plugin executable again")),
-            Self::Leftover => FindingKindSpec::new("leftover", ExitCode::Difference, "an interrupted run left a git bundle, or a hidden `.terraform-provider-*.zip` that `terraform providers mirror` may use as the package")
+            Self::Leftover => FindingKindSpec::new("leftover", ErrorKind::Difference, "an interrupted run left a git bundle, or a hidden `.terraform-provider-*.zip` that `terraform providers mirror` may use as the package")
                 .fixable(),
-            Self::UnexpectedFile => FindingKindSpec::new("stray", ExitCode::Difference, "a file that no catalog or index explains; the tools may install from it")
+            Self::UnexpectedFile => FindingKindSpec::new("stray", ErrorKind::Difference, "a file that no catalog or index explains; the tools may install from it")
                 .with_hint(|| hint!("add the package with `provender mirror`, or with `provender publish` if it is your own release").and("move any other file elsewhere, since it may be the only copy")),
-            Self::ManuallyEdited => FindingKindSpec::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write")
+            Self::ManuallyEdited => FindingKindSpec::new("hand-edited", ErrorKind::Difference, "a lock file has a list of hashes that no tool would write")
                 .with_hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(Suggestion::lock(), " writes it as the tools do"))),
-            Self::InvalidLockFile => FindingKindSpec::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict")
+            Self::InvalidLockFile => FindingKindSpec::new("bad-lock", ErrorKind::Local, "a lock file cannot be parsed, or has an unresolved merge conflict")
                 .with_hint(|| hint!(Suggestion::lock(), " repairs `constraints`").and(hint!("after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run ", Suggestion::lock(), " to complete it"))),
         }
     }
@@ -170,9 +170,9 @@ impl FindingKind {
         self.spec().name
     }
 
-    /// The exit code that an unfixed problem of this kind causes.
-    pub fn exit_code(self) -> ExitCode {
-        self.spec().exit_code
+    /// The error kind that an unfixed problem of this kind causes.
+    pub fn error_kind(self) -> ErrorKind {
+        self.spec().error_kind
     }
 
     /// Describes the kind for the manual.
@@ -197,7 +197,7 @@ impl FindingKind {
 
 struct FindingKindSpec {
     name: &'static str,
-    exit_code: ExitCode,
+    error_kind: ErrorKind,
     description: &'static str,
     invalidates_verdict: bool,
     fixability: Fixability,
@@ -206,10 +206,10 @@ struct FindingKindSpec {
 }
 
 impl FindingKindSpec {
-    fn new(name: &'static str, exit_code: ExitCode, description: &'static str) -> Self {
+    fn new(name: &'static str, error_kind: ErrorKind, description: &'static str) -> Self {
         Self {
             name,
-            exit_code,
+            error_kind,
             description,
             invalidates_verdict: false,
             fixability: Fixability::Manual,

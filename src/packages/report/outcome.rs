@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 use provender_settings::PROJECT_FILE_NAME;
@@ -23,7 +23,7 @@ pub type MatchedReleases = BTreeMap<(ProviderAddr, Version), BTreeSet<String>>;
 
 /// Whether `error` alone shows that a release will always fail. A login may repair a refusal.
 pub fn is_broken_release(error: &Diagnostic) -> bool {
-    error.is_permanent() && error.exit_code() != ExitCode::Authentication
+    error.is_permanent() && error.kind() != ErrorKind::Authentication
 }
 
 /// The hint for a release that would fail in every run, and that the run can do without. The block
@@ -77,7 +77,7 @@ impl PackageOutcome {
 
     /// A failed outcome. It counts as refused if the error is a verification failure.
     pub fn from_error(id: PackageId, error: Diagnostic) -> Self {
-        let is_refused = error.exit_code() == ExitCode::Verification;
+        let is_refused = error.kind() == ErrorKind::Verification;
         Self { error: Some(error), is_refused, ..Self::new(id, Action::Failed, None, None) }
     }
 }
@@ -179,7 +179,7 @@ impl Summary {
             let (addr, version) = release;
             let message =
                 format!("a module requires `{addr}` {version}, which lacks all wanted platforms");
-            Some(ExitCode::NotFound.error(message).with_hints(hints.clone()))
+            Some(ErrorKind::NotFound.error(message).with_hints(hints.clone()))
         };
 
         self.skipped_releases().iter().filter_map(error).collect()
@@ -249,8 +249,8 @@ impl Summary {
         self.errors().cloned().collect()
     }
 
-    /// The exit code of the most serious failure; `None` if there was no failure.
-    pub fn exit_code(&self) -> Option<ExitCode> {
-        ExitCode::most_severe(self.errors().map(Diagnostic::exit_code))
+    /// The error kind of the most serious failure; `None` if there was no failure.
+    pub fn error_kind(&self) -> Option<ErrorKind> {
+        ErrorKind::most_severe(self.errors().map(Diagnostic::kind))
     }
 }

@@ -2,7 +2,7 @@
 
 use provender_foundation::address::{ProviderAddr, short_repository, split_subdir};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, LockSuggestion, ReasonDetail, ReasonKind, hint,
+    Diagnostic, ErrorKind, Hint, LockSuggestion, ReasonDetail, ReasonKind, hint,
 };
 use provender_foundation::version::ModuleVersion;
 
@@ -11,7 +11,7 @@ use crate::report::revision::git_revision;
 /// The error for a lock file that `lock` would change. `facts` say what `message` says, without the
 /// names of calls.
 pub fn outdated_lock_error(message: String, facts: Vec<ReasonDetail>) -> Diagnostic {
-    ExitCode::Difference.error(message).with_reason(ReasonKind::OutdatedLocks.with(facts))
+    ErrorKind::Difference.error(message).with_reason(ReasonKind::OutdatedLocks.with(facts))
 }
 
 /// The hint for lock files that are out of date. It has one wording, so that all such hints merge.
@@ -45,8 +45,8 @@ pub fn replacement_fact(old: ReasonDetail, new: ReasonDetail) -> ReasonDetail {
 pub(crate) fn attribute_to_host(error: Diagnostic, host: String, package: String) -> Diagnostic {
     let is_shared = match error.reason() {
         Some(reason) => matches!(reason.kind, ReasonKind::Host(_)),
-        None if error.exit_code() == ExitCode::Remote => !error.is_permanent(),
-        None => error.exit_code() == ExitCode::Authentication,
+        None if error.kind() == ErrorKind::Remote => !error.is_permanent(),
+        None => error.kind() == ErrorKind::Authentication,
     };
 
     if !is_shared {

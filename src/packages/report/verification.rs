@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, LockSuggestion, ReasonDetail, Suggestion, hint,
+    Diagnostic, ErrorKind, Hint, LockSuggestion, ReasonDetail, Suggestion, hint,
 };
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
@@ -124,7 +124,7 @@ impl VerifyReport {
     /// The errors, besides the findings, for lock files that `lock` would change.
     pub fn outdated_lock_errors(&self) -> impl Iterator<Item = &Diagnostic> {
         let errors = self.summary.errors();
-        errors.filter(|error| error.is_outdated_lock() && error.exit_code() == ExitCode::Difference)
+        errors.filter(|error| error.is_outdated_lock() && error.kind() == ErrorKind::Difference)
     }
 
     /// Whether `lock` has to run. Its hint then also covers the packages that are not installed.
@@ -141,7 +141,7 @@ impl VerifyReport {
         let mut unlocked = Vec::new();
         if self.outdated_lock_errors().next().is_some() {
             findings.retain(|finding| {
-                !(finding.needs_install && finding.kind.exit_code() == ExitCode::Difference)
+                !(finding.needs_install && finding.kind.error_kind() == ErrorKind::Difference)
             });
             unlocked.extend(findings.extract_if(.., |finding| finding.needs_lock()));
         }
@@ -151,7 +151,7 @@ impl VerifyReport {
         errors.extend(self.summary.errors().cloned());
 
         if self.has_nothing_installed && !self.needs_lock() {
-            let error = FindingKind::Missing.exit_code().error("nothing is installed");
+            let error = FindingKind::Missing.error_kind().error("nothing is installed");
             errors.push(error.hint(hint!("run ", Suggestion::Install, " first")));
         }
 
@@ -177,8 +177,8 @@ impl VerifyReport {
 
     /// The error for `findings`; `None` if there are none.
     fn failure(&self, mut findings: Vec<&Finding>) -> Option<Diagnostic> {
-        let exit_code =
-            ExitCode::most_severe(findings.iter().map(|finding| finding.kind.exit_code()))?;
+        let error_kind =
+            ErrorKind::most_severe(findings.iter().map(|finding| finding.kind.error_kind()))?;
         let problems = pluralize(findings.len(), "problem");
 
         if self.needs_lock() {
@@ -189,7 +189,7 @@ impl VerifyReport {
             Some(hint_for(finding, self.fix_state)?.for_roots(self.root_of(finding)))
         }));
 
-        Some(exit_code.error(format!("verification found {problems}")).with_hints(hints))
+        Some(error_kind.error(format!("verification found {problems}")).with_hints(hints))
     }
 
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.

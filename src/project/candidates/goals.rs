@@ -3,7 +3,7 @@
 use provender_foundation::address::{
     ModuleSource, PackagePattern, ProviderAddr, Tool, short_repository, split_subdir,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 
 use crate::candidates::dependency::{Dependency, DependencyId, UpgradeGoal, UpgradeRule};
 use crate::candidates::release::VersionedSource;
@@ -60,7 +60,7 @@ impl UpgradeGoals {
                 None => hint!("run ", Suggestion::ShowTree, " to see what it requires"),
             };
         let message = format!("the configuration does not require `{address}`");
-        Err(ExitCode::NotFound.error(message).hint(hint))
+        Err(ErrorKind::NotFound.error(message).hint(hint))
     }
 }
 

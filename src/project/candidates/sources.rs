@@ -8,7 +8,7 @@ use tokio::sync::OnceCell;
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::LatestVersions;
 use provender_packages::module::{ModuleDownloadError, OfflineVersions, module_versions_error};
@@ -266,7 +266,7 @@ pub(super) async fn missing_platform(
 
         match root.source.package_meta(&id).await.map_err(Diagnostic::from) {
             Ok(_) => {}
-            Err(error) if error.exit_code() == ExitCode::NotFound => {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
                 return Ok(Some(platform.clone()));
             }
             Err(error) => return Err(error.context(format!("cannot check `{addr}` {version}"))),

@@ -11,7 +11,7 @@ use provender_foundation::address::{
     CallKey, ModuleSource, PackageId, Platform, ProviderAddr, Tool,
 };
 use provender_foundation::archive::hash_module;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, FetchRules, RunContext};
@@ -246,7 +246,7 @@ impl PostRunAudit<'_> {
             && !self.is_locked_module(key, record, locked).await
         {
             let error =
-                ExitCode::Verification.error(format!("it is not the locked {}", locked.label()));
+                ErrorKind::Verification.error(format!("it is not the locked {}", locked.label()));
             return Err(error.hint(hint!("if the call has changed, run ", Suggestion::lock())));
         }
 

@@ -6,7 +6,7 @@
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::module::ModulesDir;
 use provender_packages::provider::ProvidersDir;
@@ -90,7 +90,7 @@ impl InstallCheckpoint {
 
         if failures.is_empty() {
             let message = "the lock file is restored, and what breaks the rules is removed";
-            failures.push(ExitCode::Local.error(message));
+            failures.push(ErrorKind::Local.error(message));
         }
         [errors, failures].concat()
     }

@@ -8,7 +8,7 @@ use serde::Serialize;
 use tempfile::{NamedTempFile, TempPath};
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
 use provender_packages::context::{RunContext, resolve_mirror};
@@ -152,7 +152,7 @@ fn shim_dir(
     let dir = tempfile::TempDir::with_prefix_in("provender-", context.temp_dir());
     let dir = dir.map_err(|error| {
         let hint = "set `HOME` or `TMPDIR` to a writable directory";
-        ExitCode::Local.error("cannot create the shims").caused_by(&error).hint(hint)
+        ErrorKind::Local.error("cannot create the shims").caused_by(&error).hint(hint)
     })?;
 
     write_shims(program, dir.path(), tools)?;

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_settings::{Environment, environment};
 
@@ -25,7 +25,7 @@ pub(super) fn write_shims(
     // Check for the marker last, since another run may be filling the directory.
     if !fs::is_empty_or_missing(dir)? && !has_shims(dir) {
         let message = format!("`{}` is not empty", dir.user_display());
-        return Err(ExitCode::Local.error(message).hint("choose a new directory for the shims"));
+        return Err(ErrorKind::Local.error(message).hint("choose a new directory for the shims"));
     }
 
     fs::create_dir_all(&ConfinedPath::new(dir).join(MARKER))?;
@@ -79,7 +79,7 @@ impl ToolSearchPath {
     pub(super) fn join(&self, first: Option<&Path>) -> Result<OsString, Diagnostic> {
         let dirs = first.into_iter().chain(self.0.iter().map(PathBuf::as_path));
         std::env::join_paths(dirs).map_err(|error| {
-            ExitCode::Local.error("cannot add the shims to `PATH`").caused_by(&error)
+            ErrorKind::Local.error("cannot add the shims to `PATH`").caused_by(&error)
         })
     }
 }

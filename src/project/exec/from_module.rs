@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use provender_foundation::address::{ModuleSource, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
 use provender_foundation::fs::{file_names, is_temp_name, normalize_path, to_slash_string};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::copy_module;
@@ -25,7 +25,7 @@ pub(super) fn parse_source(text: &str, dir: &Path, tool: Tool) -> Result<ModuleS
     };
 
     source.map_err(|error| {
-        ExitCode::Usage.error("the source in `-from-module` is invalid").caused_by(&error)
+        ErrorKind::Usage.error("the source in `-from-module` is invalid").caused_by(&error)
     })
 }
 

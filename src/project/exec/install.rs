@@ -7,7 +7,9 @@ use provender_configuration::{
     ModuleWalk, RootModule, RootModuleKind, UnresolvedPartKind, data_dir, find_backend_host,
 };
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint, with_causes};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, Suggestion, hint, with_causes,
+};
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::module::{
@@ -291,7 +293,7 @@ impl<'a> CallInstaller<'a> {
 
             // The tool reports a configuration that is invalid, or newer than its `init`.
             let is_for_tool = |error: &Diagnostic| {
-                matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
+                matches!(error.kind(), ErrorKind::Local | ErrorKind::Difference)
             };
             if !errors.iter().all(is_for_tool) {
                 return Ok(NextStep::Stop(errors));
@@ -576,7 +578,7 @@ impl<'a> CallInstaller<'a> {
     }
 
     fn after_root_error(&self, error: Diagnostic, pass: InstallPass<'_>) -> NextStep {
-        if error.exit_code() == ExitCode::Verification {
+        if error.kind() == ErrorKind::Verification {
             return NextStep::Stop(vec![error]);
         }
         if self.has_no_configuration() {
@@ -609,9 +611,9 @@ impl<'a> CallInstaller<'a> {
             root_requirements(&self.root, WarningMode::Hide).map(|required| required.failures);
 
         let tool_may_succeed = |error: &Diagnostic| {
-            matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
+            matches!(error.kind(), ErrorKind::Local | ErrorKind::Difference)
                 || unevaluated.as_ref().is_ok_and(|failures| failures.contains(error))
-                || (error.exit_code() == ExitCode::NotFound && self.has_unknown_method())
+                || (error.kind() == ErrorKind::NotFound && self.has_unknown_method())
         };
         if !errors.iter().all(tool_may_succeed) {
             return NextStep::Stop(errors);

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use provender_configuration::is_working_copy;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
 use provender_settings::{Environment, environment};
@@ -118,7 +118,7 @@ impl Invocation {
     pub fn invalid() -> Diagnostic {
         let name = environment::PROVENDER_EXEC;
 
-        ExitCode::Usage
+        ErrorKind::Usage
             .error(format!("the environment variable `{name}` is invalid"))
             .hint("unset it; only `provender exec` sets it")
     }

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::process::{Command, ExitStatus};
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::canonicalize;
 use provender_foundation::process::{replace_with, run_and_exit, user_command};
 use provender_settings::{Environment, environment};
@@ -37,7 +37,7 @@ impl RealTool {
         let search_path = ToolSearchPath::new(environment);
         let program = search_path.find(tool).ok_or_else(|| {
             let message = format!("this `{tool}` is a shim, and the real one is not on `PATH`");
-            ExitCode::Local.error(message).hint(format!("add the directory of `{tool}` to `PATH`"))
+            ErrorKind::Local.error(message).hint(format!("add the directory of `{tool}` to `PATH`"))
         })?;
 
         let mut command = user_command(program.as_os_str());
@@ -64,7 +64,7 @@ impl RealTool {
     pub fn run(
         mut self,
         args: &[OsString],
-        after: impl FnOnce(ExitStatus) -> Option<ExitCode>,
+        after: impl FnOnce(ExitStatus) -> Option<ErrorKind>,
     ) -> Diagnostic {
         self.command.args(args);
         run_and_exit(self.command, after)

@@ -3,7 +3,7 @@
 //! A minimum age is no restriction, because `audit` applies it to whatever the tool has added.
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::RunContext;
 use provender_packages::report::ModuleOutcome;
 
@@ -48,6 +48,6 @@ impl DownloadRestriction {
             Self::DenyRule => "ignore the `deny` rules",
         };
 
-        ExitCode::Local.error(format!("`{tool}` was not started, because it would {subject}"))
+        ErrorKind::Local.error(format!("`{tool}` was not started, because it would {subject}"))
     }
 }

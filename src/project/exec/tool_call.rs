@@ -7,7 +7,7 @@ use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{
     InitFlag, ParsedFlags, data_dir, has_unit_file, parse_flags, split_words,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
 use crate::exec::gate::CheckMode;
@@ -146,11 +146,11 @@ impl ToolCall {
     /// Fails if the arguments cannot be parsed. The errors quote no values, which may be secrets.
     pub(super) fn validate(&self) -> Result<(), Diagnostic> {
         if let Some(variable) = &self.unreadable_variable {
-            let error = ExitCode::Usage.error(format!("cannot split `{variable}` into arguments"));
+            let error = ErrorKind::Usage.error(format!("cannot split `{variable}` into arguments"));
             return Err(error.hint("close all quotes, and quote characters such as `;` and `(`"));
         }
         if self.parsed.is_malformed {
-            let error = ExitCode::Usage.error("an argument is not an option, or lacks its value");
+            let error = ErrorKind::Usage.error("an argument is not an option, or lacks its value");
             return Err(error.hint("write `-NAME=VALUE`, and choose a directory with `-chdir=DIR`"));
         }
 

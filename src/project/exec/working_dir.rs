@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use provender_configuration::{
     COPY_MANIFEST_FILE, DownloadedSource, enclosing_unit, has_unit_file, is_working_copy,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_settings::Environment;
 
 use crate::exec::invocation::Invocation;
@@ -60,7 +60,7 @@ fn unknown_unit(copy: &Path) -> Diagnostic {
         copy.user_display()
     );
 
-    ExitCode::Local
+    ErrorKind::Local
         .error(message)
         .hint("start Terragrunt in the unit's directory, or use its default download directory")
 }
@@ -71,7 +71,7 @@ fn outside_download(copy: &Path) -> Diagnostic {
         copy.user_display()
     );
 
-    ExitCode::Verification
+    ErrorKind::Verification
         .error(message)
         .hint("if the directory after `//` in the source is a symlink, name its target instead")
         .hint(format!("if Terragrunt does not run here, delete `{COPY_MANIFEST_FILE}`"))

@@ -10,7 +10,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 
@@ -231,7 +231,7 @@ impl HashOwners {
 
     /// The first failure that is not just a missing file.
     pub(crate) fn source_failure(&self) -> Option<&Diagnostic> {
-        self.failures.iter().find(|error| error.exit_code() != ExitCode::NotFound)
+        self.failures.iter().find(|error| error.kind() != ErrorKind::NotFound)
     }
 
     /// Some publishers have one document for each platform, so all of them have to be requested.

@@ -5,7 +5,7 @@
 //! supplies the function for that, and so decides whether the cache and unsigned hashes count.
 
 use provender_foundation::address::{PackageId, Platform, parse_packed_name};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::verify::PackageExpectation;
 use provender_packages::provider::{
@@ -154,7 +154,7 @@ impl HashOwners {
                 self.add_metadata(&meta);
                 return Some(meta);
             }
-            Err(error) if error.exit_code() == ExitCode::NotFound => {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
                 self.candidate(platform).availability = Availability::Unavailable;
             }
             Err(error) => self.record_failure(&id, error),

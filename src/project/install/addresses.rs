@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ModuleRequest, RegistryModule, clean_path};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint};
 use provender_packages::context::{FetchRules, RunContext, SourceChoice, parse_platforms};
 use provender_packages::module::{InstallModuleRequest, install_module};
 use provender_packages::report::Summary;
@@ -27,12 +27,12 @@ pub async fn install_addresses(
     };
 
     if addresses.len() > 1 {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("`{text}` is a module, and modules are installed one at a time"))
             .hint(hint!("run `provender install ADDRESS --dir DIR` for each module")));
     }
     if !platforms.is_empty() {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("`{text}` is a module, and modules do not depend on the platform"))
             .hint("remove `--platform`"));
     }

@@ -9,7 +9,7 @@ use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, ReasonDetail, ReasonKind, UserDisplay,
+    Diagnostic, ErrorKind, ReasonDetail, ReasonKind, UserDisplay,
 };
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
@@ -252,7 +252,7 @@ impl<'a> PendingInstall<'a> {
 /// What a dry run reports for a file or a directory that `install` would change.
 pub(super) fn difference(path: impl Display) -> Diagnostic {
     let fact = ReasonDetail::new(format!("`{path}`"), "would change");
-    ExitCode::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
+    ErrorKind::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
 }
 
 /// The providers that nothing requires, and whose lock entries are not written again.

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use provender_configuration::RootModule;
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, ResolvedPath};
 use provender_foundation::task::run_blocking;
@@ -62,7 +62,7 @@ pub(crate) fn ensure_separate_data_dirs<'r>(
                 data_dir.user_display()
             );
             let hint = "unset `TF_DATA_DIR`, or set it to a relative path inside the root module";
-            return Err(ExitCode::Local.error(message).hint(hint));
+            return Err(ErrorKind::Local.error(message).hint(hint));
         }
     }
 

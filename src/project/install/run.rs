@@ -7,7 +7,7 @@ use serde::Serialize;
 use provender_configuration::RootModuleKind;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, ReasonKind, Suggestion, UserDisplay, hint,
+    Diagnostic, ErrorKind, Hint, ReasonKind, Suggestion, UserDisplay, hint,
 };
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::ChangedFiles;
@@ -104,7 +104,7 @@ pub async fn preview_install(
 
         // A new package implies the other changes.
         if lacks_packages {
-            let error = ExitCode::Difference.error("packages are not installed");
+            let error = ErrorKind::Difference.error("packages are not installed");
             summary.differences = vec![error.with_reason(ReasonKind::NotInstalled.with([]))];
         }
         if is_check {
@@ -192,7 +192,7 @@ async fn run(
     }
 
     let roots = RunSummary::new(write_mode.verb("install"), &request.roots, results);
-    if let (Some(markers), None) = (markers, roots.exit_code()) {
+    if let (Some(markers), None) = (markers, roots.error_kind()) {
         markers.remove();
     }
 
@@ -201,7 +201,7 @@ async fn run(
 
 /// Says in one line if the run has left anything for `lock` to do.
 fn note_needed_lock(context: &RunContext<'_>, results: &[Result<Summary, Diagnostic>]) {
-    let succeeded = || results.iter().flatten().filter(|summary| summary.exit_code().is_none());
+    let succeeded = || results.iter().flatten().filter(|summary| summary.error_kind().is_none());
 
     if succeeded().any(|summary| summary.needs_lock) {
         let note = hint!(

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ReasonKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ReasonKind, Suggestion, hint};
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::report::WriteMode;
 
@@ -91,7 +91,7 @@ impl LockReport {
     pub fn is_up_to_date(&self) -> bool {
         self.write_mode == WriteMode::DryRun
             && self.differences.is_empty()
-            && self.roots.exit_code().is_none()
+            && self.roots.error_kind().is_none()
     }
 }
 
@@ -163,7 +163,7 @@ pub async fn lock(
     for (root, outcome) in request.roots.iter().zip(&mut roots.roots) {
         explain_other_tool(context, root, Ok(&mut outcome.summary));
     }
-    if let (Some(markers), None) = (markers, roots.exit_code()) {
+    if let (Some(markers), None) = (markers, roots.error_kind()) {
         markers.remove();
     }
 
@@ -216,7 +216,7 @@ impl LockTargets {
 }
 
 fn version_error(text: &str) -> Diagnostic {
-    ExitCode::Usage
+    ErrorKind::Usage
         .error(format!("`{text}` has a version, but `lock` takes versions from the configuration"))
         .hint(
             hint!("remove the version")

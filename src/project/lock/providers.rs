@@ -18,7 +18,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::PublishedHashes;
@@ -263,8 +263,7 @@ impl<'a> LockRun<'a, '_> {
                 let warning = may_skip.then(|| failure.to_string());
 
                 let mut error = package_error(states[0].options.verb(), id, failure);
-                if mirror_use == MirrorUse::InsteadOfRegistry
-                    && error.exit_code() == ExitCode::NotFound
+                if mirror_use == MirrorUse::InsteadOfRegistry && error.kind() == ErrorKind::NotFound
                 {
                     error = error.hint(MISSING_IN_MIRROR_HINT);
                 }
@@ -453,14 +452,12 @@ impl<'a> LockRun<'a, '_> {
 /// Records that a package could not be hashed. If it is only missing, the other hashes are still
 /// written.
 fn record_error(state: &LockingState<'_>, id: &PackageId, error: &Diagnostic) {
-    if state.options.command == LockingCommand::Install
-        && error.exit_code() != ExitCode::Verification
-    {
+    if state.options.command == LockingCommand::Install && error.kind() != ErrorKind::Verification {
         // `install` does not need this platform itself.
         tracing::info!("{}", with_causes(error));
         state.mark_needs_lock();
         record_skipped(state, id);
-    } else if error.exit_code() != ExitCode::NotFound {
+    } else if error.kind() != ErrorKind::NotFound {
         state.record_failure(id, error.clone());
     } else if state.root.platforms.contains(&id.platform) {
         state.record_missing(id, error.clone());
@@ -502,7 +499,7 @@ fn check_coverage(
 fn contradiction_error(verb: &str, id: &PackageId) -> Diagnostic {
     let message = "the mirror's package is unsigned, and not one of the archives in the lock file";
     let hint = "pass `--no-mirror`, or `--mirror MIRROR` if you trust the mirror";
-    package_error(verb, id, ExitCode::Verification.error(message).hint(hint))
+    package_error(verb, id, ErrorKind::Verification.error(message).hint(hint))
 }
 
 /// Whether a package is unsigned, although its entry has the hashes of archives, as from a signed

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use provender_foundation::address::{Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, LockSuggestion, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
@@ -57,7 +57,7 @@ pub(super) async fn lock_roots(
         RunSummary::new(request.options.write_mode.verb("lock"), &request.roots, results.collect());
 
     // A check that passes starts no process, and the tools' `providers lock` does not warn.
-    let is_passed_check = request.options.is_check && summary.exit_code().is_none();
+    let is_passed_check = request.options.is_check && summary.error_kind().is_none();
     if !is_passed_check && request.unused_entries != UnusedEntries::Ignore {
         warn_about_ignored_lock_files(&needed).await;
     }
@@ -245,7 +245,7 @@ fn reject_unknown_names(
         let message = format!("the configuration does not require `{name}`");
         let hint =
             hint!("run ", Suggestion::lock(), " without addresses to lock all that is required");
-        *first = Err(ExitCode::NotFound.error(message).hint(hint));
+        *first = Err(ErrorKind::NotFound.error(message).hint(hint));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use provender_configuration::STACK_LOCKS_DIR;
 use provender_configuration::lockfile::{LockFilePath, LockOwner};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::task::run_blocking;
 use provender_packages::report::{Reporter, WriteMode};
 
@@ -30,7 +30,7 @@ pub(super) async fn write_lock_file(
                 file.current.user_display()
             );
             let hint = format!("run the same command in `{}`", source.user_display());
-            return Err(ExitCode::Difference.error(message).hint(hint));
+            return Err(ErrorKind::Difference.error(message).hint(hint));
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Location, Problems, ReasonDetail, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, Location, Problems, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::version::VersionConstraints;
 
@@ -31,7 +31,7 @@ pub(crate) fn contradiction_error(
         ReasonDetail::new(format!("`{}`", provider.constraints), "is required in").object(place)
     });
 
-    let error = ExitCode::NotFound
+    let error = ErrorKind::NotFound
         .error(format!("no version of `{addr}` matches `{constraints}`"))
         .hint("edit the constraints, or the versions of their modules, so that they agree");
     explain_conflict(error, graph, addr, tool)

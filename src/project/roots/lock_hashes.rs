@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
@@ -115,7 +115,7 @@ pub(crate) fn replaced_error(
     PackageId { addr, version, .. }: &PackageId,
     evidence: &str,
 ) -> Diagnostic {
-    ExitCode::Verification
+    ErrorKind::Verification
         .error(format!("`{addr}` {version} was replaced after it was locked: {evidence}"))
         .hint(hint!(
             "if the publisher confirms the change, delete the provider's entry from the lock file, and run ",

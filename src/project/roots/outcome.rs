@@ -3,7 +3,7 @@
 use serde::{Serialize, Serializer};
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::{ErrorRow, Summary, SummaryDocument, Totals};
 
 use crate::roots::configured_root::ConfiguredRoot;
@@ -57,10 +57,10 @@ impl RunSummary {
         self.roots.iter().map(|root| &root.summary)
     }
 
-    /// The exit code of the most serious failure; `None` if there was no failure.
-    pub(crate) fn exit_code(&self) -> Option<ExitCode> {
+    /// The error kind of the most serious failure; `None` if there was no failure.
+    pub(crate) fn error_kind(&self) -> Option<ErrorKind> {
         let errors = self.summaries().flat_map(Summary::errors);
-        ExitCode::most_severe(errors.map(Diagnostic::exit_code))
+        ErrorKind::most_severe(errors.map(Diagnostic::kind))
     }
 }
 

@@ -16,7 +16,7 @@ use provender_configuration::{
 };
 use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Location, ResultExt, Suggestion, hint, with_causes,
+    Diagnostic, ErrorKind, Location, ResultExt, Suggestion, hint, with_causes,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
@@ -224,7 +224,7 @@ impl ConfigRequirements {
         let UnresolvedCall { key, location, .. } = self.not_installed.first()?;
         let problem = if root.is_cache_only() {
             let message = "it may require providers, and there is no lock file that lists them";
-            ExitCode::Local.error(message).hint(hint!("run ", Suggestion::lock(), " first")).into()
+            ErrorKind::Local.error(message).hint(hint!("run ", Suggestion::lock(), " first")).into()
         } else {
             ModuleCallErrorKind::not_installed()
         };

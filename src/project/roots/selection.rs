@@ -8,7 +8,9 @@ use provender_configuration::{
     GenerationStatus, RootModuleSearchError, ToolChoice, generating_stacks, stack_generation,
     stale_stacks_error,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell_word,
+};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext, not_a_directory};
@@ -114,7 +116,7 @@ pub fn reject_directories(
         return Ok(());
     };
 
-    Err(ExitCode::Usage
+    Err(ErrorKind::Usage
         .error(format!("`{text}` is a directory, not an address"))
         .hint(directory_hint(text, context.settings.is_recursive)))
 }

@@ -4,7 +4,9 @@
 //! reads (promise 3). A repository with both tools therefore needs one run for each.
 
 use provender_configuration::{ToolChoice, ToolChoiceOrigin};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, UserDisplay, hint, shell_word};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell_word,
+};
 use provender_packages::context::RunContext;
 use provender_packages::report::Summary;
 
@@ -23,7 +25,7 @@ pub(crate) fn explain_other_tool(
         }
         Err(error) => vec![error],
     };
-    errors.retain(|error| error.exit_code() == ExitCode::Difference);
+    errors.retain(|error| error.kind() == ErrorKind::Difference);
 
     if !errors.is_empty()
         && let Some(ToolMismatch { hint, replaces_lock }) = find_other_tool(context, root)

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, UnitSource, UnresolvedUnitPart};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, UserDisplay, hint};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
 
@@ -37,7 +37,7 @@ pub(crate) fn unlocked_unit_error(
 }
 
 fn missing_lock_error(message: String, parts: &[UnresolvedUnitPart]) -> Diagnostic {
-    let mut error = ExitCode::Difference.error(message);
+    let mut error = ErrorKind::Difference.error(message);
     if parts.iter().any(UnresolvedUnitPart::is_invalid) {
         error = error.hint("if it is only a template, add it to `exclude` in `provender.hcl`");
     }
@@ -54,7 +54,8 @@ pub(crate) fn unverifiable_module_error(
         Some(option) => format!("add `{option}`"),
         None => "use only values that are known without running Terragrunt, or skip the unit with `--exclude GLOB`".to_owned(),
     };
-    let error = ExitCode::Difference.error(format!("cannot compute {}", parts.first()?)).hint(hint);
+    let error =
+        ErrorKind::Difference.error(format!("cannot compute {}", parts.first()?)).hint(hint);
     Some(error.context(format!("cannot compare the locked module `{key}` with the unit")))
 }
 
@@ -66,7 +67,7 @@ pub(crate) fn unknown_source_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
         None => uncomputed_source_hint(parts),
     };
 
-    ExitCode::Difference
+    ErrorKind::Difference
         .error(format!("the unit's source is unknown and not locked{reason}"))
         .hint(hint)
         .hint("to go on without modules, add `--providers-only`")

@@ -8,7 +8,7 @@ use provender_configuration::{
     DependencyGraph, ModuleWalk, UnresolvedPart, UnresolvedPartKind, UnresolvedUnitPart,
 };
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_packages::report::WarningMode;
 
 /// What is missing from a module graph. Each part may call modules and require providers.
@@ -155,7 +155,7 @@ impl UnresolvedConfig {
 fn unlocked_download_error(cause: Diagnostic) -> Diagnostic {
     cause
         .context("the tool would download code that no lock file lists")
-        .with_exit_code(ExitCode::Difference)
+        .with_kind(ErrorKind::Difference)
         .hint("to go on without modules, add `--providers-only`")
 }
 
@@ -169,6 +169,6 @@ pub(crate) fn unlocked_provider_error(
 
     cause
         .context(format!("{provider} is not locked, and only the tool can select its version"))
-        .with_exit_code(ExitCode::Difference)
+        .with_kind(ErrorKind::Difference)
         .hint_first("run `init` once, and commit the lock file")
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::address::{CallKey, PackagePattern};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::hash::CommitId;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::ModulesDir;
@@ -122,6 +122,7 @@ fn not_required(address: &str) -> Diagnostic {
         return error;
     }
 
-    let error = ExitCode::NotFound.error(format!("the configuration does not require `{address}`"));
+    let error =
+        ErrorKind::NotFound.error(format!("the configuration does not require `{address}`"));
     error.hint(hint!("run ", Suggestion::ShowTree, " to see what it requires"))
 }

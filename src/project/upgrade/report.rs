@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Serialize, Serializer};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
 
 use crate::candidates::{EditedFile, HeldBackRelease, Release, UpgradeCandidates};
@@ -40,7 +40,7 @@ impl UpgradeReport {
         };
         let hint = hint!("run ").command(Suggestion::ApplyUpgrades).text(" and commit the result");
 
-        Some(ExitCode::Difference.error(format!("{subject} would change")).hint(hint))
+        Some(ErrorKind::Difference.error(format!("{subject} would change")).hint(hint))
     }
 
     fn held_back_rows(&self) -> Vec<HeldBackRow<'_>> {

@@ -62,7 +62,7 @@ pub async fn upgrade(
         update_copies(context, roots.iter().map(|root| &root.module), WriteMode::Write).await;
     }
 
-    let is_partial = result.as_ref().is_ok_and(|report| report.roots.exit_code().is_some());
+    let is_partial = result.as_ref().is_ok_and(|report| report.roots.error_kind().is_some());
     if !is_partial && let Some(markers) = markers {
         markers.remove();
     }

@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, Durability};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
@@ -50,7 +50,7 @@ fn replace(path: &Path, from: &str, to: &str) -> Result<(), Diagnostic> {
     }
     if current != from.as_bytes() {
         let message = format!("`{}` was changed during the upgrade", path.user_display());
-        return Err(ExitCode::Local.error(message).hint("check the file, then run again"));
+        return Err(ErrorKind::Local.error(message).hint("check the file, then run again"));
     }
 
     // A run that was killed while it wrote this file has left its temporary file here.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
-    ErrorScope, ExitCode, Hint, LockSuggestion, Suggestion, hint,
+    ErrorKind, ErrorScope, Hint, LockSuggestion, Suggestion, hint,
 };
 use provender_packages::report::{Fixability, VerifyReport, update_locks_hint};
 
@@ -22,8 +22,8 @@ pub(super) fn merge_missing_lock_files(report: &mut VerifyReport) {
     }
 
     for error in &mut report.summary.failures {
-        if error.is_outdated_lock() && error.exit_code() == ExitCode::Local {
-            let difference = error.clone().with_exit_code(ExitCode::Difference);
+        if error.is_outdated_lock() && error.kind() == ErrorKind::Local {
+            let difference = error.clone().with_kind(ErrorKind::Difference);
             *error = difference.map_hints(|_| update_locks_hint(LockSuggestion::repair()));
         }
     }
@@ -52,7 +52,7 @@ pub(super) fn add_repair_hints(
     }
 
     for error in &mut report.summary.failures {
-        if error.is_outdated_lock() && error.exit_code() == ExitCode::Difference {
+        if error.is_outdated_lock() && error.kind() == ErrorKind::Difference {
             *error = error.clone().map_hints(|hint| hint.and(then_install.clone()));
         }
     }

@@ -16,7 +16,7 @@ use futures_util::{StreamExt, stream};
 use provender_configuration::lockfile::{Locks, ProviderLock};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, FileFingerprint};
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -369,7 +369,7 @@ fn is_corruption(error: &DirectoryHashError) -> bool {
         DirectoryHashError::Read { path, .. } => path.is_symlink(),
         DirectoryHashError::NotRegularFile { .. }
         | DirectoryHashError::TooLarge { .. }
-        | DirectoryHashError::InvalidName { .. } => error.exit_code() == ExitCode::Verification,
+        | DirectoryHashError::InvalidName { .. } => error.kind() == ErrorKind::Verification,
     }
 }
 

@@ -20,7 +20,7 @@ use provender_configuration::lockfile::{LockFileError, LockedModule, ModuleLock}
 use provender_configuration::{RootModule, TreeModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::hash_module;
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, UserDisplay, with_causes};
 use provender_foundation::secret::redact_url;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -313,7 +313,7 @@ impl CallCheck<'_> {
                     finding.because(changes)
                 }))
             }
-            Err(error) if error.exit_code() == ExitCode::Verification => {
+            Err(error) if error.kind() == ErrorKind::Verification => {
                 Ok(Some(finding(FindingKind::Damaged).actual(&with_causes(&error))))
             }
             Err(error) => Err(error.into()),

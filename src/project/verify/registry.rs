@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Classify, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Classify, ErrorKind, with_causes};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
     CachedProviderFetcher, PackageError, PackageMeta, PackageSource, PreparedWork,
@@ -252,8 +252,7 @@ fn record_source_error(
     let lacks_version = error.is_not_found() && !matches!(error, SourceError::Offline(_));
     let kind = if lacks_platform || lacks_version {
         FindingKind::NotPublished
-    } else if matches!(error, SourceError::Signature(_))
-        && error.exit_code() == ExitCode::Verification
+    } else if matches!(error, SourceError::Signature(_)) && error.kind() == ErrorKind::Verification
     {
         FindingKind::BadSignature
     } else {

@@ -9,7 +9,7 @@ use std::path::Path;
 use futures_util::{StreamExt, stream};
 
 use provender_configuration::{UnresolvedPart, UnresolvedPartKind};
-use provender_foundation::diagnostic::{ExitCode, LockSuggestion, Suggestion, hint};
+use provender_foundation::diagnostic::{ErrorKind, LockSuggestion, Suggestion, hint};
 use provender_packages::module::RefsCache;
 use provender_packages::report::{
     Action, Finding, FindingKind, ModuleOutcome, SilentReporter, update_locks_hint,
@@ -135,7 +135,7 @@ fn reject_source_locks(verified: &mut ModuleVerification, resolved: &ResolvedRoo
         let message = "the unit has no dependency lock file, so Terragrunt uses that of its source";
         let hint =
             hint!("run ", Suggestion::lock(), " to lock the same versions with verified hashes");
-        verified.failures.push(ExitCode::Difference.error(message).hint(hint));
+        verified.failures.push(ErrorKind::Difference.error(message).hint(hint));
     }
 }
 

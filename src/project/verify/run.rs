@@ -7,7 +7,7 @@ use std::thread;
 
 use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{
     FetchRules, IgnoredSettings, MirrorLocation, RunContext, SourceChoice,
 };
@@ -207,7 +207,7 @@ async fn check_published(
         );
     }
 
-    let is_unreachable = report.errors().iter().any(|error| error.exit_code() == ExitCode::Remote);
+    let is_unreachable = report.errors().iter().any(|error| error.kind() == ErrorKind::Remote);
     if is_unreachable && mirror.is_none() && context.installs_from_mirror() {
         context.note(
             "note: `--registry` ignores a configured mirror; to trust that mirror instead of the registries, pass `--mirror LOCATION`",

@@ -10,7 +10,7 @@ use provender_configuration::{
     GENERATED_UNITS_DIR, RootModule, STACK_LOCKS_DIR, UnitSource, has_unit_file, is_working_copy,
 };
 use provender_foundation::address::DirPattern;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::{self, ReadRoot, WalkLimits};
 use provender_settings::is_linked_worktree;
 
@@ -57,7 +57,7 @@ impl UnitLocks {
                 files.push(relative.to_owned());
             } else if is_in_stack && !path.is_file() && !is_excluded(relative, excluded) {
                 let message = format!("the link `{}` may hide lock files", path.user_display());
-                return Err(ExitCode::Local.error(message).hint("replace it with a directory"));
+                return Err(ErrorKind::Local.error(message).hint("replace it with a directory"));
             }
         }
 
@@ -95,7 +95,7 @@ pub(super) fn may_use_any_lock_file(root: &RootModule) -> bool {
 
 /// The error for the module lock in `dir`, whose calls are unknown without its unit.
 pub(super) fn missing_unit_error(dir: &str) -> Diagnostic {
-    ExitCode::Difference
+    ErrorKind::Difference
         .error(format!(
             "cannot verify the module lock in `{dir}`, because its unit is not generated"
         ))

@@ -12,7 +12,7 @@ use aws_runtime::env_config::EnvConfigValue;
 use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
 use aws_types::os_shim_internal::{Env, Fs};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs;
 use provender_settings::{Environment, environment, home_dir};
 
@@ -113,7 +113,7 @@ impl AwsProfile {
         match Self::named(environment, name).await? {
             Some(profile) => Ok(profile),
             None if name == DEFAULT_PROFILE => Ok(Self::default()),
-            None => Err(ExitCode::Authentication
+            None => Err(ErrorKind::Authentication
                 .error(format!("the AWS profile `{name}` in `{variable}` does not exist"))
                 .hint(format!("set `{variable}` to a name that `aws configure list-profiles` prints, or unset it"))),
         }
@@ -212,7 +212,7 @@ async fn read_profiles(
     .await;
     let profiles = profiles.map_err(|cause| {
         let cause = with_causes(&cause).replace("\n ", "");
-        ExitCode::Authentication
+        ErrorKind::Authentication
             .error(format!("cannot read the AWS profiles: {cause}"))
             .hint("correct the file, or set `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`")
     })?;

@@ -1,12 +1,12 @@
 //! Converts errors of the `object_store` library, which quote whole responses, to short messages
-//! with hints and exit codes.
+//! with hints and error kinds.
 
 use std::error::Error;
 use std::io;
 use std::path::Path;
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, with_causes,
+    Classification, Classify, Diagnostic, ErrorKind, with_causes,
 };
 use provender_foundation::fs::{DiskError, RemoteIoError};
 
@@ -98,21 +98,21 @@ impl StoreErrorKind {
 
     fn classify(self, kind: BucketKind) -> Classification {
         match self {
-            Self::NoSuchObject => ExitCode::NotFound.into(),
+            Self::NoSuchObject => ErrorKind::NotFound.into(),
             Self::NoSuchBucket => {
-                ExitCode::NotFound.hint("create the bucket, or correct its name and region")
+                ErrorKind::NotFound.hint("create the bucket, or correct its name and region")
             }
-            Self::AccessDenied => ExitCode::Authentication.hint(
+            Self::AccessDenied => ErrorKind::Authentication.hint(
                 "the credentials need permission to list the bucket and read its objects, and also to write and delete them for a mirror",
             ),
-            Self::InvalidCredentials => ExitCode::Authentication.hint(kind.credentials_hint()),
-            Self::WrongRegion => ExitCode::Remote
+            Self::InvalidCredentials => ErrorKind::Authentication.hint(kind.credentials_hint()),
+            Self::WrongRegion => ErrorKind::Remote
                 .hint("use the region of the bucket, in `AWS_REGION` or in the module source"),
-            Self::QuotaExceeded => ExitCode::Remote
+            Self::QuotaExceeded => ErrorKind::Remote
                 .hint("raise the quota of the bucket, or delete what is not needed in it"),
-            Self::ServerError => ExitCode::Remote.hint("try again later"),
-            Self::InvalidKey => ExitCode::Verification.into(),
-            Self::Other => ExitCode::Remote.into(),
+            Self::ServerError => ErrorKind::Remote.hint("try again later"),
+            Self::InvalidKey => ErrorKind::Verification.into(),
+            Self::Other => ErrorKind::Remote.into(),
         }
     }
 }
@@ -155,13 +155,13 @@ pub fn transfer_error(
         TransferError::Store(error) => store_error(kind, action, location, &error),
         TransferError::Disk(error) => DiskError::wrap(action, file)(error),
         TransferError::Stalled | TransferError::TooSlow => {
-            let classification = ExitCode::Remote.hint("try again later");
+            let classification = ErrorKind::Remote.hint("try again later");
             let error = RemoteIoError { message: error.to_string(), classification };
             DiskError::wrap(action, location)(io::Error::other(error))
         }
         TransferError::TooLarge { .. } => {
             let message = error.to_string();
-            let classification = ExitCode::Verification.into();
+            let classification = ErrorKind::Verification.into();
             DiskError::wrap(action, location)(io::Error::other(RemoteIoError {
                 message,
                 classification,
@@ -179,7 +179,7 @@ pub fn config_error(kind: BucketKind, location: &Path, error: &object_store::Err
     let cause = error.source().map_or_else(|| error.to_string(), ToString::to_string);
     let cause = redact_quoted(&cause);
     let message = format!("its settings in the environment cannot be used: {cause}");
-    let classification = ExitCode::Authentication.hint(kind.credentials_hint());
+    let classification = ErrorKind::Authentication.hint(kind.credentials_hint());
     DiskError::wrap("open", location)(io::Error::other(RemoteIoError { message, classification }))
 }
 
@@ -207,7 +207,7 @@ pub fn is_not_implemented(error: &object_store::Error) -> bool {
         || response_status(error) == Some(501)
 }
 
-/// A [`Diagnostic`] that had to pass through the library keeps its message, exit code and hints.
+/// A [`Diagnostic`] that had to pass through the library keeps its message, error kind and hints.
 fn describe_own_error(error: &object_store::Error) -> Option<RemoteIoError> {
     let cause = find_cause::<Diagnostic>(error)?;
     Some(RemoteIoError { message: with_causes(cause), classification: cause.classify() })
@@ -232,7 +232,7 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
     if let Some(cause) = find_cause::<ProfileLoginError>(error) {
         // The name may come from a configuration, so it must not be in a command.
         let hint = "test the profile with `aws sts get-caller-identity --profile NAME`; for SSO, run `aws sso login --profile NAME`";
-        let classification = ExitCode::Authentication.hint(hint);
+        let classification = ErrorKind::Authentication.hint(hint);
         return RemoteIoError { message: cause.describe(), classification };
     }
 

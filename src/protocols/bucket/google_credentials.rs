@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use tokio::sync::Mutex;
 use url::{Url, form_urlencoded};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_foundation::fs;
 use provender_foundation::json::{from_slice, invalid_as_none};
 use provender_foundation::secret::{RedactedUrl, Secret, sanitize_server_text};
@@ -174,7 +174,7 @@ impl GoogleCredentials {
         match source {
             SubjectSource::File(path) => {
                 fs::read_capped(path, MAX_DOCUMENT_BYTES).map_err(|error| {
-                    Diagnostic::from_error(ExitCode::Authentication, &error)
+                    Diagnostic::from_error(ErrorKind::Authentication, &error)
                         .hint("write the token of your CI system to this file first")
                 })
             }
@@ -197,7 +197,7 @@ impl GoogleCredentials {
     async fn sign(&self, key: &Secret) -> Result<AccessToken, Diagnostic> {
         // The library's errors quote the key.
         let unusable = |_: object_store::Error| {
-            ExitCode::Authentication
+            ErrorKind::Authentication
                 .error("the key in `source_credentials` cannot be used")
                 .hint("create the credentials file again")
         };
@@ -253,7 +253,7 @@ impl GoogleCredentials {
         let body = self.send(request).await?;
 
         let no_token = || {
-            ExitCode::Remote
+            ErrorKind::Remote
                 .error("the token service sent no usable token")
                 .hint("check the URLs in the credentials file, and your proxy")
         };
@@ -269,7 +269,7 @@ impl GoogleCredentials {
     async fn send(&self, request: LoginRequest<'_>) -> Result<Vec<u8>, Diagnostic> {
         let secrets = request.all_secrets();
         let url = Url::parse(request.url).map_err(|cause| {
-            let error = ExitCode::Authentication.error("the credentials file has an invalid URL");
+            let error = ErrorKind::Authentication.error("the credentials file has an invalid URL");
             error.caused_by(&cause).hint("create the credentials file again")
         })?;
         check_metadata_access(&self.http, &url)?;
@@ -338,8 +338,8 @@ fn status_error(url: &Url, status: u16, body: &[u8]) -> Diagnostic {
     if is_permanent_status(status) {
         let hint =
             "test the credentials file with `gcloud auth application-default print-access-token`";
-        ExitCode::Authentication.error(message).hint(hint)
+        ErrorKind::Authentication.error(message).hint(hint)
     } else {
-        ExitCode::Remote.error(message).hint("try again later")
+        ErrorKind::Remote.error(message).hint("try again later")
     }
 }

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, UserDisplay};
 use provender_foundation::secret::{Secret, sanitize_server_text};
 use provender_foundation::{fs, json};
 use provender_settings::{Environment, environment, home_dir};
@@ -172,7 +172,7 @@ impl GoogleLogin {
 
     fn read(file: &Path) -> Result<Option<Self>, Diagnostic> {
         let bytes = fs::read_capped(file, MAX_DOCUMENT_BYTES).map_err(|error| {
-            ExitCode::Authentication.error(error.source.to_string()).hint(FILE_HINT)
+            ErrorKind::Authentication.error(error.source.to_string()).hint(FILE_HINT)
         })?;
 
         let file_type: FileType = parse_json(&bytes)?;
@@ -214,7 +214,7 @@ impl GoogleLogin {
             }
             other => {
                 let error = format!("the type `{}` is not supported", sanitize_server_text(other));
-                Err(ExitCode::Authentication.error(error).hint(TOKEN_HINT))
+                Err(ErrorKind::Authentication.error(error).hint(TOKEN_HINT))
             }
         }
     }
@@ -243,7 +243,7 @@ impl CredentialSource {
                 let headers = self.headers.clone().unwrap_or_default();
                 Ok(SubjectSource::Url { url: url.to_owned(), headers })
             }
-            (Some(_), _, _) | (None, None, None) => Err(ExitCode::Authentication
+            (Some(_), _, _) | (None, None, None) => Err(ErrorKind::Authentication
                 .error("a `credential_source` of AWS, a program or a certificate is not supported")
                 .hint(TOKEN_HINT)),
         }
@@ -260,7 +260,7 @@ impl CredentialSource {
         let field = format.subject_token_field_name.as_deref().unwrap_or_default();
         let document = serde_json::from_slice::<Value>(content).unwrap_or_default();
         document[field].as_str().map(Secret::new).ok_or_else(|| {
-            ExitCode::Authentication
+            ErrorKind::Authentication
                 .error(format!("the `credential_source` gives no JSON object with `{field}`"))
                 .hint("correct its `format`, or create the credentials file again")
         })
@@ -274,5 +274,5 @@ pub(super) fn non_empty(setting: Option<&str>) -> Option<&str> {
 
 fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Diagnostic> {
     json::from_slice(bytes)
-        .map_err(|error| Diagnostic::from_error(ExitCode::Authentication, &error).hint(FILE_HINT))
+        .map_err(|error| Diagnostic::from_error(ErrorKind::Authentication, &error).hint(FILE_HINT))
 }

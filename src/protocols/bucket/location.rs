@@ -13,7 +13,7 @@ use object_store::path::Path as Key;
 use object_store::{ObjectStore, RetryConfig};
 use url::Url;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
 use crate::bucket::aws_credentials::ProfileCredentials;
@@ -109,7 +109,7 @@ impl BucketSettings {
         };
 
         http.with_ca_bundle(Path::new(path)).map_err(|cause| {
-            let error = ExitCode::Local
+            let error = ErrorKind::Local
                 .error("the CA bundle for AWS cannot be used")
                 .caused_by(&cause)
                 .hint("set `AWS_CA_BUNDLE`, or `ca_bundle` in the profile, to a PEM file");

@@ -11,7 +11,7 @@ use object_store::path::Path as Key;
 use url::Url;
 
 use provender_foundation::address::{Getter, query_pairs};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::Secret;
 use provender_settings::environment;
 
@@ -61,7 +61,7 @@ impl ObjectAddress {
         // The library panics if an address is too long for a request.
         if url.as_str().len() > MAX_URL_LEN {
             return Err(
-                ExitCode::Local.error(format!("its address has more than {MAX_URL_LEN} bytes"))
+                ErrorKind::Local.error(format!("its address has more than {MAX_URL_LEN} bytes"))
             );
         }
 
@@ -96,7 +96,7 @@ impl ObjectAddress {
                 )
             };
         if region.as_ref().is_some_and(|region| !is_valid_aws_region(region)) {
-            return Err(ExitCode::Local
+            return Err(ErrorKind::Local
                 .error("its region has other characters than letters, digits and `-`"));
         }
 
@@ -118,7 +118,7 @@ impl ObjectAddress {
 
         let generation = url.fragment().filter(|text| !text.is_empty());
         if generation.is_some_and(|text| text.parse::<u64>().is_err()) {
-            return Err(ExitCode::Local.error("the generation after `#` is not a number"));
+            return Err(ErrorKind::Local.error("the generation after `#` is not a number"));
         }
 
         Ok(Self {
@@ -250,13 +250,13 @@ fn bucket_location(
     let parts = parts.filter(|(bucket, _)| is_bucket_name(bucket));
     let (bucket, path) = parts.ok_or_else(|| bad_url(hint))?;
     let prefix = Key::from_url_path(path).map_err(|_| {
-        ExitCode::Local.error("its path has an empty part, `.` or `..`, or is not UTF-8")
+        ErrorKind::Local.error("its path has an empty part, `.` or `..`, or is not UTF-8")
     })?;
     Ok(BucketLocation { kind, bucket: bucket.to_owned(), prefix })
 }
 
 fn bad_url(hint: &str) -> Diagnostic {
-    ExitCode::Local.error("the tools find no bucket and path in its URL").hint(hint)
+    ErrorKind::Local.error("the tools find no bucket and path in its URL").hint(hint)
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use keyring::Entry;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, Suggestion, hint,
+    Classification, Classify, Diagnostic, ErrorKind, Suggestion, hint,
 };
 use provender_foundation::secret::Secret;
 
@@ -31,7 +31,7 @@ pub enum KeyringError {
 impl Classify for KeyringError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Unavailable(_) => ExitCode::Local.hints([
+            Self::Unavailable(_) => ErrorKind::Local.hints([
                 "unlock the keyring of your desktop session, or on Linux start a Secret Service such as `gnome-keyring-daemon`",
                 "or remove the `credentials_helper` block to store tokens in `credentials.tfrc.json`",
             ]),
@@ -53,7 +53,7 @@ pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
 
     let token = CredentialsResponse::parse_token(text.as_bytes()).unwrap_or_default();
     token.map(Some).ok_or_else(|| {
-        ExitCode::Local
+        ErrorKind::Local
             .error(format!("the keyring entry for `{host}` is not a JSON object with a `token`"))
             .hint(hint!("log in again with ", Suggestion::LogIn(host.to_string())))
             .into()
@@ -71,7 +71,7 @@ pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> 
         // Remove the old token, because it would be used as if it were the new one.
         let _ = entry.delete_credential();
         // The secret may be too long for the keyring.
-        ExitCode::Local.error("the keyring cannot store the secret").caused_by(&error).into()
+        ErrorKind::Local.error("the keyring cannot store the secret").caused_by(&error).into()
     })
 }
 

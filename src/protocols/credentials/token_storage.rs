@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::secret::Secret;
 use provender_foundation::task::run_blocking;
 use provender_settings::CliConfig;
@@ -48,7 +48,7 @@ impl TokenStorage {
             if let Some(hint) = CliConfig::renewal_hint(&location.file) {
                 let message =
                     format!("the token for `{host}` is from a server's settings in `{file}`");
-                return Err(ExitCode::Local
+                return Err(ErrorKind::Local
                     .error(message)
                     .hint(hint)
                     .hint("to stop using the server, delete the file"));
@@ -56,7 +56,7 @@ impl TokenStorage {
 
             let message =
                 format!("the credentials for `{host}` were added manually in `{location}`");
-            return Err(ExitCode::Local.error(message).hint(format!(
+            return Err(ErrorKind::Local.error(message).hint(format!(
                     "remove the `credentials \"{host}\"` block from `{file}`, or put the new token there"
                 )));
         }
@@ -72,7 +72,7 @@ impl TokenStorage {
     /// The error for a user without a home directory.
     pub(crate) fn no_home() -> Diagnostic {
         let message = "cannot find the credentials file without a home directory";
-        ExitCode::Local.error(message).hint("set `HOME`")
+        ErrorKind::Local.error(message).hint("set `HOME`")
     }
 
     /// Checks before a login that the token for `host` can be stored. If the helper does not work,

@@ -8,7 +8,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use url::Url;
 
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::process::is_terminal_shared;
 use provender_foundation::secret::{RedactedUrl, Secret};
 use provender_foundation::task::WaitGuard;
@@ -257,7 +257,7 @@ impl GitClient {
         let url = RedactedUrl::new(url);
         let error = format!("mirroring `{url}` needs git 2.37 or newer, found {version}");
         let hint = format!("update git, or pass `--allow-host {host}` if you trust that host");
-        Err(ExitCode::Local.error(error).hint(hint).into())
+        Err(ErrorKind::Local.error(error).hint(hint).into())
     }
 
     /// The repository to which the server of `remote` redirects.

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use provender_foundation::address::OutsidePackageError;
 use provender_foundation::archive::{ModuleLimits, is_within_limits};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, SafePath};
 use provender_foundation::hash::CommitId;
@@ -182,7 +182,7 @@ impl GitCheckout {
             let error = format!(
                 "the repository exceeds {MAX_SUBMODULES} submodules or {MAX_SUBMODULE_DEPTH} levels of nesting"
             );
-            return Err(ExitCode::Verification.error(error).into());
+            return Err(ErrorKind::Verification.error(error).into());
         }
 
         let submodule_path = match &parent.submodule_path {
@@ -205,7 +205,7 @@ impl GitCheckout {
 
         let outside_error = || {
             let error = OutsidePackageError(submodule_path.clone());
-            GitError::SubmoduleOutside(Diagnostic::from_error(ExitCode::Verification, &error))
+            GitError::SubmoduleOutside(Diagnostic::from_error(ErrorKind::Verification, &error))
         };
         let path: SafePath = submodule_path.parse().map_err(|_| outside_error())?;
         let dir = self.dest.join(path.to_path(Path::new("")));
@@ -321,7 +321,7 @@ fn too_large(limits: ModuleLimits) -> GitError {
     let ModuleLimits { entries, bytes } = limits;
     let message =
         format!("the repository exceeds {entries} files and directories or {bytes} bytes");
-    ExitCode::Verification.error(message).into()
+    ErrorKind::Verification.error(message).into()
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use url::Url;
 
 use provender_foundation::address::short_repository;
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempDir, WalkLimits, walk};
 use provender_foundation::process::{
     ProcessTree, acquire_terminal, is_terminal_shared, without_terminal,
@@ -215,7 +215,7 @@ impl GitWorkspace {
         let mut collect = |chunk: &[u8]| {
             if output.len() + chunk.len() > MAX_OUTPUT_LEN {
                 let error = "the output of `git` exceeded the size limit";
-                return Err(ExitCode::Remote.error(error).into());
+                return Err(ErrorKind::Remote.error(error).into());
             }
             output.extend_from_slice(chunk);
             Ok(())
@@ -302,13 +302,13 @@ impl GitWorkspace {
                 "stopped `git {subcommand_name}`: its credential helper gave no login for {seconds} {unit}"
             );
             let hint = "run the command in a terminal, or raise the limit with `PROVENDER_STALL_TIMEOUT=5m`";
-            return ExitCode::Authentication.error(error).hint(hint).into();
+            return ErrorKind::Authentication.error(error).hint(hint).into();
         }
 
         let error = format!(
             "stopped `git {subcommand_name}`: the server sent nothing for {seconds} {unit}"
         );
-        ExitCode::Remote.error(error).hint(STALL_HINT).into()
+        ErrorKind::Remote.error(error).hint(STALL_HINT).into()
     }
 
     #[expect(clippy::disallowed_methods, reason = "every run of git starts here")]
@@ -477,7 +477,7 @@ impl GitWorkspace {
             let error =
                 format!("stopped `git {subcommand_name}`: the server sent it to another address");
             let hint = "this redirect is suspicious; report it to the server's operator";
-            return ExitCode::Verification.error(error).hint(hint).into();
+            return ErrorKind::Verification.error(error).hint(hint).into();
         }
 
         // A script that cannot open the terminal may silently return an empty password.
@@ -513,7 +513,7 @@ impl GitWorkspace {
             let current_size = self.size().await;
             if current_size + self.trace().size() > self.max_repository_size {
                 let gibibytes = self.max_repository_size >> 30;
-                return ExitCode::Verification
+                return ErrorKind::Verification
                     .error(format!("the repository exceeds {gibibytes} GiB including its history"))
                     .hint("add `depth=1` to the module source to fetch only the newest commit")
                     .into();

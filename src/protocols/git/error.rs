@@ -1,4 +1,4 @@
-//! The errors of git sources, and how git's messages map to exit codes and hints.
+//! The errors of git sources, and how git's messages map to error kinds and hints.
 
 use std::io;
 use std::path::Path;
@@ -9,7 +9,7 @@ use url::Url;
 
 use provender_foundation::address::Organisation;
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, UserDisplay,
+    Classification, Classify, Diagnostic, ErrorKind, UserDisplay,
 };
 use provender_foundation::fs::DiskError;
 
@@ -66,7 +66,7 @@ pub enum GitError {
 impl Classify for GitError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Offline => ExitCode::NotFound.hint(
+            Self::Offline => ErrorKind::NotFound.hint(
                 "run the command once without `--offline`; later runs reuse what it installs",
             ),
             Self::Failed { stderr, login_hint, .. } => {
@@ -86,7 +86,7 @@ impl GitError {
     pub(crate) fn no_git(cause: &io::Error) -> Self {
         let hint = (cause.kind() == io::ErrorKind::NotFound)
             .then_some("install `git`, which is needed for modules from repositories");
-        ExitCode::Local.error("cannot run `git`").caused_by(cause).with_hints(hint).into()
+        ErrorKind::Local.error("cannot run `git`").caused_by(cause).with_hints(hint).into()
     }
 
     /// The error for a failed command in the temporary directory `workspace`. A full disk is not
@@ -120,12 +120,12 @@ impl GitError {
 
     /// The error for a source that must not be passed to git.
     pub(crate) fn bad_source(reason: &str) -> Self {
-        ExitCode::Local.error(format!("refused the git source: {reason}")).into()
+        ErrorKind::Local.error(format!("refused the git source: {reason}")).into()
     }
 
     pub(crate) fn no_such_ref(reference: &str) -> Self {
         let message = format!("the repository has no branch, tag or commit `{reference}`");
-        let error = ExitCode::NotFound.error(message);
+        let error = ErrorKind::NotFound.error(message);
         if reference.len() < 40 && reference.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return error.hint("a short commit id can be ambiguous; use the full one").into();
         }
@@ -135,7 +135,7 @@ impl GitError {
 
     /// The error for a tag that has another commit in the mirror.
     pub fn moved_tag(tag: &str) -> Self {
-        ExitCode::Verification
+        ErrorKind::Verification
             .error(format!("the tag `{tag}` has moved since it was mirrored"))
             .hint("ask the publisher why; to accept the moved tag, run again with `--replace`")
             .into()
@@ -307,25 +307,25 @@ impl GitErrorKind {
 
     fn classify(self) -> Classification {
         match self {
-            Self::Credentials => ExitCode::Authentication.hint(
+            Self::Credentials => ErrorKind::Authentication.hint(
                 "the server accepted no login; for ssh, `ssh-add -l` lists your keys, and `ssh -v` shows which are sent",
             ),
-            Self::Certificate => ExitCode::Remote
+            Self::Certificate => ErrorKind::Remote
                 .hint("git uses its own CA certificates; set `GIT_SSL_CAINFO` or `http.sslCAInfo`"),
-            Self::HostKey => ExitCode::Remote
+            Self::HostKey => ErrorKind::Remote
                 .hint("check the server's ssh key, and add it to `~/.ssh/known_hosts`"),
-            Self::NoRef => ExitCode::NotFound.hint(
+            Self::NoRef => ErrorKind::NotFound.hint(
                 "check `ref` in the module source; `git ls-remote` lists the branches and tags of a repository",
             ),
-            Self::NoRepository => ExitCode::NotFound.hint(
+            Self::NoRepository => ErrorKind::NotFound.hint(
                 "check the URL; a server may hide repositories from requests without credentials",
             ),
-            Self::Disk => ExitCode::Local
+            Self::Disk => ErrorKind::Local
                 .hint("free disk space or fix the permissions, then run the command again"),
-            Self::DubiousOwnership => ExitCode::Local.hint(
+            Self::DubiousOwnership => ErrorKind::Local.hint(
                 "if you trust the owner of the repository, run `git config --global --add safe.directory DIR`",
             ),
-            Self::Server => ExitCode::Remote.hint(
+            Self::Server => ErrorKind::Remote.hint(
                 "check whether `git clone` works with the same URL",
             ),
         }

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use url::Url;
 
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
@@ -129,7 +129,7 @@ impl LfsPointers {
                 );
                 Ok(())
             }
-            Self::Refuse => Err(ExitCode::Verification
+            Self::Refuse => Err(ErrorKind::Verification
                 .error(format!("{problem}, and a mirror cannot store such files"))
                 .hint("install the module from its origin, or set `GIT_LFS_SKIP_SMUDGE=1` if it works without them")
                 .into()),

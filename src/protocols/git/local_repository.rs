@@ -7,7 +7,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::unescape;
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, Durability, to_slash_string};
 
@@ -48,7 +48,7 @@ pub(crate) fn create_sanitized_view(
     let Some((repository, head)) = find_git_dir(source) else {
         let error = format!("there is no git repository at `{}`", source.url);
         let hint = "check the path in the module source";
-        return Err(ExitCode::NotFound.error(error).hint(hint).into());
+        return Err(ErrorKind::NotFound.error(error).hint(hint).into());
     };
     let repository = fs::real_path(&repository).map_err(DiskError::wrap("read", &repository))?;
 

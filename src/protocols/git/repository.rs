@@ -1,6 +1,6 @@
 //! Clones a repository into a private workspace, and resolves refs to commits in it.
 
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs;
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
@@ -132,7 +132,7 @@ fn not_a_branch_or_tag_error(source: &GitSource) -> GitError {
     let reference = source.reference.as_deref().unwrap_or_default();
     let error = format!("the repository has no branch or tag `{reference}`");
     let hint = "with `depth`, `ref` must be a branch or tag; remove `depth` to use a commit id";
-    ExitCode::NotFound.error(error).hint(hint).into()
+    ErrorKind::NotFound.error(error).hint(hint).into()
 }
 
 /// Fails unless `text` is UTF-8. Git compares names by their bytes, so a lossy conversion could
@@ -144,7 +144,10 @@ pub(crate) fn require_utf8(text: &[u8]) -> Result<&str, GitError> {
 
 fn bad_index_error() -> GitError {
     let error = "the server sent a pack that does not match its index";
-    ExitCode::Verification.error(error).hint("ask the owner of the server to run `git fsck`").into()
+    ErrorKind::Verification
+        .error(error)
+        .hint("ask the owner of the server to run `git fsck`")
+        .into()
 }
 
 /// The error for a source whose ref does not exist.

@@ -2,29 +2,29 @@
 //!
 //! They are defined here because `git` is the lowest layer that reports them.
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::{HttpError, allow_host_hint};
 
 /// The URL of the source cannot be parsed.
 pub fn bad_url() -> Diagnostic {
-    ExitCode::Local.error("its URL is not valid")
+    ErrorKind::Local.error("its URL is not valid")
 }
 
 /// A redirect chain is longer than `limit`.
 pub fn too_many_redirects(limit: usize) -> Diagnostic {
-    ExitCode::Remote.error(format!("the servers redirect more than {limit} times"))
+    ErrorKind::Remote.error(format!("the servers redirect more than {limit} times"))
 }
 
 /// A downloaded module names a source on the local disk (promise 5).
 pub fn local_path_in_download() -> Diagnostic {
-    ExitCode::Verification.error("a downloaded module refers to the local disk")
+    ErrorKind::Verification.error("a downloaded module refers to the local disk")
 }
 
 /// The source has a `checksum`, but is not an archive.
 pub fn checksum_of_directory() -> Diagnostic {
-    ExitCode::Local.error("`checksum` is only supported for archives")
+    ErrorKind::Local.error("`checksum` is only supported for archives")
 }
 
 /// A request failed. Status 404 and 410 only mean that the package does not exist.
@@ -39,17 +39,17 @@ pub fn request_failed(source: HttpError) -> Diagnostic {
 pub fn unexpected_status(url: &RedactedUrl, status: u16) -> Diagnostic {
     let message = format!("the server answered {status} (`{url}`)");
     match status {
-        401 | 403 => ExitCode::Authentication.error(message),
-        404 | 410 => ExitCode::NotFound.error(message).hint(
+        401 | 403 => ErrorKind::Authentication.error(message),
+        404 | 410 => ErrorKind::NotFound.error(message).hint(
             "check the module source; a server may hide packages from requests without credentials",
         ),
-        _ => ExitCode::Remote.error(message),
+        _ => ErrorKind::Remote.error(message),
     }
 }
 
 /// A server redirects to an address that servers must not use.
 pub fn refused_redirect(to: &str, reason: &str) -> Diagnostic {
-    ExitCode::Verification.error(format!("refused the server's redirect to `{to}`: {reason}"))
+    ErrorKind::Verification.error(format!("refused the server's redirect to `{to}`: {reason}"))
 }
 
 /// `server` requires credentials, but the user has neither named nor allowed it (promise 6).
@@ -57,7 +57,7 @@ pub fn host_not_allowed(server: &str) -> Diagnostic {
     let error = format!(
         "`{server}` requires credentials, but only a registry, server or downloaded module names it"
     );
-    ExitCode::Authentication.error(error).hint(login_not_sent_hint(server))
+    ErrorKind::Authentication.error(error).hint(login_not_sent_hint(server))
 }
 
 /// The hint for a `server` that has refused a request without the user's credentials.

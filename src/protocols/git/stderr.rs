@@ -1,6 +1,6 @@
 //! Collects git's standard error, and reduces it to one line without progress and secrets.
 
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::secret::{Secret, redact, redact_ranges};
 
 use crate::git::error::GitError;
@@ -28,7 +28,7 @@ impl Stderr {
         self.total_size += chunk.len();
         if self.total_size > MAX_STDERR_SIZE {
             let error = "the messages of `git` exceeded the size limit";
-            return Err(ExitCode::Remote.error(error).into());
+            return Err(ErrorKind::Remote.error(error).into());
         }
 
         self.tail.extend_from_slice(chunk);

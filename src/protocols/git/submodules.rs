@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
@@ -92,7 +92,7 @@ impl Submodules {
             Some(SubmoduleAction::Ambiguous) => {
                 let error = format!("`.gitmodules` has conflicting settings for `{path}`");
                 let hint = "if this is your module, give each submodule one section, with one `path` and one `url`";
-                Err(ExitCode::Verification.error(error).hint(hint).into())
+                Err(ErrorKind::Verification.error(error).hint(hint).into())
             }
         }
     }

@@ -1,4 +1,4 @@
-//! [`HttpError`], with exit codes and hints.
+//! [`HttpError`], with error kinds and hints.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use url::Url;
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, RequestFailure, UserDisplay,
+    Classification, Classify, Diagnostic, ErrorKind, RequestFailure, UserDisplay,
 };
 use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
@@ -166,37 +166,37 @@ impl Classify for HttpError {
         match self {
             Self::Disk(error) => error.classify(),
             Self::Renewal(error) => error.classify(),
-            Self::Transport { url, source, .. } => ExitCode::Remote
+            Self::Transport { url, source, .. } => ErrorKind::Remote
                 .hints(transport_hint(source))
                 .with_request_failure(transport_failure(url)),
             Self::UnexpectedStatus { details, .. } => classify_status(details),
-            Self::WebPage { details, .. } => ExitCode::Remote.hint(details.web_page_hint()),
-            Self::SizeMismatch { .. } => ExitCode::Verification
+            Self::WebPage { details, .. } => ErrorKind::Remote.hint(details.web_page_hint()),
+            Self::SizeMismatch { .. } => ErrorKind::Verification
                 .hint("a proxy or an artifact store may have changed the package; if it keeps failing, contact the operator of the source"),
-            Self::ContentEncoding { .. } => ExitCode::Remote
+            Self::ContentEncoding { .. } => ErrorKind::Remote
                 .hint("the server or a proxy is misconfigured; contact the operator of the server or the proxy"),
             Self::TooLarge { .. }
             | Self::TooManyRedirects { .. }
             | Self::InsecureRedirect { .. }
             | Self::BadRedirect { .. }
             | Self::UnsupportedScheme { .. } => {
-                ExitCode::Remote.hint("the server is misconfigured; contact its operator").with_permanence(true)
+                ErrorKind::Remote.hint("the server is misconfigured; contact its operator").with_permanence(true)
             }
-            Self::InsecureBucketUrl { .. } => ExitCode::Local
+            Self::InsecureBucketUrl { .. } => ErrorKind::Local
                 .hint("use its https address, or allow http with `AWS_ALLOW_HTTP=true`"),
-            Self::BucketRedirect { .. } => ExitCode::Remote.into(),
-            Self::NoBucketCredentials => ExitCode::Authentication.into(),
-            Self::PrivateNetwork { host, .. } => ExitCode::Remote.hint(allow_host_hint(host)),
-            Self::LookupTimeout { host } => ExitCode::Remote.hints([
+            Self::BucketRedirect { .. } => ErrorKind::Remote.into(),
+            Self::NoBucketCredentials => ErrorKind::Authentication.into(),
+            Self::PrivateNetwork { host, .. } => ErrorKind::Remote.hint(allow_host_hint(host)),
+            Self::LookupTimeout { host } => ErrorKind::Remote.hints([
                 "check the DNS settings; the lookup shows whether the host is public, so it is needed behind a proxy, too".to_owned(),
                 allow_host_hint(host),
             ]),
-            Self::Offline { .. } => ExitCode::NotFound.into(),
-            Self::NoCertificate { .. } | Self::BadCertificate { .. } => ExitCode::Local
+            Self::Offline { .. } => ErrorKind::NotFound.into(),
+            Self::NoCertificate { .. } | Self::BadCertificate { .. } => ErrorKind::Local
                 .hint("`--ca-file` and `--client-cert` need certificates in PEM format"),
-            Self::NoPrivateKey { .. } | Self::BadIdentity { .. } => ExitCode::Local
+            Self::NoPrivateKey { .. } | Self::BadIdentity { .. } => ErrorKind::Local
                 .hint("`--client-key` must be the key that belongs to the first certificate in `--client-cert`"),
-            Self::BadHeader { .. } | Self::Setup { .. } => ExitCode::Local.into(),
+            Self::BadHeader { .. } | Self::Setup { .. } => ErrorKind::Local.into(),
         }
     }
 }
@@ -276,9 +276,12 @@ fn direct_hint(kind: TransportErrorKind) -> Option<&'static str> {
 
 fn classify_status(details: &ResponseDetails) -> Classification {
     let status = details.status;
-    let exit_code =
-        if matches!(status, 401 | 403 | 407) { ExitCode::Authentication } else { ExitCode::Remote };
-    exit_code
+    let error_kind = if matches!(status, 401 | 403 | 407) {
+        ErrorKind::Authentication
+    } else {
+        ErrorKind::Remote
+    };
+    error_kind
         .hints(details.hints(RequestedResource::Package))
         .with_permanence(is_permanent_status(status))
         .with_request_failure(details.request_failure())

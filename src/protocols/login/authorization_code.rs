@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_foundation::secret::Secret;
 use provender_settings::Environment;
 
@@ -92,7 +92,7 @@ pub(crate) async fn authorize(
         let seconds = login.timeout.as_secs();
         let plural = if seconds == 1 { "" } else { "s" };
         let error = format!("no response from the browser within {seconds} second{plural}");
-        let error = ExitCode::Authentication.error(error);
+        let error = ErrorKind::Authentication.error(error);
         let error = error.hint("allow more time with `--timeout DURATION`");
         return Err(error.hint("if the browser is on another machine, use `--no-browser`"));
     };
@@ -104,12 +104,12 @@ pub(crate) async fn authorize(
             unknown_issuer.map_or(Ok(code), |issuer| {
                 let host = login.host;
                 let error = format!("the login response comes from the issuer `{issuer}`, which `{host}` does not list for its logins");
-                Err(ExitCode::Authentication.error(error).hint(manual_token_hint(host)))
+                Err(ErrorKind::Authentication.error(error).hint(manual_token_hint(host)))
             })
         }
         Callback::Error(refusal) => {
             let error = format!("`{}` refused the login: {refusal}", login.host);
-            let error = ExitCode::Authentication.error(error);
+            let error = ErrorKind::Authentication.error(error);
             Err(error.hint("try again and allow the login in the browser"))
         }
     };
@@ -118,7 +118,7 @@ pub(crate) async fn authorize(
 }
 
 pub(crate) fn no_response_error() -> Diagnostic {
-    ExitCode::Local.error("the sockets for the browser's response failed")
+    ErrorKind::Local.error("the sockets for the browser's response failed")
 }
 
 /// Shows the URL before starting the browser, because a launcher may hang or wrongly report

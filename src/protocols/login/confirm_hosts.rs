@@ -11,7 +11,7 @@ use std::sync::Arc;
 use url::{Position, Url};
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 
 use crate::login::confirmed_hosts::{ConfirmedHosts, LoginOrigins};
 use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
@@ -69,7 +69,7 @@ pub(crate) async fn confirm_hosts(
             Suggestion::LogIn(host.to_string()),
             " in a terminal and type the name of the other host when asked"
         );
-        ExitCode::Authentication.error(error).hint(hint).hint(manual_token_hint(host))
+        ErrorKind::Authentication.error(error).hint(hint).hint(manual_token_hint(host))
     };
     if !dialog.is_interactive() {
         return Err(not_confirmed());

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 use url::Url;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::Secret;
 
 /// Prints messages and asks questions. Questions block, so each runs on its own thread.
@@ -47,7 +47,7 @@ pub(crate) async fn spawn_prompt<T: Send + 'static>(
 /// The error for a prompt that failed or that the user interrupted.
 pub(crate) fn input_error(error: &io::Error) -> Diagnostic {
     if error.kind() == io::ErrorKind::Interrupted {
-        return ExitCode::Interrupted.error("interrupted");
+        return ErrorKind::Interrupted.error("interrupted");
     }
-    ExitCode::Local.error("cannot read the input").caused_by(error)
+    ErrorKind::Local.error("cannot read the input").caused_by(error)
 }

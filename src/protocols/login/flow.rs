@@ -7,7 +7,7 @@ use std::time::Duration;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::secret::Secret;
 use provender_settings::{CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir};
 
@@ -87,7 +87,7 @@ pub async fn log_in(
     match request.token_source {
         TokenSource::StandardInput => login.run_stdin_login().await,
         TokenSource::Host { .. } if !context.is_online => {
-            Err(ExitCode::Usage.error("cannot log in with `--offline`"))
+            Err(ErrorKind::Usage.error("cannot log in with `--offline`"))
         }
         TokenSource::Host { browser, timeout } => login.run_host_login(browser, timeout).await,
     }

@@ -3,7 +3,7 @@
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
 
 use crate::credentials::token_variable_name;
 use crate::registry::{Grant, LoginService, LoginServiceError, ServiceId, Services};
@@ -68,7 +68,7 @@ pub(crate) fn select_login_method(
                     "host `{host}` only supports login services that `provender` does not know: `{others}`"
                 )
             };
-            Err(ExitCode::NotFound.error(error).hint(manual_token_hint(&host)))
+            Err(ErrorKind::NotFound.error(error).hint(manual_token_hint(&host)))
         }
     }
 }
@@ -89,7 +89,7 @@ pub(crate) fn discovery_error(host: &Hostname, cause: impl Into<Diagnostic>) -> 
 }
 
 fn invalid_service(host: &Hostname, cause: &LoginServiceError) -> Diagnostic {
-    let error = ExitCode::Remote.error(format!("cannot log in to `{host}`")).caused_by(cause);
+    let error = ErrorKind::Remote.error(format!("cannot log in to `{host}`")).caused_by(cause);
     error
         .hint("if this is your host, fix `login.v1` in its discovery document")
         .hint(manual_token_hint(host))

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::secret::Secret;
 
 use crate::credentials::{Credentials, CredentialsSource};
@@ -84,7 +84,7 @@ pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, D
         return Ok(credential.token);
     }
     if let Some(source) = credentials.source_without_usable_token(host) {
-        let error = ExitCode::Authentication.error(format!("{source} has no usable token"));
+        let error = ErrorKind::Authentication.error(format!("{source} has no usable token"));
         let hint = "fix the token there; it must be text without control characters";
         return Err(error.hint(hint));
     }
@@ -93,7 +93,7 @@ pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, D
     }
 
     credentials.warn_if_token_ignored(host);
-    let error = ExitCode::Authentication.error(format!("there is no token for `{host}`"));
+    let error = ErrorKind::Authentication.error(format!("there is no token for `{host}`"));
     Err(error
         .hint(hint!("log in with ", Suggestion::LogIn(host.to_string())))
         .hint(manual_token_hint(host)))

@@ -8,7 +8,7 @@ use serde_json::Value;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, with_causes};
 use provender_foundation::secret::{Secret, sanitize_server_text};
 
 use crate::credentials::usable_token;
@@ -85,7 +85,7 @@ fn trim_token(host: &Hostname, raw: &Secret) -> Result<Secret, Diagnostic> {
 }
 
 fn invalid_token_error(host: &Hostname) -> Diagnostic {
-    let error = ExitCode::Authentication.error(format!("the input for `{host}` is not a token"));
+    let error = ErrorKind::Authentication.error(format!("the input for `{host}` is not a token"));
     error.hint("enter only the token, on one line")
 }
 
@@ -118,7 +118,7 @@ pub(crate) async fn validate_token(
         Ok(response) if response.status == 401 => {
             let error = format!("`{host}` does not accept the token (401)");
             let hint = "create a new token on the host's settings page and try again";
-            return Err(ExitCode::Authentication.error(error).hint(hint));
+            return Err(ErrorKind::Authentication.error(error).hint(hint));
         }
         Ok(response) => format!("it responded with status {}", response.status),
         Err(error) => with_causes(&error),

@@ -11,7 +11,7 @@ use tokio::sync::Mutex;
 use url::Url;
 
 use provender_foundation::address::OciRepository;
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json;
 use provender_foundation::secret::{RedactedUrl, Secret};
@@ -437,7 +437,7 @@ impl OciClient {
         logins: &[OciLogin],
     ) -> OciError {
         let registry = repository.registry();
-        let error = |problem| ExitCode::Authentication.error(format!("`{registry}` {problem}"));
+        let error = |problem| ErrorKind::Authentication.error(format!("`{registry}` {problem}"));
         let log_in = self.credentials.login_hint(registry, repository.name());
 
         OciError::Unauthorized(if self.http.denies_credentials(&repository_url(repository, "")) {
@@ -468,7 +468,7 @@ impl OciClient {
             let url = RedactedUrl::new(&repository_url(repository, ""));
             let message = format!("the token server of `{url}` does not have an https address");
             let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
-            return Err(ExitCode::Authentication.error(message).hint(hint).into());
+            return Err(ErrorKind::Authentication.error(message).hint(hint).into());
         };
 
         let http = self.http.on_behalf_of(repository_url(repository, ""));
@@ -563,7 +563,7 @@ fn parse_json<'a, T: Deserialize<'a>>(response: &'a Response) -> Result<T, OciEr
     json::from_slice(&response.body).map_err(|cause| {
         let url = RedactedUrl::new(&response.final_url);
         let message = format!("the registry's response from `{url}` is not valid");
-        ExitCode::Remote.error(message).caused_by(&cause).into()
+        ErrorKind::Remote.error(message).caused_by(&cause).into()
     })
 }
 

@@ -5,7 +5,7 @@ use url::Url;
 
 use provender_foundation::address::{OciNameError, OciRepository};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, Hint, hint,
+    Classification, Classify, Diagnostic, ErrorKind, Hint, hint,
 };
 use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
@@ -79,12 +79,12 @@ impl OciError {
             "the registry's copy is damaged or was replaced: delete its tag, let the registry collect its garbage, and run `provender mirror` again"
         );
         let message = format!("`{url}` sent content that differs from what was requested");
-        ExitCode::Verification.error(message).hint(hint).into()
+        ErrorKind::Verification.error(message).hint(hint).into()
     }
 
     /// The error for a repository whose listing exceeds a limit.
     pub(crate) fn too_large(repository: &OciRepository) -> Self {
-        ExitCode::Remote
+        ErrorKind::Remote
             .error(format!("the manifests of `{repository}` need too much memory"))
             .into()
     }
@@ -123,17 +123,17 @@ impl Classify for OciError {
             Self::Http(error) => error.classify(),
             Self::Unauthorized(error) | Self::Other(error) => error.classify(),
             Self::Rejected { status: 401 | 403, details, .. } => {
-                ExitCode::Authentication.hints(refusal_hints(details))
+                ErrorKind::Authentication.hints(refusal_hints(details))
             }
             Self::Rejected { code, .. } if code == "NAME_UNKNOWN" => {
-                ExitCode::NotFound.hint("create the repository first, if the registry does not do that itself")
+                ErrorKind::NotFound.hint("create the repository first, if the registry does not do that itself")
             }
-            Self::Rejected { action: "to delete a manifest", .. } => ExitCode::Remote
+            Self::Rejected { action: "to delete a manifest", .. } => ErrorKind::Remote
                 .hint("allow deletions in the settings of the registry; Docker's needs `REGISTRY_STORAGE_DELETE_ENABLED=true`"),
-            Self::Rejected { status: 413, .. } => ExitCode::Remote
+            Self::Rejected { status: 413, .. } => ErrorKind::Remote
                 .hint("raise the size limit for requests in the registry, or in the proxy in front of it"),
-            Self::Rejected { status: 404, .. } => ExitCode::NotFound.into(),
-            Self::Rejected { .. } => ExitCode::Remote.into(),
+            Self::Rejected { status: 404, .. } => ErrorKind::NotFound.into(),
+            Self::Rejected { .. } => ErrorKind::Remote.into(),
         }
     }
 }

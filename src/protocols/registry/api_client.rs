@@ -10,7 +10,7 @@ use url::Url;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorScope, ExitCode, Hint, ReasonKind, ResultExt, hint,
+    Diagnostic, ErrorKind, ErrorScope, Hint, ReasonKind, ResultExt, hint,
 };
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
@@ -87,7 +87,7 @@ impl ApiClient {
         let (base, specified_by) = self.service_url(api_request.host).await.map_err(|error| {
             let kind = self.kind.noun();
             let host = api_request.host;
-            let is_unreachable = error.exit_code() == ExitCode::Remote;
+            let is_unreachable = error.kind() == ErrorKind::Remote;
             error
                 .with_hints(if is_unreachable { self.alternative.clone() } else { None })
                 .with_scope(ErrorScope::Host)
@@ -196,7 +196,7 @@ impl ApiResponse {
     fn unauthorized(&self) -> Diagnostic {
         let host = &self.host;
         let response = format!("{} from `{}`", self.response.status, self.url());
-        let error = |problem| ExitCode::Authentication.error(format!("host `{host}` {problem}"));
+        let error = |problem| ErrorKind::Authentication.error(format!("host `{host}` {problem}"));
 
         if !self.allows_token {
             let problem = format!(
@@ -263,7 +263,7 @@ fn unexpected_status(
         response.content_type.as_deref().is_some_and(|value| value.starts_with("text/plain"));
     if matches!(status, 410 | 501) && is_text {
         let reason = sanitize_server_text(String::from_utf8_lossy(&response.body).trim());
-        return ExitCode::Remote
+        return ErrorKind::Remote
             .error(format!(
                 "the registry does not offer {description} ({status} from `{url}`): {reason}"
             ))
@@ -271,6 +271,6 @@ fn unexpected_status(
             .with_permanence(true);
     }
 
-    let error = ExitCode::Remote.error(message).with_permanence(is_permanent_status(status));
+    let error = ErrorKind::Remote.error(message).with_permanence(is_permanent_status(status));
     error.with_hints(response.details.hints(resource))
 }

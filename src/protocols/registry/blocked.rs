@@ -1,7 +1,7 @@
 //! Registries that respond to every request with 404, which then says nothing about a package.
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorScope, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope};
 
 use crate::http::Response;
 
@@ -17,7 +17,7 @@ pub(super) fn reject_firewall_response(
         return Ok(());
     }
 
-    Err(ExitCode::Remote
+    Err(ErrorKind::Remote
         .error(format!("`{host}` blocks your network or region (status 404)"))
         .hint("set `HTTPS_PROXY` to a proxy that can reach it, or use a mirror")
         .with_scope(ErrorScope::Host))
@@ -25,7 +25,7 @@ pub(super) fn reject_firewall_response(
 
 /// The error for a known registry that lacks even its discovery document.
 pub(super) fn blocked_error(host: &Hostname) -> Diagnostic {
-    ExitCode::Remote
+    ErrorKind::Remote
         .error(format!("`{host}` seems to be blocked or down: it responds only with status 404"))
         .hint("try again later, or check whether a proxy or a firewall blocks it")
         .with_scope(ErrorScope::Host)

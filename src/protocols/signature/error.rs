@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::SystemTime;
 
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 
 use crate::signature::certificate::InvalidKeyReason;
 use crate::signature::parse_keys::KeyParseError;
@@ -79,7 +79,7 @@ pub enum SignatureError {
 
 impl Classify for SignatureError {
     fn classify(&self) -> Classification {
-        ExitCode::Verification.hint(match self {
+        ErrorKind::Verification.hint(match self {
             Self::UnknownIssuer { invalid_keys, .. } if !invalid_keys.is_empty() => {
                 "ask the publisher to repair the key in the registry, then try again"
             }

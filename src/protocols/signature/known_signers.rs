@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 
 const HEADER: &str =
     "# Signing keys of providers: address, fingerprints, date when they were first seen.\n";
@@ -43,7 +43,7 @@ pub(crate) struct KnownSignersError {
 
 impl Classify for KnownSignersError {
     fn classify(&self) -> Classification {
-        ExitCode::Local.into()
+        ErrorKind::Local.into()
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, Durability, FileLock};
 
@@ -68,7 +68,7 @@ impl KnownSignersFile {
             let message = format!("cannot use the list of signing keys `{path}`");
             let hint =
                 format!("fix the line; without `{path}`, keys that it rules out would be trusted");
-            ExitCode::Local.error(message).caused_by(&error).hint(hint)
+            ErrorKind::Local.error(message).caused_by(&error).hint(hint)
         })
     }
 

@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 use std::str;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 
 const MAX_LINE_LEN: usize = 64 * 1024;
@@ -210,7 +210,7 @@ pub enum ShasumsError {
 
 impl Classify for ShasumsError {
     fn classify(&self) -> Classification {
-        ExitCode::Verification.hint(match self {
+        ErrorKind::Verification.hint(match self {
             Self::FilenameMismatch { .. } => {
                 "this may be an old release that was published as a new version; if the publisher confirms the name, `--trust-filenames` accepts it, unless the release also has the expected file"
             }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_mirror::CatalogId;
 
 use crate::capacity::eviction::{SpaceRequest, free_space, review};
@@ -60,7 +60,7 @@ async fn finish_catalogs(state: &ServerState, stop: &watch::Receiver<bool>) {
     let ids = mem::take(&mut *state.capacity.unfinished.lock());
     for id in ids {
         let result = Box::pin(finish_catalog(state, &id)).await;
-        if result.as_ref().is_err_and(|error| error.exit_code() != ExitCode::Verification) {
+        if result.as_ref().is_err_and(|error| error.kind() != ErrorKind::Verification) {
             state.capacity.unfinished.lock().insert(id);
         }
         log_failure(result);

@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::{CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
 
 use crate::capacity::InsufficientSpace;
@@ -117,7 +117,7 @@ impl Quota for Pull {
                 return Ok(());
             };
 
-            let error = ExitCode::Local
+            let error = ErrorKind::Local
                 .error(insufficient_space.to_string())
                 .hint(InsufficientSpace::REMEDY);
             *self.insufficient_space.lock() = Some(insufficient_space);

@@ -21,7 +21,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::Mirror;
 
 use crate::capacity::maintain;
@@ -63,7 +63,7 @@ impl Server {
         let tls = options.tls.clone();
 
         let cannot_listen = |cause: std::io::Error| {
-            let error = ExitCode::Local.error(format!("cannot listen on `{listen}`"));
+            let error = ErrorKind::Local.error(format!("cannot listen on `{listen}`"));
             error.caused_by(&cause).hint("choose another address with `--listen`")
         };
         let listener = TcpListener::bind(listen).await.map_err(cannot_listen)?;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rustls::ServerConfig;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_protocols::http::{crypto_provider, read_certificates, read_private_key};
 
 use crate::reload::Reloadable;
@@ -37,7 +37,7 @@ impl TlsFiles {
         config.map_err(|cause| {
             let certificate = self.certificate.user_display();
             let key = self.key.user_display();
-            ExitCode::Usage
+            ErrorKind::Usage
                 .error(format!("cannot use the certificate `{certificate}` with the key `{key}`"))
                 .caused_by(&cause)
                 .hint("put the server's certificate first in its file, and give its own key")

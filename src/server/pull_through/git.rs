@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use tokio::sync::watch;
 
 use provender_foundation::address::{Hostname, encode_pairs};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_mirror::catalog::{KEPT_TAG_PREFIX, Repository};
 use provender_mirror::git::{refresh_repository, stored_repository};
@@ -237,7 +237,7 @@ async fn list_refs(
     let request = Box::pin(async {
         match tokio::time::timeout(REFS_TIMEOUT, git.list_refs(source)).await {
             Ok(result) => none_if_missing_or_private(result.map_err(Into::into)),
-            Err(_) => Err(ExitCode::Remote.error(format!("`{}` does not respond", monitor.host))),
+            Err(_) => Err(ErrorKind::Remote.error(format!("`{}` does not respond", monitor.host))),
         }
     });
     let result = monitor.watch_package(RequestKind::List, monitor.watch_host(request)).await;
@@ -274,9 +274,7 @@ fn moved_tags(stored: &Repository, origin: &Refs) -> BTreeSet<String> {
 fn none_if_missing_or_private<T>(result: Result<T, Diagnostic>) -> Result<Option<T>, Diagnostic> {
     match result {
         Ok(value) => Ok(Some(value)),
-        Err(error)
-            if matches!(error.exit_code(), ExitCode::NotFound | ExitCode::Authentication) =>
-        {
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::Authentication) => {
             tracing::debug!("{}", with_causes(&error));
             Ok(None)
         }

@@ -44,7 +44,7 @@ pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 
 use provender_foundation::address::{Hostname, ModuleAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, hint, with_causes};
 use provender_mirror::{Catalog, CatalogId};
 use provender_packages::module::ModuleResolver;
 
@@ -144,18 +144,18 @@ impl PullThrough {
 /// Logs and counts a failure for the package `subject`. The client does not get its message, which
 /// may name private URLs.
 fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> RequestError {
-    let kind = error.exit_code();
-    if kind == ExitCode::NotFound {
+    let kind = error.kind();
+    if kind == ErrorKind::NotFound {
         tracing::debug!("{}", with_causes(error));
         return upstream_not_found();
     }
 
     // The hints for a refused package name options that `serve` lacks. Its notice has the remedy.
-    let hints = if kind == ExitCode::Verification { Vec::new() } else { error.hints() };
+    let hints = if kind == ErrorKind::Verification { Vec::new() } else { error.hints() };
     let problem = hint!("{subject}: ").text(with_causes(error));
     hints.into_iter().fold(problem, Hint::and).warn();
 
-    if kind == ExitCode::Local {
+    if kind == ErrorKind::Local {
         return RequestError::new(
             StatusCode::INTERNAL_SERVER_ERROR,
             "the server cannot store this",
@@ -163,7 +163,7 @@ fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Reque
     }
 
     metrics.upstream_error();
-    let reason = if kind == ExitCode::Verification {
+    let reason = if kind == ErrorKind::Verification {
         "the upstream's response failed verification; see the server's log"
     } else {
         "the request to the upstream failed; see the server's log"

@@ -7,7 +7,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_mirror::catalog::UpstreamChanges;
 use provender_mirror::{Catalog, CatalogId, EntryId};
 
@@ -61,10 +61,10 @@ impl UpstreamMonitor {
     ) -> Result<T, Diagnostic> {
         let result = on_delay(request, || self.record_down(HostFailure::Timeout)).await;
 
-        let kind = result.as_ref().err().map(Diagnostic::exit_code);
-        if kind == Some(ExitCode::Remote) {
+        let kind = result.as_ref().err().map(Diagnostic::kind);
+        if kind == Some(ErrorKind::Remote) {
             self.record_down(HostFailure::Error);
-        } else if kind != Some(ExitCode::Local) {
+        } else if kind != Some(ErrorKind::Local) {
             self.health().record_up(&self.host);
         }
 
@@ -113,14 +113,14 @@ impl UpstreamMonitor {
     /// Logs why a version cannot be pulled, and tells the operator what to do.
     pub(super) fn pull_failed(&self, entry: &EntryId, error: &Diagnostic) -> RequestError {
         let mut error = error.clone();
-        if self.state.access.current().is_open(&self.host) && error.exit_code() != ExitCode::Local {
+        if self.state.access.current().is_open(&self.host) && error.kind() != ErrorKind::Local {
             error = error.hint(OPEN_PACKAGE_HINT);
         }
 
         let error = &error;
         let response = upstream_error(&self.state.metrics, &subject(&self.catalog, entry), error);
 
-        if error.exit_code() == ExitCode::Verification {
+        if error.kind() == ErrorKind::Verification {
             let version = entry.version().unwrap_or_default();
             let is_known =
                 self.catalog.get(entry).is_some() || self.catalog.evicted(entry).is_some();
@@ -248,7 +248,7 @@ async fn check_upstream(state: &Arc<ServerState>, catalog: &Arc<Catalog>) -> boo
 
 /// Whether the upstream gave no usable response. "Not found" and a wrong package are responses.
 fn is_unavailable(error: &Diagnostic) -> bool {
-    matches!(error.exit_code(), ExitCode::Remote | ExitCode::Authentication)
+    matches!(error.kind(), ErrorKind::Remote | ErrorKind::Authentication)
 }
 
 /// Awaits `request`, and calls `notify` meanwhile if that takes too long.

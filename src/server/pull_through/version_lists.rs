@@ -10,7 +10,7 @@ use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::catalog::ModuleRelease;
 use provender_mirror::modules::release_identity;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
@@ -142,8 +142,7 @@ async fn list_or_empty<V: VersionList>(
     request: Request<V>,
 ) -> Result<V, Diagnostic> {
     match request.await {
-        Err(error) if error.exit_code() == ExitCode::NotFound && has_packages(&monitor.catalog) => {
-        }
+        Err(error) if error.kind() == ErrorKind::NotFound && has_packages(&monitor.catalog) => {}
         result => return result,
     }
 
@@ -170,7 +169,7 @@ async fn check_downloads<V: VersionList>(
 
     if let Some(entry) = sample
         && let Err(error) = Box::pin(request_files(monitor, entry)).await
-        && error.exit_code() == ExitCode::Remote
+        && error.kind() == ErrorKind::Remote
     {
         return Err(error);
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde::Serialize;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::{MirrorContext, existing_mirror};
 use provender_packages::context::MirrorAccess;
 
@@ -59,7 +59,7 @@ pub async fn mirror_settings(
 
     let mut settings = ClientSettings::read(&mirror).await?;
     for host in request.include {
-        settings.include(host).map_err(|error| ExitCode::Usage.error(error.to_string()))?;
+        settings.include(host).map_err(|error| ErrorKind::Usage.error(error.to_string()))?;
     }
 
     let content = match request.kind {

@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use url::Url;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _, with_causes};
 use provender_foundation::secret::{RedactedUrl, Secret, sanitize_server_text};
 use provender_protocols::http::{
     Client, DocumentRequest, PostRequest, Response, is_https_or_loopback,
@@ -116,7 +116,7 @@ impl Issuer {
 
         // TLS has authenticated the issuer, which replaces the signature (OIDC Core 3.1.3.7).
         let id_token: Claims = insecure_decode_claims(tokens.id_token.unwrap_or_default())
-            .map_err(|_| ExitCode::Remote.error("the issuer sent no readable ID token"))?;
+            .map_err(|_| ErrorKind::Remote.error("the issuer sent no readable ID token"))?;
         let now = jsonwebtoken::get_current_timestamp();
         id_token
             .validate(&metadata.issuer, &self.options.client_id, &grant.verifier.challenge(), now)
@@ -183,7 +183,7 @@ impl Issuer {
             Ok(claims) if claims.text("sub") == account.id_token.text("sub") => {
                 account.userinfo = Some(claims);
             }
-            Ok(_) => return Err(ExitCode::Remote.error("`userinfo` describes another user")),
+            Ok(_) => return Err(ErrorKind::Remote.error("`userinfo` describes another user")),
             Err(error) if is_allowed => tracing::debug!("{}", with_causes(&error)),
             Err(error) => return Err(error),
         }
@@ -224,7 +224,7 @@ impl Issuer {
 
         if !metadata.issuer.parse::<BaseUrl>().is_ok_and(|url| url == self.options.issuer) {
             let actual = sanitize_server_text(&metadata.issuer);
-            return Err(ExitCode::Remote.error(format!("`{expected}` calls itself `{actual}`")));
+            return Err(ErrorKind::Remote.error(format!("`{expected}` calls itself `{actual}`")));
         }
 
         Ok(self.metadata.get_or_init(|| metadata))
@@ -243,11 +243,11 @@ impl Issuer {
 
         let url = RedactedUrl::new(&response.final_url);
         if !is_https_or_loopback(&response.final_url) {
-            return Err(ExitCode::Remote.error(format!("`{url}` does not use https")));
+            return Err(ErrorKind::Remote.error(format!("`{url}` does not use https")));
         }
 
         serde_json::from_slice(&response.body).map_err(|cause| {
-            ExitCode::Remote.error(format!("invalid response from `{url}`")).caused_by(&cause)
+            ErrorKind::Remote.error(format!("invalid response from `{url}`")).caused_by(&cause)
         })
     }
 }
@@ -274,5 +274,5 @@ fn require_success(response: &Response) -> Result<(), Diagnostic> {
     }
 
     let url = RedactedUrl::new(&response.final_url);
-    Err(ExitCode::Remote.error(format!("`{url}` responded with status {}", response.status)))
+    Err(ErrorKind::Remote.error(format!("`{url}` responded with status {}", response.status)))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ring::rand::SystemRandom;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::read_capped;
 use provender_foundation::secret::Secret;
 use provender_packages::context::RunContext;
@@ -92,7 +92,7 @@ fn load_tokens(path: &Path, has_sign_in: bool) -> Result<Reloadable<Vec<TokenLin
     let paths = vec![path.to_owned()];
     let tokens = Reloadable::load_with_fallback("tokens", paths, read, Some(fallback))?;
     if tokens.current().is_empty() && !has_sign_in {
-        return Err(token_file_error(path).caused_by(&ExitCode::Usage.error("it has no token")));
+        return Err(token_file_error(path).caused_by(&ErrorKind::Usage.error("it has no token")));
     }
 
     Ok(tokens)
@@ -103,19 +103,19 @@ fn read_token_file(path: &Path) -> Result<TokenFile, Diagnostic> {
 }
 
 fn token_file_error(path: &Path) -> Diagnostic {
-    ExitCode::Usage
+    ErrorKind::Usage
         .error(format!("cannot use the token file `{}`", path.user_display()))
         .hint("write one token per line, such as the output of `openssl rand -hex 32`")
 }
 
 fn issuer(context: &RunContext<'_>, options: SignInOptions) -> Result<Arc<Issuer>, Diagnostic> {
     if !is_https_or_loopback(options.issuer.as_url()) {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error("the client secret would go to the issuer without TLS")
             .hint("give `--oidc-issuer` an https URL; name a private CA with `--ca-file`"));
     }
     if !context.is_online() {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error("an offline server cannot reach its issuer")
             .hint("remove `--offline`; a named mirror pulls nothing without `--pull-through`"));
     }
@@ -134,7 +134,7 @@ fn load_signing_secret(
         if has_sign_in && secret.len() < MIN_SIGNING_SECRET_LEN {
             let error =
                 format!("sign-in needs a signing secret of {MIN_SIGNING_SECRET_LEN} or more bytes");
-            return Err(ExitCode::Usage.error(error).hint(format!(
+            return Err(ErrorKind::Usage.error(error).hint(format!(
                 "put the output of `openssl rand -hex 32` into the file of `--signing-secret-file`, \
                  or into `{PROVENDER_SERVE_SIGNING_SECRET}`"
             )));
@@ -156,7 +156,7 @@ fn load_client_secret(source: SecretSource) -> Result<Reloadable<Secret>, Diagno
     Reloadable::load("client secret", Vec::from_iter(source.file.clone()), move || {
         let secret = source.read()?;
         if secret.is_empty() {
-            return Err(ExitCode::Usage.error("sign-in needs the client secret").hint(format!(
+            return Err(ErrorKind::Usage.error("sign-in needs the client secret").hint(format!(
                 "add `--oidc-client-secret-file FILE`, or set `{PROVENDER_SERVE_OIDC_CLIENT_SECRET}`"
             )));
         }
@@ -176,7 +176,7 @@ impl SecretSource {
         let secret = read_capped(path, MAX_FILE_LEN)?.trim_ascii().to_vec();
         if secret.is_empty() {
             let error = format!("the secret in `{}` is empty", path.user_display());
-            return Err(ExitCode::Usage.error(error).hint("write the secret into the file"));
+            return Err(ErrorKind::Usage.error(error).hint("write the secret into the file"));
         }
 
         Ok(secret)

@@ -2,7 +2,7 @@
 
 use url::Url;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::RunContext;
 use provender_protocols::http::{is_https_or_loopback, is_loopback, is_private_ip, resolve_host};
 
@@ -24,7 +24,7 @@ pub(super) async fn check_exposure(
     if request.access.requires_token() {
         let has_secure_listener = request.tls.is_some() || listens_locally;
         if !public_url.map_or(has_secure_listener, is_https_or_loopback) {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("clients would send their tokens over the network without TLS")
                 .hint("add `--tls-cert` and `--tls-key`, or name a proxy that has TLS with `--public-url https://HOST`"));
         }
@@ -39,7 +39,7 @@ pub(super) async fn check_exposure(
     };
 
     if !listens_locally || !public_url.is_none_or(is_loopback) {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("other machines could use {private_access} without a token"))
             .hint("add `--token-file FILE`, or accept only this machine"));
     }

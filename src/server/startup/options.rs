@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::trust::TrustPolicy;
 use provender_mirror::{Mirror, MirrorContext, existing_mirror, open_mirror};
 use provender_packages::context::{MirrorAccess, MirrorLocation, RunContext};
@@ -93,7 +93,7 @@ async fn open_served_mirror(
 
 fn default_mirror(context: &RunContext<'_>) -> Result<MirrorLocation, Diagnostic> {
     let dir = user_data_dir(context.environment).ok_or_else(|| {
-        let error = ExitCode::Usage.error("no mirror is named, and there is no home directory");
+        let error = ErrorKind::Usage.error("no mirror is named, and there is no home directory");
         error.hint("run `provender serve MIRROR --pull-through`")
     })?;
 

@@ -14,7 +14,7 @@ use axum::response::{IntoResponse as _, Response};
 use futures_util::FutureExt as _;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, with_causes};
 use provender_mirror::Catalog;
 use provender_mirror::publish::wire::{UploadError, UploadLimits, UploadResult};
 use provender_mirror::publish::{CheckedRelease, PublishAction, ReleaseId, StoreError};
@@ -82,7 +82,7 @@ pub(super) async fn respond(
 
     let release = match receive(id, &publisher, body, &state.publishing).await?.check().await {
         Ok(release) => release,
-        Err(error) if error.exit_code() == ExitCode::Verification => {
+        Err(error) if error.kind() == ErrorKind::Verification => {
             return Ok(reject(StatusCode::UNPROCESSABLE_ENTITY, id, &error));
         }
         Err(error) => return Err(cannot_store(error)),
@@ -90,7 +90,7 @@ pub(super) async fn respond(
 
     // Store in a separate task, which continues if the client disconnects.
     let task = tokio::spawn(store(Arc::clone(state), id.clone(), release, publisher).boxed());
-    task.await.map_err(|error| cannot_store(Diagnostic::from_error(ExitCode::Local, &error)))?
+    task.await.map_err(|error| cannot_store(Diagnostic::from_error(ErrorKind::Local, &error)))?
 }
 
 fn authorize<'t>(

@@ -8,7 +8,7 @@ use jiff::tz::Offset;
 
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, short_repository};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, ReasonDetail, ReasonKind, Suggestion, hint,
+    Classification, Classify, Diagnostic, ErrorKind, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::secret::redact_url;
 use provender_foundation::version::{ModuleVersion, Version};
@@ -117,7 +117,7 @@ impl BlockReason {
         let name = short_repository(&redact_url(package).to_string());
         let name = name.escape_debug();
 
-        ExitCode::NotFound.error(format!("`{name}` is {self}")).hint(format!(
+        ErrorKind::NotFound.error(format!("`{name}` is {self}")).hint(format!(
             "to use it anyway, add `allow \"{name}/**\" {{}}` to the end of that file"
         ))
     }
@@ -201,6 +201,6 @@ impl Classify for BlockedRelease {
         let is_shared = matches!(self.reason, BlockReason::Denied { .. }) && needed.is_none();
         let reason = is_shared.then(|| ReasonKind::Denied.with([fact]));
 
-        ExitCode::NotFound.hints(needed.into_iter().chain(hints)).with_reason(reason)
+        ErrorKind::NotFound.hints(needed.into_iter().chain(hints)).with_reason(reason)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::{LinkedFile, ReadRoot};
 
 use crate::checkout::find_repository_root;
@@ -40,14 +40,14 @@ impl LoadedProjectFile {
     ) -> Result<Self, Diagnostic> {
         let unreadable = |cause| {
             let message = format!("cannot read the project file `{}`", path.user_display());
-            ExitCode::Local.error(message).caused_by(&cause)
+            ErrorKind::Local.error(message).caused_by(&cause)
         };
         let file = ReadRoot::for_checkout(repository_root).read_following_links(path, MAX_BYTES);
         let LinkedFile { bytes, outside } = file.map_err(unreadable)?;
 
         match (Self::parse(path.to_owned(), &bytes), outside) {
             // The problems would quote the file (promise 5).
-            (Err(_), Some(cause)) => Err(ExitCode::Usage
+            (Err(_), Some(cause)) => Err(ErrorKind::Usage
                 .error(format!("the project file `{}` is invalid", path.user_display()))
                 .caused_by(&cause)
                 .hint("to see its problems, pass the target of the link with `--config FILE`")),
@@ -62,7 +62,7 @@ impl LoadedProjectFile {
             Err(error) => {
                 let message = format!("cannot use the project file `{}`", path.user_display());
                 let error = Diagnostic::from(error.without_snippets_if(path.is_symlink()));
-                Err(error.context(message).with_exit_code(ExitCode::Usage))
+                Err(error.context(message).with_kind(ErrorKind::Usage))
             }
         }
     }

@@ -2,7 +2,7 @@
 //! may match, and an `allow` block only if it must.
 
 use provender_foundation::address::ModuleAddr;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::ModuleConstraints;
 
 use crate::project_file::release_pattern::ReleasePattern;
@@ -35,7 +35,7 @@ impl ReleaseRules {
             {
                 let label = label.escape_debug();
                 let message = format!("it may be denied by the rule for `{label}` ({file})");
-                return Err(ExitCode::NotFound.error(message));
+                return Err(ErrorKind::NotFound.error(message));
             }
         }
 

@@ -155,7 +155,7 @@ pub(super) async fn install_root(
 impl Installed {
     /// Whether the installation succeeded.
     pub(super) fn is_ok(&self) -> bool {
-        self.result.as_ref().is_ok_and(|summary| summary.exit_code().is_none())
+        self.result.as_ref().is_ok_and(|summary| summary.error_kind().is_none())
     }
 
     /// Checks success or failure. A mismatch includes the installation's error, if any.

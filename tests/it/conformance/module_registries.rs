@@ -305,12 +305,11 @@ fn compare(got: &ExchangeResult, expected: &Value, with_requests: bool) -> Resul
         }
     } else {
         check_eq(&module.action, &Action::Failed)?;
-        let code =
-            module.error.as_ref().map(provender_foundation::diagnostic::Diagnostic::exit_code);
+        let code = module.error.as_ref().map(provender_foundation::diagnostic::Diagnostic::kind);
         let is_missing = expected["error"].as_str().is_some_and(|kind| NOT_FOUND.contains(&kind));
         if expected["error"] != "subdir_missing" {
             check_eq(
-                &(code == Some(provender_foundation::diagnostic::ExitCode::NotFound)),
+                &(code == Some(provender_foundation::diagnostic::ErrorKind::NotFound)),
                 &is_missing,
             )
             .map_err(|mismatch| format!("{mismatch}: {:?}", module.error))?;

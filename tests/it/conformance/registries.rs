@@ -11,7 +11,7 @@ use std::path::Path;
 use provender_configuration::lockfile::Locks;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{
     OriginPolicy, OriginSource, PackageSizes, ProviderDownloader, SignaturePolicy,
@@ -231,13 +231,13 @@ fn succeeded(expect: &Value, server: &TestServer, installed: &Installed) -> Resu
 
 fn failed(name: &str, installed: &Installed) -> Result<(), String> {
     let (code, message) = match &installed.summary {
-        Err(error) => (Some(error.exit_code()), chain(error)),
+        Err(error) => (Some(error.kind()), chain(error)),
         Ok(summary) => {
             let message = summary.errors().next().map(|error| chain(error));
-            (summary.exit_code(), message.unwrap_or_default())
+            (summary.error_kind(), message.unwrap_or_default())
         }
     };
-    let got = code.map(ExitCode::number);
+    let got = code.map(ErrorKind::number);
     check_eq(&got, &Some(exit_code(name)))
         .map_err(|difference| format!("{difference}: {message}"))?;
 

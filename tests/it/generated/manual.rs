@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use provender_cli::{Section, sections};
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 
 fn section(title: &str) -> Section {
     sections(None).into_iter().find(|section| section.title == title).unwrap()
@@ -19,7 +19,7 @@ fn text_of(section: &Section) -> String {
 #[test]
 fn every_exit_code_is_in_the_manual() {
     let section = section("EXIT STATUS");
-    for code in ExitCode::ALL {
+    for code in ErrorKind::ALL {
         let entry = (code.number().to_string(), code.meaning().to_owned());
         assert!(section.entries.contains(&entry), "{code:?}");
     }

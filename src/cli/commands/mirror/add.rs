@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::version::{LatestVersions, Prereleases};
 use provender_mirror::{
     AddRequest, LockFileRule, MirrorTargets, UpdateReport, destination_from_paths,
@@ -136,7 +136,7 @@ impl AddArgs {
         }
 
         let option = if self.all_versions { "--all-versions" } else { "--latest" };
-        Err(ExitCode::Usage
+        Err(ErrorKind::Usage
             .error(format!("`{option}` cannot be used with `--lock`, which names exact versions"))
             .hint("remove the option, or name the root module with `--root DIR` instead"))
     }
@@ -151,7 +151,7 @@ impl AddArgs {
         match roots.iter().chain(lock_files).find(|path| !session.resolve_path(path).exists()) {
             Some(path) => {
                 let error =
-                    ExitCode::Local.error(format!("`{}` does not exist", path.user_display()));
+                    ErrorKind::Local.error(format!("`{}` does not exist", path.user_display()));
                 Err(error.hint(if is_path(path) {
                     "`--root` and `--lock` take several paths; name the mirror with `--to`"
                 } else {

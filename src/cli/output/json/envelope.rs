@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::output::error_report::ErrorReport;
 
@@ -43,16 +43,16 @@ impl ErrorRow {
         let ErrorReport { message, mut causes, problems, hints, .. } = ErrorReport::new(error);
         causes.extend(problems.into_iter().map(|problem| problem.message));
 
-        let code = error.exit_code();
-        Self { kind: code.kind(), exit_code: code.number(), message, causes, hints }
+        let code = error.kind();
+        Self { kind: code.name(), exit_code: code.number(), message, causes, hints }
     }
 }
 
 /// The most severe errors come first, since they explain the exit code.
 fn error_rows(errors: &[Diagnostic]) -> Vec<ErrorRow> {
-    let exit_code = ExitCode::most_severe(errors.iter().map(Diagnostic::exit_code));
+    let exit_code = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));
     let (most_severe, others): (Vec<_>, Vec<_>) =
-        errors.iter().partition(|error| Some(error.exit_code()) == exit_code);
+        errors.iter().partition(|error| Some(error.kind()) == exit_code);
 
     most_severe.into_iter().chain(others).map(ErrorRow::new).collect()
 }

@@ -119,7 +119,7 @@ fn is_explained_by_errors(roots: &RunSummary, write_mode: WriteMode) -> bool {
     };
 
     match write_mode {
-        WriteMode::DryRun => roots.summaries().any(|root| root.exit_code().is_some()),
+        WriteMode::DryRun => roots.summaries().any(|root| root.error_kind().is_some()),
         WriteMode::Write => has_outdated_locks(roots) && !roots.summaries().any(has_changed),
     }
 }

@@ -133,7 +133,8 @@ impl SummaryFormat {
 
         let errors = summaries.iter().flat_map(|summary| summary.errors());
         let failed = ErrorReport::deduplicate(errors).len();
-        let failed_roots = summaries.iter().filter(|summary| summary.exit_code().is_some()).count();
+        let failed_roots =
+            summaries.iter().filter(|summary| summary.error_kind().is_some()).count();
         if failed_roots > 1 {
             parts.push(format!("{failed_roots} root modules failed"));
         } else if failed > 0 {

@@ -1,7 +1,7 @@
 //! The error type of module sources, with hints.
 
 use crate::address::hostname::{Hostname, HostnameError};
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 
 /// Why a text is not a module source. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -46,22 +46,21 @@ pub enum ModuleSourceError {
 impl Classify for ModuleSourceError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Unrecognised(text) => ExitCode::Usage.hint(unrecognised_hint(text)),
-            Self::UnusualShorthand(_) => ExitCode::Usage
+            Self::Unrecognised(text) => ErrorKind::Usage.hint(unrecognised_hint(text)),
+            Self::UnusualShorthand(_) => ErrorKind::Usage
                 .hint("write the full URL, such as `git::https://github.com/OWNER/REPOSITORY.git`"),
             Self::SubdirInFragment(_) => {
-                ExitCode::Usage.hint("remove the fragment, or write its slashes as `%2F`")
+                ErrorKind::Usage.hint("remove the fragment, or write its slashes as `%2F`")
             }
             Self::InvalidHost { source, .. } | Self::PunycodeHost { source, .. } => {
                 source.classify()
             }
-            Self::InvalidTargetSystem { .. } => {
-                ExitCode::Usage.hint("use only lower-case letters and digits for the target system")
-            }
-            Self::InvalidNamespace { .. } | Self::InvalidName { .. } => ExitCode::Usage.hint(
+            Self::InvalidTargetSystem { .. } => ErrorKind::Usage
+                .hint("use only lower-case letters and digits for the target system"),
+            Self::InvalidNamespace { .. } | Self::InvalidName { .. } => ErrorKind::Usage.hint(
                 "use only letters, digits, `-` and `_`, and begin and end with a letter or digit",
             ),
-            Self::LocalPath(_) | Self::HasQuery(_) => ExitCode::Usage
+            Self::LocalPath(_) | Self::HasQuery(_) => ErrorKind::Usage
                 .hint("remove the `version` argument; it is only for sources in a module registry"),
             Self::Empty
             | Self::SubdirOutside(_)
@@ -69,7 +68,7 @@ impl Classify for ModuleSourceError {
             | Self::WrongPartCount(_)
             | Self::HostWithoutDot { .. }
             | Self::ReservedHost { .. }
-            | Self::TooFewAfterHost(_) => ExitCode::Usage.into(),
+            | Self::TooFewAfterHost(_) => ErrorKind::Usage.into(),
         }
     }
 }

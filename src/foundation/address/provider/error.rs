@@ -1,7 +1,7 @@
 //! The error type of provider addresses, with hints.
 
 use crate::address::hostname::HostnameError;
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 
 /// Why a text is not the address of an installable provider. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -34,18 +34,18 @@ pub enum ProviderAddrError {
 impl Classify for ProviderAddrError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Malformed(text) => ExitCode::Usage.hints(malformed_hint(text)),
+            Self::Malformed(text) => ErrorKind::Usage.hints(malformed_hint(text)),
             Self::InvalidHost { source, .. } => source.classify(),
-            Self::InvalidNamespace { namespace, .. } => ExitCode::Usage.hint(part_hint(namespace)),
-            Self::InvalidType { ty, .. } => ExitCode::Usage.hint(part_hint(ty)),
+            Self::InvalidNamespace { namespace, .. } => ErrorKind::Usage.hint(part_hint(namespace)),
+            Self::InvalidType { ty, .. } => ErrorKind::Usage.hint(part_hint(ty)),
             Self::ReservedTypePrefix { text, ty, .. } => {
-                ExitCode::Usage.hints(prefix_hint(text, ty))
+                ErrorKind::Usage.hints(prefix_hint(text, ty))
             }
-            Self::Legacy(address) => ExitCode::Usage.hints(legacy_hint(address)),
+            Self::Legacy(address) => ErrorKind::Usage.hints(legacy_hint(address)),
             Self::NotCanonical { canonical, .. } => {
-                ExitCode::Usage.hint(format!("write it as `{canonical}`"))
+                ErrorKind::Usage.hint(format!("write it as `{canonical}`"))
             }
-            Self::BuiltIn(_) => ExitCode::Usage.into(),
+            Self::BuiltIn(_) => ErrorKind::Usage.into(),
         }
     }
 }

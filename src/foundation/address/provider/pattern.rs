@@ -7,7 +7,7 @@ use crate::address::hostname::{Hostname, HostnameError};
 use crate::address::provider::addr::ProviderAddr;
 use crate::address::provider::part::{normalize_namespace, normalize_type};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 
 pub(crate) const WILDCARD: &str = "*";
 
@@ -147,7 +147,7 @@ pub enum ProviderPatternError {
 
 impl Classify for ProviderPatternError {
     fn classify(&self) -> Classification {
-        ExitCode::Usage.into()
+        ErrorKind::Usage.into()
     }
 }
 

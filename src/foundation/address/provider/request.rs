@@ -4,7 +4,7 @@ use crate::address::module::{ModuleRequest, invalid_constraint};
 use crate::address::package_pattern::PackagePattern;
 use crate::address::provider::addr::{ProviderAddr, ProviderSource};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use crate::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use crate::version::VersionConstraints;
 
 /// A provider and the requested versions.
@@ -28,7 +28,7 @@ impl ProviderRequest {
             None => (text, None),
         };
         let refused = |problem: &str, hint: &str| {
-            Err(ExitCode::Usage.error(format!("`{text}` {problem}")).hint(hint))
+            Err(ErrorKind::Usage.error(format!("`{text}` {problem}")).hint(hint))
         };
 
         if ModuleRequest::looks_like_module(address) {

@@ -9,7 +9,7 @@ use sha1::Sha1;
 use sha2::{Digest, Sha512};
 
 use crate::address::{query_pairs, split_query};
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ErrorKind};
 use crate::fs::{ReadBuffer, open_file};
 use crate::hash::Sha256Hasher;
 
@@ -74,7 +74,7 @@ impl ModuleChecksum {
         let Some((algorithm, _, length)) =
             ALGORITHMS.into_iter().find(|(_, known, _)| known.eq_ignore_ascii_case(name))
         else {
-            return Err(ExitCode::Local.error(format!(
+            return Err(ErrorKind::Local.error(format!(
                 "`{name}` is not a checksum type; expected `md5`, `sha1`, `sha256` or `sha512`"
             )));
         };
@@ -161,7 +161,7 @@ impl fmt::Display for ModuleChecksum {
 }
 
 fn bad_digits(hex: &str) -> Diagnostic {
-    ExitCode::Local.error(format!("`{hex}` is not a checksum: wrong number of hexadecimal digits"))
+    ErrorKind::Local.error(format!("`{hex}` is not a checksum: wrong number of hexadecimal digits"))
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use crate::archive::error::ArchiveError;
 use crate::archive::module::format::ModuleFormat;
-use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
+use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs;
 
 /// Why a module archive cannot be unpacked. Entry names are escaped and shortened.
@@ -44,19 +44,19 @@ impl Classify for ModuleArchiveError {
     fn classify(&self) -> Classification {
         match self {
             Self::Read { source, .. } | Self::Write { source, .. } => {
-                ExitCode::Local.hints(fs::io_error_hint(source))
+                ErrorKind::Local.hints(fs::io_error_hint(source))
             }
             Self::Zip { source } => source.classify(),
-            Self::Corrupt { format, .. } => ExitCode::Verification.hint(format!(
+            Self::Corrupt { format, .. } => ErrorKind::Verification.hint(format!(
                 "if the archive has a format other than `{format}`, add `?archive=FORMAT` to the module source"
             )),
-            Self::AmbiguousHeader => ExitCode::Verification.hint("if this is your module, pack it again with `tar` or `git archive`"),
+            Self::AmbiguousHeader => ErrorKind::Verification.hint("if this is your module, pack it again with `tar` or `git archive`"),
             Self::Empty
             | Self::InvalidName { .. }
             | Self::UnsupportedEntryType { .. }
             | Self::UnsupportedExtendedHeader
             | Self::TooLarge { .. }
-            | Self::TooManyEntries { .. } => ExitCode::Verification.into(),
+            | Self::TooManyEntries { .. } => ErrorKind::Verification.into(),
         }
     }
 }

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use crate::address::{contains_git_dir, normalize_file_name};
 use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::pack::FileFilter;
-use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
+use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs::{DiskError, WalkLimits, walk};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
@@ -40,11 +40,11 @@ pub enum ModuleFilesError {
 impl Classify for ModuleFilesError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Read { .. } => ExitCode::Local.into(),
+            Self::Read { .. } => ErrorKind::Local.into(),
             Self::TooLarge { .. } => {
-                ExitCode::Verification.hint("use a source that contains little besides the module")
+                ErrorKind::Verification.hint("use a source that contains little besides the module")
             }
-            Self::EmbeddedRepository { .. } => ExitCode::Verification.hint(
+            Self::EmbeddedRepository { .. } => ErrorKind::Verification.hint(
                 "if this is your module, remove the directory or rename the file `HEAD` in it",
             ),
         }

@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use crate::fs::{ReadBuffer, is_owner_executable, open_file, real_path};
 use crate::hash::{ModuleHash, PackageIdentity, Sha256Digest};
 
@@ -120,7 +120,7 @@ pub fn check_hash_coverage(dir: &Path) -> Result<(), Diagnostic> {
             }
             PackedFile::Content(_) => continue,
         };
-        return Err(ExitCode::Verification.error(format!("`{}` {problem}", name.escape_ascii())));
+        return Err(ErrorKind::Verification.error(format!("`{}` {problem}", name.escape_ascii())));
     }
 
     Ok(())

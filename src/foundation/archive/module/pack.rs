@@ -18,7 +18,7 @@ use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use crate::address::contains_git_dir;
 use crate::archive::module::limits::ModuleLimits;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ErrorKind};
 use crate::fs::{ConfinedPath, DiskError, SafePath, open_file};
 
 /// Starts the file that replaces a link. It is part of locked hashes, and keeps a link from having
@@ -36,7 +36,7 @@ pub fn pack_module(
 ) -> Result<Vec<String>, Diagnostic> {
     let files = PackedFiles::select(dir, limits, None)?;
     if files.0.is_empty() {
-        return Err(ExitCode::Verification.error("the module has no files"));
+        return Err(ErrorKind::Verification.error("the module has no files"));
     }
 
     files.write(out)?;
@@ -77,7 +77,7 @@ impl PackedFiles {
         let mut collector = FileCollector::new(package, limits, None)?;
         let dir = canonicalize(dir)?;
         if !dir.starts_with(&collector.root) {
-            return Err(ExitCode::Verification.error("the directory is outside the package"));
+            return Err(ErrorKind::Verification.error("the directory is outside the package"));
         }
 
         for ancestor in dir.ancestors().take_while(|path| *path != collector.root.as_path()) {
@@ -175,7 +175,7 @@ fn add_file<W: Write + Seek>(
 
 fn write_error(error: impl Into<io::Error>) -> Diagnostic {
     let cause = error.into();
-    let error = ExitCode::Local.error("cannot write the archive of the module");
+    let error = ErrorKind::Local.error("cannot write the archive of the module");
     error.caused_by(&cause).with_hints(crate::fs::io_error_hint(&cause))
 }
 
@@ -261,7 +261,7 @@ impl<'f> FileCollector<'f> {
         self.entries += 1;
         if self.entries > self.limits.entries {
             let message = format!("the module has more than {} files", self.limits.entries);
-            return Err(ExitCode::Verification.error(message));
+            return Err(ErrorKind::Verification.error(message));
         }
 
         if link_metadata.is_symlink() && !self.may_follow(path) {
@@ -284,7 +284,7 @@ impl<'f> FileCollector<'f> {
         self.bytes = self.bytes.saturating_add(metadata.len());
         if self.bytes > self.limits.bytes {
             let message = format!("the module has more than {} bytes", self.limits.bytes);
-            return Err(ExitCode::Verification.error(message));
+            return Err(ErrorKind::Verification.error(message));
         }
 
         self.files.insert(name.to_owned(), PackedFile::Content(path.to_owned()));
@@ -353,7 +353,7 @@ fn validate_name(name: &str, path: &Path) -> Result<String, Diagnostic> {
         let name = name.escape_debug();
         let message =
             format!("the module has a file `{name}`, whose name is not allowed in an archive");
-        return Err(ExitCode::Verification.error(message));
+        return Err(ErrorKind::Verification.error(message));
     }
 
     Ok(name.to_owned())

@@ -24,7 +24,7 @@ use futures_util::future::BoxFuture;
 use tokio::sync::Mutex;
 
 use provender_foundation::address::OciRepository;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_protocols::oci::{OciClient, OciMirrorLocation};
 
@@ -134,7 +134,7 @@ impl MirrorRead for OciBackend {
             let repository = self.packages(&file.catalog)?;
             let tag = package_tag(&file.catalog, &file.path);
             let Some((layer, _)) = repository.layer(&tag).await? else {
-                return Err(ExitCode::NotFound
+                return Err(ErrorKind::NotFound
                     .error(format!("`{}:{tag}` does not exist", repository.name))
                     .hint("to restore it, run `provender mirror verify --mirror MIRROR --fix`"));
             };

@@ -7,7 +7,7 @@ use futures_util::{StreamExt as _, stream};
 use serde::Serialize;
 
 use provender_foundation::address::{PackagePattern, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::{WriteMode, pluralize};
 
 use crate::publish::id::{ReleaseAddress, check_own_host};
@@ -112,7 +112,7 @@ fn parse_patterns(
         text.split('/').map(|part| part.matches('*').count()).collect()
     };
     if wildcards(new) != wildcards(&former) {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error("the new and the former address need `*` in the same parts")
             .hint("write, for example, `'tf.example.com/**' --from old.example.com`"));
     }

@@ -20,7 +20,7 @@ use serde::Serialize;
 use tokio::sync::{Mutex, Semaphore};
 
 use provender_foundation::address::{Hostname, PackagePattern};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs::TempDir;
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::{
@@ -259,7 +259,7 @@ fn former_address(
     const HINT: &str = "pass the host of the former registry, or the whole address there";
 
     let from = ReleaseAddress::parse(&request.former_text(), request.from).map_err(|error| {
-        let error = ExitCode::Usage.error("invalid value for `--from`").caused_by(&error);
+        let error = ErrorKind::Usage.error("invalid value for `--from`").caused_by(&error);
         error.hint(HINT)
     })?;
 
@@ -267,18 +267,18 @@ fn former_address(
         (ReleaseAddress::Module(_), ReleaseAddress::Module(_)) => {}
         (ReleaseAddress::Provider(old), ReleaseAddress::Provider(new)) if old.ty() == new.ty() => {}
         (ReleaseAddress::Provider(_), ReleaseAddress::Provider(_)) => {
-            return Err(ExitCode::Usage
+            return Err(ErrorKind::Usage
                 .error("a provider cannot change its type, since the signed file names have it")
                 .hint("keep the last part of the address"));
         }
         (ReleaseAddress::Module(_) | ReleaseAddress::Provider(_), _) => {
             let problem = "one address is that of a module, and the other that of a provider";
-            return Err(ExitCode::Usage.error(problem).hint(HINT));
+            return Err(ErrorKind::Usage.error(problem).hint(HINT));
         }
     }
 
     if from == *to && request.mirror.is_none() && request.mode == WriteMode::Write {
-        return Err(ExitCode::Usage
+        return Err(ErrorKind::Usage
             .error(format!("`{}` cannot be both the former and the new registry", to.host()))
             .hint("write to the storage of the new server with `--mirror LOCATION`"));
     }
@@ -327,7 +327,7 @@ impl<'a> Migration<'a> {
 
         let missing =
             self.only.as_ref().map_or("versions".to_owned(), |only| format!("version {only}"));
-        Err(ExitCode::NotFound
+        Err(ErrorKind::NotFound
             .error(format!("the registry has no {missing} of `{}`", self.from))
             .hint("check the address, and your token for that host"))
     }
@@ -347,7 +347,7 @@ impl<'a> Migration<'a> {
 
             match format!("{}@{name}", self.to).parse() {
                 Ok(id) => publish(id, version).await.transpose(),
-                Err(error) => Some(Err(Diagnostic::with_exit_code(error, ExitCode::Verification))),
+                Err(error) => Some(Err(Diagnostic::with_kind(error, ErrorKind::Verification))),
             }
         };
         let results: Vec<_> = stream::iter(versions).map(attempt).buffered(jobs).collect().await;
@@ -417,7 +417,7 @@ impl<'a> Migration<'a> {
 
         // The hints of the checks are for somebody who can still change the files.
         let release = release.check().await.map_err(|error| {
-            if error.exit_code() == ExitCode::Verification {
+            if error.kind() == ErrorKind::Verification {
                 unfit(&with_causes(&error))
             } else {
                 error
@@ -432,7 +432,7 @@ impl<'a> Migration<'a> {
         // The user has confirmed all keys before the first download.
         let published =
             self.run.target.publish(self.run.context, &release, NewKeyPolicy::Accept).await;
-        if published.as_ref().is_err_and(|error| error.exit_code() != ExitCode::Verification) {
+        if published.as_ref().is_err_and(|error| error.kind() != ErrorKind::Verification) {
             self.is_stopped.set(true);
         }
         published.map(Some)

@@ -8,7 +8,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
 use provender_foundation::fs::{ConfinedPath, TempDir, TempFile};
 use provender_packages::provider::{
     PackageMeta, SkipReason, SourceError, UnpackMode, WorkerSlot, versions_error,
@@ -288,11 +288,11 @@ pub(super) async fn confirm_keys(
     match confirmation {
         KeyConfirmation::Given => Ok(()),
         KeyConfirmation::Ask(ask) if ask(new).await => Ok(()),
-        KeyConfirmation::Ask(_) => Err(ExitCode::Local.error("cancelled; nothing was published")),
+        KeyConfirmation::Ask(_) => Err(ErrorKind::Local.error("cancelled; nothing was published")),
         KeyConfirmation::Unavailable => {
             let descriptions: Vec<_> = new.iter().map(ToString::to_string).collect();
             let count = pluralize(new.len(), "key");
-            Err(ExitCode::Usage
+            Err(ErrorKind::Usage
                 .error(format!("the releases are signed by {count} that you have to confirm: {}", descriptions.join("; ")))
                 .hint("compare the fingerprints with those of your publishers, then add `--accept-new-keys`; the keys can then sign later versions, too"))
         }

@@ -15,7 +15,7 @@ use url::Url;
 use provender_foundation::archive::{
     ModuleArchiveError, ModuleLimits, ModuleWriter, digest_module,
 };
-use provender_foundation::diagnostic::{Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
@@ -107,7 +107,7 @@ impl BucketModuleDownloader {
         if objects.is_empty() {
             let error = format!("`{}/` has no objects", self.reader.location());
             let hint = "for an archive without a known extension, add `?archive=zip` or another format to the module source";
-            return Err(ExitCode::NotFound.error(error).hint(hint).into());
+            return Err(ErrorKind::NotFound.error(error).hint(hint).into());
         }
 
         let mut writer = ModuleWriter::new(dest, limits)?;
@@ -125,7 +125,7 @@ impl BucketModuleDownloader {
 
         let dir = dest.unchecked().to_path_buf();
         let digest = run_blocking(move || digest_module(&dir)).await;
-        Ok(digest.map_err(|error| error.exit_code().error(error.to_string()))?)
+        Ok(digest.map_err(|error| error.kind().error(error.to_string()))?)
     }
 
     async fn download_object(
@@ -141,7 +141,7 @@ impl BucketModuleDownloader {
     }
 
     fn map_error(&self, error: DiskError) -> ModuleDownloadError {
-        let is_denied = error.exit_code() == ExitCode::Authentication;
+        let is_denied = error.kind() == ErrorKind::Authentication;
         match &self.unauthenticated_server {
             Some(server) if is_denied => ModuleDownloadError::credentials_not_allowed(server),
             Some(_) | None => error.into(),
@@ -232,7 +232,7 @@ fn missing_profile_error(profile: &str) -> Diagnostic {
     let error = format!("the AWS profile `{profile}` does not exist, or has no credentials");
     // The name comes from a configuration, so it must not be in a command.
     let hint = "run `aws configure --profile NAME`, or remove `aws_profile` from the module source";
-    ExitCode::Authentication.error(error).hint(hint)
+    ErrorKind::Authentication.error(error).hint(hint)
 }
 
 /// Whether the environment or a file has credentials for the cloud or server of an address.

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{Getter, PackageDir, RemoteModule, Tool};
 use provender_foundation::archive::{ModuleLimits, unpack_module};
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, TempDir, TempFile, move_entries};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::task::run_blocking;
@@ -272,9 +272,9 @@ fn unsupported_getter(getter: &Getter) -> ModuleDownloadError {
     if *getter == Getter::Hg {
         let hint =
             "convert the repository to git, or install this module with `terraform` or `tofu`";
-        return ExitCode::Local.error("`hg` sources are not supported yet").hint(hint).into();
+        return ErrorKind::Local.error("`hg` sources are not supported yet").hint(hint).into();
     }
 
-    let error = ExitCode::Local.error(format!("unknown getter `{getter}`"));
+    let error = ErrorKind::Local.error(format!("unknown getter `{getter}`"));
     error.hint("`terraform` and `tofu` support `git::`, `hg::`, `s3::`, `gcs::`, and http, https and file URLs; `tofu` also supports `oci://`").into()
 }

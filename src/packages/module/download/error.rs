@@ -7,7 +7,7 @@ use url::Url;
 use provender_foundation::address::OutsidePackageError;
 use provender_foundation::archive::ModuleArchiveError;
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, UserDisplay,
+    Classification, Classify, Diagnostic, ErrorKind, UserDisplay,
 };
 use provender_foundation::fs::DiskError;
 use provender_protocols::git::{GitError, source_errors};
@@ -43,7 +43,7 @@ impl Classify for ModuleDownloadError {
 
 impl From<OutsidePackageError> for ModuleDownloadError {
     fn from(error: OutsidePackageError) -> Self {
-        Self::Subdir(Diagnostic::from_error(ExitCode::Verification, &error))
+        Self::Subdir(Diagnostic::from_error(ErrorKind::Verification, &error))
     }
 }
 
@@ -86,12 +86,12 @@ impl ModuleDownloadError {
     /// The error for a compressed file that is not an archive.
     pub(crate) fn single_file() -> Self {
         let message = "the source is a single compressed file, but a module is a directory";
-        ExitCode::Local.error(message).into()
+        ErrorKind::Local.error(message).into()
     }
 
     /// The error for a source on the disk that is missing, or neither a directory nor an archive.
     pub(crate) fn no_local(path: &Path) -> Self {
-        ExitCode::NotFound
+        ErrorKind::NotFound
             .error(format!("there is nothing to install at `{}`", path.user_display()))
             .into()
     }

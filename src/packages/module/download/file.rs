@@ -1,7 +1,7 @@
 //! Module packages on the local disk: a directory, which `terraform` and `tofu` link to, or an
 //! archive (facts/modules 4.4).
 
-use std::io::ErrorKind;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ModuleSource, Tool, query_pairs, split_query};
@@ -9,7 +9,7 @@ use provender_foundation::archive::{
     ChecksumSource, ModuleArchiveError, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat,
     unpack_module,
 };
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::hash::Sha256Digest;
@@ -55,7 +55,7 @@ pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, Mod
             ChecksumSource::Digest(checksum) => Some(checksum),
             ChecksumSource::File(_) => {
                 let error = "the checksum of a local archive must be given directly, not as a file";
-                return Err(ExitCode::Local.error(error).into());
+                return Err(ErrorKind::Local.error(error).into());
             }
         },
     };
@@ -96,7 +96,7 @@ pub(super) fn unpack(
 ) -> Result<Sha256Digest, ModuleDownloadError> {
     let mut unpacked = unpack_module(&archive.path, archive.format, dest, limits);
     if let Err(ModuleArchiveError::Corrupt { source, .. }) = &mut unpacked {
-        *source = ErrorKind::InvalidData.into();
+        *source = io::ErrorKind::InvalidData.into();
     }
     unpacked?;
 

@@ -15,7 +15,7 @@ use provender_foundation::address::{RemoteModule, Tool, encode_pairs, query_pair
 use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat, unpack_module,
 };
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, TempFile};
 use provender_foundation::hash::Sha256Digest;
@@ -82,7 +82,7 @@ impl HttpModuleDownloader {
         let module = RemoteModule::parse_url(&location, tool);
         let module = module.map_err(|_| {
             let to = redact_and_truncate(&location);
-            ExitCode::Remote
+            ErrorKind::Remote
                 .error(format!("the server redirects to `{to}`, which is not a complete URL"))
         })?;
 
@@ -121,7 +121,7 @@ impl HttpModuleDownloader {
             let url = RedactedUrl::new(&response.final_url);
             let error = format!("`{url}` does not look like an archive, and its response names no module: it has neither an `X-Terraform-Get` header nor a `terraform-get` meta element");
             let hint = "for an archive, add `?archive=zip` or another format to the module source; for a git repository, start the source with `git::`";
-            ExitCode::Remote.error(error).hint(hint).into()
+            ErrorKind::Remote.error(error).hint(hint).into()
         })
     }
 
@@ -278,7 +278,7 @@ impl HttpModuleDownloader {
         let name = url.path().rsplit('/').next().unwrap_or_default();
         let no_checksum = || {
             let file = redact_and_truncate(checksum_file);
-            ExitCode::Remote.error(format!("`{file}` has no checksum for `{name}`"))
+            ErrorKind::Remote.error(format!("`{file}` has no checksum for `{name}`"))
         };
 
         let checksum_url =
@@ -288,7 +288,9 @@ impl HttpModuleDownloader {
                 "the checksum file `{}` is not on a web server",
                 redact_and_truncate(checksum_file)
             );
-            ExitCode::Local.error(error).hint("use an https URL, or write `checksum=sha256:DIGEST`")
+            ErrorKind::Local
+                .error(error)
+                .hint("use an https URL, or write `checksum=sha256:DIGEST`")
         };
         let checksum_url = self.http.url_with_credentials(&checksum_url.ok_or_else(not_http)?);
 
@@ -389,7 +391,7 @@ fn verify_and_unpack(
 
 /// Compares a file with the `expected` checksum. Reads nothing if there is none. Blocks.
 ///
-/// Fails if the file cannot be read, and with `ExitCode::Verification` if its checksum differs.
+/// Fails if the file cannot be read, and with `ErrorKind::Verification` if its checksum differs.
 pub fn verify_checksum(
     path: &Path,
     expected: Option<&ModuleChecksum>,
@@ -404,7 +406,7 @@ pub fn verify_checksum(
     }
 
     let error = format!("the archive has the checksum `{got}`, expected `{expected}`");
-    Err(ExitCode::Verification.error(error).into())
+    Err(ErrorKind::Verification.error(error).into())
 }
 
 /// The format of the archive at `url`, according to its extension or query.
@@ -422,7 +424,7 @@ fn detect_format(path: &Path) -> Result<ModuleFormat, ModuleDownloadError> {
         [0x1f, 0x8b, ..] => Ok(ModuleFormat::TarGz),
         [0xfd, b'7', b'z', b'X', b'Z', 0] => Ok(ModuleFormat::TarXz),
         [b'B', b'Z', b'h', ..] => Ok(ModuleFormat::TarBz2),
-        _ => Err(ExitCode::Remote.error("the content is not an archive of a known format").into()),
+        _ => Err(ErrorKind::Remote.error("the content is not an archive of a known format").into()),
     }
 }
 

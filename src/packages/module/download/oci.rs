@@ -3,7 +3,7 @@
 
 use provender_foundation::address::{OciRepository, query_pairs, split_query};
 use provender_foundation::archive::{ModuleFormat, ModuleLimits, unpack_module};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
@@ -35,7 +35,7 @@ pub(super) async fn fetch(
     };
     let pulled = pulled.ok_or_else(|| {
         let error = format!("`{repository}` does not exist, or does not have this tag or digest");
-        ExitCode::NotFound.error(error)
+        ErrorKind::NotFound.error(error)
     })?;
 
     let (digest, size) = find_package_layer(&repository, &pulled)?;
@@ -59,7 +59,7 @@ fn find_package_layer(
     package.ok_or_else(|| {
         let error =
             format!("this tag or digest of `{repository}` is not an OpenTofu module package");
-        ExitCode::Remote.error(error)
+        ErrorKind::Remote.error(error)
     })
 }
 
@@ -92,7 +92,7 @@ fn is_tag(text: &str) -> bool {
 
 fn bad_source() -> Diagnostic {
     let error = "the source is not `oci://REGISTRY/REPOSITORY`, with at most `?tag=TAG` or `?digest=DIGEST`";
-    ExitCode::Local.error(error)
+    ErrorKind::Local.error(error)
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use provender_foundation::address::{OutsidePackageError, PackageDir};
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::task::run_blocking;
 
@@ -69,7 +69,7 @@ impl Subdir {
 
 fn no_subdir(subdir: &PackageDir) -> ModuleDownloadError {
     let message = format!("the package has no directory `{subdir}`");
-    ModuleDownloadError::Subdir(ExitCode::NotFound.error(message))
+    ModuleDownloadError::Subdir(ErrorKind::NotFound.error(message))
 }
 
 /// Finds the only directory of the package in `root` that matches `pattern`. Blocks.
@@ -79,7 +79,7 @@ fn no_subdir(subdir: &PackageDir) -> ModuleDownloadError {
 pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, ModuleDownloadError> {
     let ambiguous = |count| {
         let message = format!("the package has {count} directories that match `{pattern}`");
-        ModuleDownloadError::Subdir(ExitCode::NotFound.error(message))
+        ModuleDownloadError::Subdir(ErrorKind::NotFound.error(message))
     };
 
     let mut matches = vec![String::new()];
@@ -207,7 +207,7 @@ mod tests {
         for subdir in ["up", "u*"] {
             let result = find_subdir(&root, &subdir.parse().unwrap());
             let error = provender_foundation::diagnostic::Diagnostic::from(result.unwrap_err());
-            assert_eq!(error.exit_code(), ExitCode::Verification);
+            assert_eq!(error.kind(), ErrorKind::Verification);
         }
 
         let literal = |subdir: &str| Subdir::Literal(subdir.parse().unwrap()).find(&root);

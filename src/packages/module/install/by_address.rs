@@ -8,7 +8,7 @@ use tracing::Instrument;
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageDir, RegistryModule};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
@@ -170,7 +170,7 @@ fn extract_module(
 
 fn directory_in_use(request: &InstallModuleRequest) -> Diagnostic {
     let message = format!("`{}` exists and is not an empty directory", request.dir.user_display());
-    ExitCode::Local
+    ErrorKind::Local
         .error(message)
         .hint("choose another directory with `--dir DIR`, or empty this one")
 }

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{UnresolvedCall, is_configuration_file};
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles};
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs;
 use provender_foundation::fs::ResolvedPath;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
@@ -179,7 +179,7 @@ impl ChangeFinder<'_> {
             (Some(saved), _) => saved,
             (None, Some(call)) => read_file_list(self.fetch(call, locked).await?, locked).await?,
             (None, None) => {
-                return Err(ExitCode::Local
+                return Err(ErrorKind::Local
                     .error("the module that calls it cannot be read")
                     .into());
             }

@@ -7,7 +7,7 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, Location, ReasonDetail, ReasonKind,
+    Diagnostic, ErrorKind, Hint, Location, ReasonDetail, ReasonKind,
 };
 use provender_foundation::fs;
 use provender_foundation::hash::CommitId;
@@ -283,7 +283,7 @@ fn is_at_or_below(key: &str, ancestor: &str) -> bool {
 
 fn outdated_error(key: &CallKey, difference: &str) -> Diagnostic {
     let predicate = format!("is not installed as locked: {difference}");
-    let error = ExitCode::Verification.error(format!("module `{key}` {predicate}"));
+    let error = ErrorKind::Verification.error(format!("module `{key}` {predicate}"));
 
     let fact = ReasonDetail::new("module", predicate).version(&format!("`{key}`"));
     error.with_reason(ReasonKind::NotInstalled.with([fact]))

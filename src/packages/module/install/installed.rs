@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, UnresolvedCall};
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Classify, ExitCode, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{Classify, ErrorKind, UserDisplay, with_causes};
 use provender_foundation::fs;
 use provender_foundation::fs::ResolvedPath;
 use provender_foundation::hash::{CommitId, PackageHash};
@@ -372,7 +372,7 @@ impl LockedCall<'_> {
         let key = &self.call.key;
         let changes = match self.find_changes(provenance).await {
             Ok(changes) => changes,
-            Err(error) if error.exit_code() == ExitCode::Verification => {
+            Err(error) if error.kind() == ErrorKind::Verification => {
                 let observation =
                     ObservedModule::Files(provenance, ModuleDifference::Configuration);
                 return Ok(ObservedModuleDetails::because(observation, with_causes(&error)));

@@ -18,7 +18,7 @@ use provender_configuration::{
     ModuleWalk, RootModule, UnresolvedCall, UnsupportedSyntax, has_stack_file,
 };
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell_word};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::CommitId;
@@ -655,7 +655,7 @@ fn no_configuration(root: &RootModule) -> Diagnostic {
     } else {
         format!("{search} for all root modules below, or choose one with `--chdir DIR`")
     };
-    ExitCode::Local.error(format!("`{dir}` contains no configuration files")).hint(hint)
+    ErrorKind::Local.error(format!("`{dir}` contains no configuration files")).hint(hint)
 }
 
 /// Records the root module, the local modules and the installed ones.

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::address::{
     CallKey, ModuleSource, ModuleSourceId, Tool, clean_path, split_subdir,
 };
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
@@ -231,7 +231,7 @@ pub enum ModulesManifestError {
 
 impl Classify for ModulesManifestError {
     fn classify(&self) -> Classification {
-        ExitCode::Local.hint("delete the file; it is recreated from the configuration")
+        ErrorKind::Local.hint("delete the file; it is recreated from the configuration")
     }
 }
 

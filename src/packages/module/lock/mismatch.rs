@@ -6,7 +6,7 @@ use std::fmt;
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, LockSuggestion, Problems, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, Hint, LockSuggestion, Problems, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 
@@ -64,7 +64,7 @@ impl ModuleMismatch {
         let LockedModule { source, version, .. } = &self.locked;
         let fact = module_fact(source.as_str(), version.as_ref(), self.problem());
 
-        ExitCode::Verification
+        ErrorKind::Verification
             .error(format!("{} {}", self.locked.label(), self.problem()))
             .caused_by(&Problems::from_messages(&self.details()))
             .with_reason(ReasonKind::ChangedModule.with([fact]))

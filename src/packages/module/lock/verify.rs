@@ -14,7 +14,7 @@ use tokio::sync::OnceCell;
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::PackageDir;
 use provender_foundation::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 use provender_foundation::task::run_blocking;
 
@@ -143,7 +143,7 @@ pub fn check_directory(
         return Ok(());
     }
 
-    let error = ExitCode::Verification.error(format!(
+    let error = ErrorKind::Verification.error(format!(
         "`{source}` is now in the directory `{actual}` of its package, but `{expected}` is locked"
     ));
     Err(ModuleInstallError::Call(error.hint(changed_hint(locked, None))))

@@ -15,7 +15,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, LocationStyle, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, LocationStyle, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::SingleFlightCache;
@@ -470,7 +470,7 @@ impl ModuleResolver {
             Some(mismatch) => mismatch.error(relock_command(&call.key, &mismatch.locked, lock)),
             None => attribute_to_source(self.explain(error), &call.source),
         };
-        if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
+        if self.is_behind_mirror && self.mirror.is_none() && error.kind() == ErrorKind::Remote {
             error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");
         }
 
@@ -595,7 +595,7 @@ pub(crate) fn no_matching_module_version(
         ),
     };
 
-    ModuleInstallError::Call(ExitCode::NotFound.error(message).hint(hint))
+    ModuleInstallError::Call(ErrorKind::NotFound.error(message).hint(hint))
 }
 
 /// Gives `error` a reason that does not depend on the name of the call, unless it has one.

@@ -8,7 +8,7 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{ExitCode, with_causes};
+use provender_foundation::diagnostic::{ErrorKind, with_causes};
 use provender_foundation::fs::{ConfinedPath, DiskError, TempFile, copy_hashed_to};
 use provender_foundation::task::{poll_until_ready, run_blocking};
 use provender_protocols::http::{
@@ -241,7 +241,7 @@ impl ProviderDownloader<'_> {
             {
                 let message = format!("the package is signed by key `{key_id}`, which has expired");
                 let hint = "ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`";
-                Err(PackageError::ExpiredKey(ExitCode::Verification.error(message).hint(hint)))
+                Err(PackageError::ExpiredKey(ErrorKind::Verification.error(message).hint(hint)))
             }
             Verdict::Signed { .. } => Ok(()),
             Verdict::Checksum | Verdict::Unauthenticated => match self.signatures {

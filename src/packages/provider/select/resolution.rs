@@ -7,7 +7,7 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_settings::{BlockedRelease, ReleaseRules};
@@ -328,5 +328,5 @@ fn no_platforms(
             " to list the available versions"
         ),
     };
-    ExitCode::NotFound.error(format!("no platforms are listed for `{addr}` {version}")).hint(hint)
+    ErrorKind::NotFound.error(format!("no platforms are listed for `{addr}` {version}")).hint(hint)
 }

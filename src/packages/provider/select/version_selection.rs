@@ -1,7 +1,7 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
 };
@@ -356,7 +356,7 @@ pub fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnostic {
 /// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.
 pub(crate) fn with_min_age_hint(error: impl Into<Diagnostic>) -> Diagnostic {
     let error = error.into();
-    if error.exit_code() == ExitCode::Verification {
+    if error.kind() == ErrorKind::Verification {
         return error;
     }
 
@@ -373,7 +373,7 @@ fn only_unsupported_versions(addr: &ProviderAddr, newest: &Version) -> Diagnosti
         Suggestion::ListVersions(addr.to_string()),
         " to list them"
     );
-    ExitCode::NotFound.error(message).hint(hint)
+    ErrorKind::NotFound.error(message).hint(hint)
 }
 
 /// The error for constraints that match no available version, with hints for the likely cause.
@@ -382,7 +382,7 @@ pub(crate) fn no_matching_version(
     constraints: &VersionConstraints,
     available: &AvailableVersions,
 ) -> Diagnostic {
-    let error = |message: String| ExitCode::NotFound.error(message);
+    let error = |message: String| ErrorKind::NotFound.error(message);
     if available.versions.iter().any(|entry| constraints.rejects_only_as_zero(&entry.version)) {
         let message = format!(
             "only version 0.0.0 of `{addr}` matches, which `terraform` and `tofu` never select"

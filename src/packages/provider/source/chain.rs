@@ -13,7 +13,7 @@ use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, UserDisplay, hint};
 use provender_foundation::version::Version;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
@@ -91,7 +91,8 @@ impl SourceChain {
 
         if matching.is_empty() {
             let config_location = &self.config_location;
-            let error = ExitCode::NotFound.error(format!("no installation method serves `{addr}`"));
+            let error =
+                ErrorKind::NotFound.error(format!("no installation method serves `{addr}`"));
             let hint = format!(
                 "add `{addr}` to an `include` of the `provider_installation` block in {config_location}"
             );
@@ -359,7 +360,7 @@ fn single_cause(
 /// The error for a provider or package, described by `what`, that none of the sources has.
 fn not_in_any_source(what: &str, addr: &ProviderAddr, matching: &[&ChainedSource]) -> Diagnostic {
     let source_names: Vec<&str> = matching.iter().map(|source| &*source.name).collect();
-    ExitCode::NotFound
+    ErrorKind::NotFound
         .error(format!("{what} was not found; searched: {}", source_names.join(", ")))
         .hint(hint!(
             "run ",

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ExitCode, Suggestion, UserDisplay, hint,
+    Classification, Classify, Diagnostic, ErrorKind, Suggestion, UserDisplay, hint,
 };
 use provender_foundation::fs::DiskError;
 use provender_protocols::registry::ProviderRegistryError;
@@ -62,7 +62,7 @@ impl SourceError {
                 mirror: mirror.to_string()
             }
         );
-        let error = ExitCode::NotFound
+        let error = ErrorKind::NotFound
             .error(format!("the mirror `{mirror}` does not have {id}"))
             .hint(add.and(AIR_GAP_HINT));
 
@@ -72,7 +72,7 @@ impl SourceError {
     /// The error for a package that the mirror in `dir` has only as a directory.
     pub(crate) fn only_unpacked(id: &PackageId, dir: &Path) -> Self {
         let dir = dir.user_display();
-        ExitCode::NotFound
+        ErrorKind::NotFound
             .error(format!(
                 "the directory `{dir}` has {id} only unpacked, but the archive is needed"
             ))

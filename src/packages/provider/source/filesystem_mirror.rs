@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{ExitCode, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{ErrorKind, Suggestion, UserDisplay, hint};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::task::run_blocking;
 use provender_protocols::registry::AvailableVersions;
@@ -81,7 +81,7 @@ impl FilesystemMirrorSource {
             );
             let layout = "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`";
 
-            let error = ExitCode::NotFound.error(message).hint(add.and(AIR_GAP_HINT)).hint(layout);
+            let error = ErrorKind::NotFound.error(message).hint(add.and(AIR_GAP_HINT)).hint(layout);
             return Err(SourceError::NotFound(error));
         }
 
@@ -127,7 +127,7 @@ impl FilesystemMirrorSource {
     fn resolve_within_root(&self, id: &PackageId, archive: &Path) -> Result<PathBuf, SourceError> {
         ReadRoot::new(&self.root).resolve(archive).map_err(|error| {
             let error =
-                ExitCode::Verification.error(format!("cannot read {id} from the mirror: {error}"));
+                ErrorKind::Verification.error(format!("cannot read {id} from the mirror: {error}"));
             error.hint("replace the link with a copy of the archive").into()
         })
     }

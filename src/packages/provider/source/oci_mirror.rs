@@ -10,7 +10,7 @@ use provender_foundation::address::{
     OciNameError, OciRepository, PackageId, ProviderAddr, RepositoryTemplate, tag_to_version,
     version_to_tag,
 };
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::fs::TempFile;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::SingleFlightCache;
@@ -56,7 +56,7 @@ impl OciMirrorSource {
             tags.iter().flatten().filter_map(|tag| tag_to_version(tag)).collect();
         if versions.is_empty() {
             let message = format!("the repository `oci://{repository}` does not have `{addr}`");
-            return Err(SourceError::NotFound(ExitCode::NotFound.error(message)));
+            return Err(SourceError::NotFound(ErrorKind::NotFound.error(message)));
         }
         versions.sort();
 
@@ -82,7 +82,7 @@ impl OciMirrorSource {
     ) -> Result<Descriptor, SourceError> {
         let tag = version_to_tag(&id.version.to_string()).map_err(|error| invalid_name(&error))?;
         let not_found = || {
-            ExitCode::NotFound
+            ErrorKind::NotFound
                 .error(format!("the repository `oci://{repository}` does not have {id}"))
                 .hint(hint!(
                     "list the available versions with ",
@@ -134,11 +134,11 @@ impl OciMirrorSource {
 
 /// A provider without a valid OCI name cannot be in any registry, so it counts as not found.
 fn invalid_name(error: &OciNameError) -> SourceError {
-    SourceError::NotFound(ExitCode::NotFound.error(error.to_string()))
+    SourceError::NotFound(ErrorKind::NotFound.error(error.to_string()))
 }
 
 fn not_a_package(repository: &OciRepository, id: &PackageId) -> Diagnostic {
-    ExitCode::Remote
+    ErrorKind::Remote
         .error(format!(
             "the manifest for {id} in `oci://{repository}` is not that of an OpenTofu provider"
         ))

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt, ready};
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::{GpgEnforcement, Verdict};
 
@@ -54,7 +54,7 @@ impl OfflineSource {
 
         let message = format!("{reason}, and `--offline` forbids downloading it");
         let hint = "run the command once without `--offline`; locked packages in the cache then need no network";
-        SourceError::Offline(ExitCode::NotFound.error(message).hint(hint))
+        SourceError::Offline(ErrorKind::NotFound.error(message).hint(hint))
     }
 }
 

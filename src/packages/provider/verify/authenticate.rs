@@ -19,7 +19,7 @@
 use std::sync::OnceLock;
 
 use provender_foundation::archive::ArchiveError;
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_protocols::signature::{ShasumsError, Verdict, VerifiedChecksums};
 
@@ -110,7 +110,7 @@ impl Classify for AuthenticationError {
             Self::Archive(error) => error.classify(),
             Self::NotListed(error) => error.classify(),
             Self::Size { .. } | Self::Digest { .. } | Self::NoMatchingHash { .. } => {
-                ExitCode::Verification.hint(
+                ErrorKind::Verification.hint(
                     "a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source",
                 )
             }
@@ -119,7 +119,7 @@ impl Classify for AuthenticationError {
             | Self::NoReportedHash
             | Self::ReportedHash { .. }
             | Self::ChecksumsDisagree { .. }
-            | Self::NoKnownScheme(_) => ExitCode::Verification
+            | Self::NoKnownScheme(_) => ErrorKind::Verification
                 .hint("the source contradicts itself; report this to its operator"),
         }
     }

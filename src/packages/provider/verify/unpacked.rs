@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::PackageId;
 use provender_foundation::archive::{hash_directory, is_plugin_name};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -33,7 +33,7 @@ impl UnpackedPackage {
         if find_plugin(&path, id.addr.ty())?.is_none() {
             let dir = path.user_display();
             let ty = id.addr.ty();
-            return Err(ExitCode::Verification
+            return Err(ErrorKind::Verification
                 .error(format!("`{dir}` has no executable named `terraform-provider-{ty}`"))
                 .hint(format!(
                     "put the package's files directly into `{dir}`, or remove that directory"

@@ -13,7 +13,7 @@ use std::rc::Rc;
 use jiff::Timestamp;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Problems, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Problems, Suggestion, hint};
 use provender_foundation::version::Prereleases;
 
 use crate::candidates::dependency::{
@@ -263,11 +263,11 @@ impl UpgradeChoice {
             if dependency.releases_in_goal().next().is_none() {
                 let message = format!("`{package}` has no usable version {version}");
                 let hint = "name a version that is published, and that no `deny` block matches";
-                return Some(ExitCode::NotFound.error(message).hint(hint));
+                return Some(ErrorKind::NotFound.error(message).hint(hint));
             }
 
             if let Some(held_back) = self.held_back() {
-                let error = ExitCode::NotFound.error(held_back.blocker.reason());
+                let error = ErrorKind::NotFound.error(held_back.blocker.reason());
                 let error = error.context(format!("cannot select `{package}` {version}"));
                 return Some(error.hint("name another version, or edit the constraints by hand"));
             }
@@ -299,7 +299,7 @@ impl UpgradeChoice {
 
         let package = &dependency.package;
         let message = format!("no compatible version of `{package}` satisfies all modules");
-        let error = ExitCode::NotFound.error(message).hint(hint);
+        let error = ErrorKind::NotFound.error(message).hint(hint);
         if reasons.is_empty() {
             return error;
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{CallKey, PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorScope, ExitCode, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope, with_causes};
 use provender_foundation::version::{Version, VersionConstraints};
 
 use crate::candidates::choice::{RejectedReleases, UpgradeBlocker, UpgradeChoice};
@@ -292,7 +292,7 @@ impl<'r> UpgradePlan<'r> {
         if self.choices.get(&id).and_then(UpgradeChoice::new_release).is_none() {
             self.unhashable.insert(package.addr.clone());
             self.give_up(&id, error);
-        } else if error.exit_code() == ExitCode::NotFound {
+        } else if error.kind() == ErrorKind::NotFound {
             self.reject(&id, UpgradeBlocker::missing_platform(&package.platform));
         } else {
             self.give_up(&id, error);
@@ -305,8 +305,8 @@ impl<'r> UpgradePlan<'r> {
         let is_rejected = self.reject(id, UpgradeBlocker::Other(with_causes(error)));
 
         let concerns_source = matches!(
-            error.exit_code(),
-            ExitCode::Remote | ExitCode::Authentication | ExitCode::Verification
+            error.kind(),
+            ErrorKind::Remote | ErrorKind::Authentication | ErrorKind::Verification
         );
         if is_rejected && concerns_source {
             self.give_up(id, self.in_root(error.clone()));

@@ -8,7 +8,7 @@ use provender_configuration::{
 };
 use provender_foundation::address::PackageDir;
 use provender_foundation::archive::{FileChanges, FileList};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, hint, with_causes};
 use provender_foundation::fs;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{
@@ -225,9 +225,8 @@ impl UnitSourceCheck<'_> {
         let is_mirrored =
             clients.modules.mirror.is_some() && !clients.modules.direct.has_call(&self.call.source);
         let has_asked_origin = self.context.is_online() && !is_mirrored;
-        let is_unavailable =
-            matches!(error.exit_code(), ExitCode::Remote | ExitCode::Authentication);
-        if error.exit_code() == ExitCode::Verification || (has_asked_origin && !is_unavailable) {
+        let is_unavailable = matches!(error.kind(), ErrorKind::Remote | ErrorKind::Authentication);
+        if error.kind() == ErrorKind::Verification || (has_asked_origin && !is_unavailable) {
             return Err(self.moved(difference).caused_by(&error));
         }
 
@@ -241,7 +240,7 @@ impl UnitSourceCheck<'_> {
         let moving = UnpinnedSource::find(root, self.call, &RefsCache::default()).await?;
         if let Some((newest, locked)) = moving.and_then(|moving| moving.difference(self.locked)) {
             let message = format!("the source is now at {newest}, but {locked} is locked");
-            return Err(ExitCode::Verification.error(message));
+            return Err(ErrorKind::Verification.error(message));
         }
 
         let scratch = ScratchDir::new(&self.context.temp_dir());
@@ -292,7 +291,7 @@ impl UnitSourceCheck<'_> {
     }
 
     fn mismatch(&self, difference: &str) -> Diagnostic {
-        ExitCode::Verification.error(format!(
+        ErrorKind::Verification.error(format!(
             "Terragrunt has downloaded another source than `{}` locks: {difference}",
             self.unit.lock_files.modules.current.user_display()
         ))

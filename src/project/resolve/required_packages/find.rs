@@ -2,7 +2,7 @@
 
 use provender_configuration::{ParsedPackages, RootModule, UnitSource, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Location, UserDisplay, with_causes};
 use provender_packages::module::{
     ModuleInstallError, ModuleJob, ModuleVisitor, ResolvedModuleJob, find_lock_entry, visit_modules,
 };
@@ -196,7 +196,7 @@ fn unlocked_direct_error(call: &UnresolvedCall) -> Diagnostic {
         call.key
     );
     let hint = "run `provender lock` where its source is reachable, and bring both lock files here";
-    ExitCode::Local.error(message).hint(hint)
+    ErrorKind::Local.error(message).hint(hint)
 }
 
 /// Whether `root` is a unit whose source is neither computed nor locked. Blocks.
@@ -213,13 +213,13 @@ fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob
         let message =
             format!("module `{key}` is only known from the module lock, which masks its source");
         let hint = "if it is no longer called, run `provender lock`; otherwise set the variables of its source";
-        return Err(ExitCode::Local.error(message).hint(hint));
+        return Err(ErrorKind::Local.error(message).hint(hint));
     }
 
     let Some(source) = parse_source(entry.source.as_str(), entry.version.is_some(), root.tool)
     else {
         let message = format!("the module lock has no usable source for module `{key}`");
-        return Err(ExitCode::Local.error(message).hint("run `provender lock` to write it again"));
+        return Err(ErrorKind::Local.error(message).hint("run `provender lock` to write it again"));
     };
 
     let location = Location::new(&root.lock_files.modules.current, 1);

@@ -3,7 +3,7 @@
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{Locks, ModuleLock};
 use provender_foundation::address::{ModuleSource, ProviderAddr, SourceAuthor, Tool};
-use provender_foundation::diagnostic::ExitCode;
+use provender_foundation::diagnostic::ErrorKind;
 use provender_packages::provider::VersionChoice;
 
 use crate::resolve::required_packages::rules::RequirementRules;
@@ -125,7 +125,7 @@ fn module_lock_stands_in_only_for_the_calls_that_it_has() {
     for key in ["locked", "new"] {
         let unresolved = &mut root.required.unresolved;
         unresolved.calls.insert(key.to_owned());
-        let error = ExitCode::Local.error(key);
+        let error = ErrorKind::Local.error(key);
         let call = UnknownSource { key: key.to_owned(), error, is_unsupported: false };
         unresolved.unknown_sources.push(call);
     }

@@ -7,7 +7,7 @@ use std::io::{self, Write as _};
 use std::path::Path;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock, TempDir, TempFile};
 use provender_foundation::secret::Secret;
@@ -39,7 +39,7 @@ pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
 
     CredentialsFile::parse(&bytes).map_err(|cause| {
         let path = path.user_display();
-        ExitCode::Local
+        ErrorKind::Local
             .error(format!("cannot edit the credentials file `{path}`"))
             .caused_by(&cause)
             .hint(format!("fix the errors in `{path}` or move it away; nothing in it was changed"))
@@ -59,7 +59,7 @@ pub(crate) fn check_writable(path: &Path) -> Result<(), Diagnostic> {
     let dir = TempDir::create_beside(&ConfinedPath::from_file(path))?;
     let linked = std::fs::hard_link(path, dir.path().join("link").unchecked());
     if linked.is_err_and(|error| error.kind() == io::ErrorKind::CrossesDevices) {
-        return Err(ExitCode::Local
+        return Err(ErrorKind::Local
             .error(format!("cannot replace `{}`, since it is a mount point", path.user_display()))
             .hint("mount its directory instead, or set the token in a `TF_TOKEN_` variable"));
     }

@@ -11,7 +11,7 @@
 use std::path::PathBuf;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::secret::{Secret, sanitize_server_text};
 use provender_settings::HelperSetting;
 
@@ -43,7 +43,7 @@ impl CredentialsHelper {
             let dirs = dirs.join(" or ");
             let message =
                 format!("the credentials helper `{name}` is configured but not installed");
-            return Err(ExitCode::Local.error(message).hint(format!(
+            return Err(ErrorKind::Local.error(message).hint(format!(
                 "install `terraform-credentials-{name}` in {dirs}, or remove the `credentials_helper` block"
             )));
         };
@@ -97,7 +97,7 @@ impl CredentialsHelper {
         let output = output.map_err(|cause| {
             let message =
                 format!("cannot run the credentials helper `{}`", self.program.user_display());
-            ExitCode::Local.error(message).caused_by(&cause)
+            ErrorKind::Local.error(message).caused_by(&cause)
         })?;
 
         if output.status.success() {
@@ -110,7 +110,7 @@ impl CredentialsHelper {
     }
 
     fn error(&self, problem: &str) -> Diagnostic {
-        ExitCode::Local.error(format!("the credentials helper `{}` {problem}", self.name))
+        ErrorKind::Local.error(format!("the credentials helper `{}` {problem}", self.name))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_settings::HelperInstallDir;
 
@@ -24,7 +24,7 @@ pub(crate) fn install_helper(
         let error = format!(
             "if the directory `{dir}` existed, `tofu` would no longer read its tokens and settings in `{shadowed}`"
         );
-        let error = ExitCode::Local.error(error).hint(
+        let error = ErrorKind::Local.error(error).hint(
             "set `XDG_DATA_HOME` wherever `tofu` runs, and install the helper with `--tool tofu`",
         );
         return Err(error.hint(format!("or move the `*.tfrc` and `*.tfrc.json` files from `{shadowed}` to `~/.terraform.d`, which both tools read")));
@@ -35,7 +35,7 @@ pub(crate) fn install_helper(
     if helper_path.symlink_metadata().is_ok() && !is_this_program(&helper_path, program) {
         let helper_path = helper_path.user_display();
         let error = format!("`{helper_path}` already exists and is not this program");
-        return Err(ExitCode::Local.error(error).hint(format!("move `{helper_path}` away")));
+        return Err(ErrorKind::Local.error(error).hint(format!("move `{helper_path}` away")));
     }
 
     fs::link_program(program, &helper_path)?;

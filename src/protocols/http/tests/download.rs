@@ -5,7 +5,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 
-use provender_foundation::diagnostic::{Classify, ExitCode};
+use provender_foundation::diagnostic::{Classify, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 
@@ -217,7 +217,7 @@ async fn download_that_is_always_truncated_fails() {
         matches!(&error, HttpError::Transport { attempts: 3, source, .. } if source.kind() == TransportErrorKind::Truncated),
         "{error:?}"
     );
-    assert_eq!((server.requests().len(), error.exit_code()), (3, ExitCode::Remote));
+    assert_eq!((server.requests().len(), error.kind()), (3, ErrorKind::Remote));
 }
 
 #[tokio::test]
@@ -341,7 +341,7 @@ async fn refuses_package_of_another_size_than_expected() {
             matches!(error, HttpError::SizeMismatch { expected: 10, got: actual, .. } if actual == got),
             "{error}"
         );
-        assert_eq!(error.exit_code(), ExitCode::Verification);
+        assert_eq!(error.kind(), ErrorKind::Verification);
     }
 }
 

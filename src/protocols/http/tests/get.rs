@@ -5,7 +5,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use provender_foundation::diagnostic::{Classify, ExitCode};
+use provender_foundation::diagnostic::{Classify, ErrorKind};
 
 use crate::http::client::Client;
 use crate::http::error::HttpError;
@@ -85,7 +85,7 @@ async fn content_length_above_the_size_limit_is_refused() {
             DocumentRequest { overflow, ..DocumentRequest::new(server.url("/"), MAX_SIZE) };
         let error = client().get(&request).await.unwrap_err();
         assert!(matches!(error, HttpError::TooLarge { max_size: MAX_SIZE, .. }), "{error}");
-        assert_eq!(error.exit_code(), ExitCode::Remote);
+        assert_eq!(error.kind(), ErrorKind::Remote);
     }
 }
 
@@ -202,7 +202,7 @@ async fn refused_connection_says_so_without_repeating_the_url() {
     assert_eq!(cause.to_string(), "the connection was refused");
     let detail = cause.source().unwrap().to_string();
     assert!(!detail.contains("http") && detail.contains("refused"), "{detail}");
-    assert_eq!(error.exit_code(), ExitCode::Remote);
+    assert_eq!(error.kind(), ErrorKind::Remote);
 }
 
 #[tokio::test]

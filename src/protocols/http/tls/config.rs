@@ -153,7 +153,7 @@ fn add_ca_file(verifier: &mut CertificateVerifier, path: &Path) -> Result<(), Ht
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::{Classify, ExitCode};
+    use provender_foundation::diagnostic::{Classify, ErrorKind};
 
     use super::*;
 
@@ -225,6 +225,6 @@ mod tests {
         assert!(matches!(error, HttpError::NoCertificate { .. }), "{error}");
 
         let error = build(&root.path().join("none"), &key).unwrap_err();
-        assert_eq!(error.exit_code(), ExitCode::Local);
+        assert_eq!(error.kind(), ErrorKind::Local);
     }
 }

@@ -1,13 +1,13 @@
 //! Listens for the callback on a port that the host allows, on IPv4 and IPv6 loopback (facts/login
 //! 2.2).
 
-use std::io::{self, ErrorKind};
+use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::ops::RangeInclusive;
 
 use tokio::net::TcpListener;
 
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 
 use crate::login::oauth::random_bytes;
 
@@ -28,7 +28,7 @@ pub(crate) struct ListenError {
 
 impl Classify for ListenError {
     fn classify(&self) -> Classification {
-        ExitCode::Local.hints([
+        ErrorKind::Local.hints([
             "stop other logins in progress, or the program that uses the port",
             "or pass a token on standard input with `--token-stdin`",
         ])
@@ -42,7 +42,7 @@ impl CallbackListener {
         // If there are no random bytes, start with the first port. The port number is not secret.
         let random = random_bytes().map_or(0, u32::from_ne_bytes);
 
-        let mut last_error = io::Error::from(ErrorKind::AddrInUse);
+        let mut last_error = io::Error::from(io::ErrorKind::AddrInUse);
         for step in 0..count {
             let offset = (random % count + step) % count;
             let Ok(port) = u16::try_from(u32::from(*ports.start()) + offset) else {
@@ -73,7 +73,7 @@ async fn bind_loopback(port: u16) -> io::Result<Vec<TcpListener>> {
     let mut sockets = vec![TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?];
     match TcpListener::bind((Ipv6Addr::LOCALHOST, port)).await {
         Ok(socket) => sockets.push(socket),
-        Err(error) if error.kind() == ErrorKind::AddrInUse => return Err(error),
+        Err(error) if error.kind() == io::ErrorKind::AddrInUse => return Err(error),
         Err(error) => tracing::debug!("not listening on `[::1]:{port}`: {error}"),
     }
 

@@ -1,6 +1,6 @@
 //! Random bytes for states and verifiers.
 
-use provender_foundation::diagnostic::{Classification, Classify, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 
 /// The operating system's random number generator failed.
 #[derive(Debug, thiserror::Error)]
@@ -9,7 +9,7 @@ pub struct RandomError(#[source] getrandom::Error);
 
 impl Classify for RandomError {
     fn classify(&self) -> Classification {
-        ExitCode::Local.into()
+        ErrorKind::Local.into()
     }
 }
 

@@ -3,7 +3,7 @@
 
 use url::Url;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::{Client, PostRequest};
@@ -35,18 +35,18 @@ pub(crate) async fn request_token(
 }
 
 fn no_token(endpoint: &Url, cause: &TokenResponseError) -> Diagnostic {
-    let exit_code = match cause {
+    let error_kind = match cause {
         TokenResponseError::Rejected(_)
-        | TokenResponseError::Redirected { oauth_error: Some(_) } => ExitCode::Authentication,
+        | TokenResponseError::Redirected { oauth_error: Some(_) } => ErrorKind::Authentication,
         TokenResponseError::Redirected { oauth_error: None }
         | TokenResponseError::Status { .. }
         | TokenResponseError::Malformed { .. }
         | TokenResponseError::MissingToken
         | TokenResponseError::UnusableToken
-        | TokenResponseError::InvalidExpiry => ExitCode::Remote,
+        | TokenResponseError::InvalidExpiry => ErrorKind::Remote,
     };
 
-    exit_code
+    error_kind
         .error(format!("no token from `{}`", RedactedUrl::new(endpoint)))
         .caused_by(cause)
         .hint("try again; if it keeps failing, contact the operator of the host")

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::Secret;
@@ -46,25 +46,26 @@ impl DockerCredentialHelper {
             let file = self.file.user_display();
             let hint =
                 format!("install `{program}` in a directory of `PATH`, or remove it from `{file}`");
-            return Err(ExitCode::Local.error(format!("`{program}` is not installed")).hint(hint));
+            return Err(ErrorKind::Local.error(format!("`{program}` is not installed")).hint(hint));
         };
 
         tracing::info!("asking `{program}` for the login for `{registry}`");
         let output = run_helper(&path, ["get"], Some(server)).await;
         let output = output.map_err(|cause| {
-            ExitCode::Local.error(format!("cannot run `{program}`")).caused_by(&cause)
+            ErrorKind::Local.error(format!("cannot run `{program}`")).caused_by(&cause)
         })?;
 
         if output.status.success() {
-            return parse_credential(&output.stdout)
-                .map_err(|_| ExitCode::Local.error(format!("`{program}` did not return a login")));
+            return parse_credential(&output.stdout).map_err(|_| {
+                ErrorKind::Local.error(format!("`{program}` did not return a login"))
+            });
         }
 
         let message = helper_error_message(&output);
         if message == NOT_FOUND_MESSAGE {
             return Ok(None);
         }
-        Err(ExitCode::Local
+        Err(ErrorKind::Local
             .error(format!("`{program}` failed to get the login for `{registry}`: {message}")))
     }
 }

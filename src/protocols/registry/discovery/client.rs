@@ -11,7 +11,7 @@ use std::sync::Arc;
 use url::Url;
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
 use provender_foundation::task::SingleFlightCache;
 use provender_settings::{HostServices, ServiceValue};
@@ -97,7 +97,7 @@ impl DiscoveryClient {
     /// Checks that a registry does not respond to every request with 404. Only then does that
     /// status show that a package was withdrawn.
     ///
-    /// Fails with exit code `Remote` if its server has no discovery document, and like
+    /// Fails with kind `Remote` if its server has no discovery document, and like
     /// [`Self::services`].
     pub async fn check_available(
         &self,
@@ -215,8 +215,8 @@ fn parse_response(
 
             let hints = response.details.hints(RequestedResource::Api(token));
             return Err(match status {
-                401 | 403 | 407 => ExitCode::Authentication.error(message).with_hints(hints),
-                408 | 429 | 451 | 500.. => ExitCode::Remote.error(message).with_hints(hints),
+                401 | 403 | 407 => ErrorKind::Authentication.error(message).with_hints(hints),
+                408 | 429 | 451 | 500.. => ErrorKind::Remote.error(message).with_hints(hints),
                 _ => bad_discovery(host, format!("{message}, expected 200 or 404")),
             });
         }
@@ -233,7 +233,7 @@ fn parse_response(
 }
 
 fn bad_document(url: &RedactedUrl, problem: &str) -> Diagnostic {
-    ExitCode::Remote
+    ErrorKind::Remote
         .error(format!("the service discovery document `{url}` {problem}"))
         .hint(format!("if you run this registry, fix its response at `{url}`"))
 }
@@ -302,7 +302,7 @@ mod tests {
         for tool in Tool::ALL {
             let host = tool.default_host().parse().unwrap();
             let parsed = parse_response(&host, &response(404, None, ""), &Credentials::default());
-            assert_eq!(parsed.unwrap_err().exit_code(), ExitCode::Remote, "{host}");
+            assert_eq!(parsed.unwrap_err().kind(), ErrorKind::Remote, "{host}");
         }
     }
 

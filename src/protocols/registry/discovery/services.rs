@@ -6,7 +6,7 @@ use serde_json::Value;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, excerpt};
@@ -155,7 +155,7 @@ impl Services {
 
     /// The URL of `service`, with relative values resolved and the fragment dropped.
     ///
-    /// Fails with exit code `NotFound` if the host does not offer it, and `Remote` if the URL is
+    /// Fails with kind `NotFound` if the host does not offer it, and `Remote` if the URL is
     /// invalid.
     pub fn url(&self, service: ServiceId) -> Result<Url, Diagnostic> {
         match self.values.get(service.as_str()) {
@@ -212,7 +212,7 @@ impl Services {
             .values
             .is_empty()
             .then_some("if it has worked before, the registry is blocked or down");
-        ExitCode::NotFound.error(message).hint(format!(
+        ErrorKind::NotFound.error(message).hint(format!(
             "check the hostname in the address, or set the registry's URL in a `host \"{host}\"` block of the CLI configuration"
         )).with_hints(outage)
     }
@@ -220,7 +220,7 @@ impl Services {
 
 /// The error for a host whose service discovery is set up wrongly.
 pub(crate) fn bad_discovery(host: &Hostname, message: String) -> Diagnostic {
-    ExitCode::Remote.error(message).hint(format!(
+    ErrorKind::Remote.error(message).hint(format!(
         "fix `https://{}/.well-known/terraform.json`, or the `host \"{host}\"` block of the CLI configuration if you have one",
         host.for_comparison()
     ))
@@ -307,6 +307,6 @@ mod tests {
 
         let error = services.url(ServiceId::PROVIDERS_V1).unwrap_err();
         assert!(error.to_string().ends_with("only `providers.v2`, `providers.v3`"), "{error}");
-        assert_eq!(error.exit_code(), ExitCode::NotFound);
+        assert_eq!(error.kind(), ErrorKind::NotFound);
     }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use provender_foundation::task::SingleFlightCache;
 
 use crate::http::{Client, RetryPolicy};
@@ -166,7 +166,7 @@ fn no_listing_error(api: &ApiClient, host: &Hostname) -> Diagnostic {
     let through =
         if api.discovery.has_override(host) { " at the URL in its `host` block" } else { "" };
 
-    ExitCode::NotFound
+    ErrorKind::NotFound
         .error(format!("`{host}` has no listing of its {packages}{through}"))
         .hint(format!(
             "name the {packages} instead; the guide to mirroring a whole registry shows how to get their names from GitLab and HCP Terraform"

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 use std::hash::{BuildHasher, RandomState};
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json::{self, JsonError};
 
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
@@ -142,7 +142,7 @@ impl PagedListing<'_> {
     fn incomplete(&self, cause: PagingError) -> Diagnostic {
         let host = self.request.host;
         let packages = self.api.kind.plural();
-        ExitCode::Remote
+        ErrorKind::Remote
             .error(format!("the list of {packages} from `{host}` is incomplete"))
             .caused_by(&cause)
             .hint("report this to the registry's operator, and name each package until then")

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use url::Url;
 
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json::{self, JsonError, null_as_default};
 
 use crate::http::DocumentRequest;
@@ -48,7 +48,7 @@ pub(super) async fn fetch_index(api: &ApiClient) -> Result<Listing<ListedName>, 
     let document = api.fetch_document(request, &description).await?;
 
     parse_index(&document, api.kind).map_err(|cause| {
-        ExitCode::Remote
+        ErrorKind::Remote
             .error(format!("{description} (`{url}`) is malformed"))
             .caused_by(&cause)
             .hint("try again later, or name each package instead of a pattern")

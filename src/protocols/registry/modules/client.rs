@@ -18,7 +18,7 @@ use url::Url;
 
 use provender_foundation::address::{ModuleAddr, ModuleSource, RemoteModule, Tool};
 use provender_foundation::archive::ModuleChecksum;
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
 use provender_foundation::task::SingleFlightCache;
@@ -157,7 +157,7 @@ impl ModuleRegistryClient {
             let message =
                 format!("the registry now names another package for module `{addr}` {version}");
             let hint = "ask the publisher why the release changed";
-            return Err(ExitCode::Verification.error(message).hint(hint));
+            return Err(ErrorKind::Verification.error(message).hint(hint));
         }
 
         Ok(self.locations.replace((addr.clone(), version.to_string(), tool), renewed))
@@ -194,7 +194,7 @@ impl ModuleRegistryClient {
             let url = response.url();
             let message =
                 format!("the registry of `{host}` has no module `{addr}` (404 from `{url}`)");
-            return Err(ExitCode::NotFound.error(message).hint(response.not_found_hint(addr)));
+            return Err(ErrorKind::NotFound.error(message).hint(response.not_found_hint(addr)));
         }
         response.expect_status(&[200])?;
 
@@ -202,14 +202,14 @@ impl ModuleRegistryClient {
         let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
         let Some(versions) = parsed else {
             let message = format!("the registry's response for module `{addr}` contains no module");
-            let error = ExitCode::Remote.error(message).with_permanence(true);
+            let error = ErrorKind::Remote.error(message).with_permanence(true);
             return Err(error.hint(response.not_found_hint(addr)));
         };
 
         // A list with warnings or invalid versions explains itself.
         if versions == AvailableModuleVersions::default() {
             let message = format!("the registry has no versions of module `{addr}`");
-            return Err(ExitCode::NotFound.error(message).hint(response.not_found_hint(addr)));
+            return Err(ErrorKind::NotFound.error(message).hint(response.not_found_hint(addr)));
         }
 
         versions.report_warnings(addr);
@@ -245,7 +245,7 @@ impl ModuleRegistryClient {
         let response = self.get(addr, &path, description, MAX_DOWNLOAD_RESPONSE_SIZE).await?;
         if response.is_not_found() {
             let message = format!("the registry has no package of module `{addr}` {version}");
-            return Err(ExitCode::NotFound.error(message).hint(
+            return Err(ErrorKind::NotFound.error(message).hint(
                 "the version may have been deleted; if it is locked, run `provender lock --upgrade`",
             ));
         }
@@ -325,7 +325,7 @@ fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) ->
     let message = format!(
         "the response from `{url}` has no `X-Terraform-Get` header with the location of module `{addr}` {version}"
     );
-    ExitCode::Remote.error(message).hint(
+    ErrorKind::Remote.error(message).hint(
         "if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`",
     )
 }

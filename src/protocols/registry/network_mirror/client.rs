@@ -17,7 +17,7 @@ use std::sync::Arc;
 use url::Url;
 
 use provender_foundation::address::{Hostname, PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
@@ -134,7 +134,7 @@ impl NetworkMirrorClient {
             "the network mirror `{mirror}` does not have `{addr}` {version} for `{platform}`"
         );
         let hint = format!("available platforms: {}", names.join(", "));
-        ProviderRegistryError::NoPlatform(ExitCode::NotFound.error(message).hint(hint))
+        ProviderRegistryError::NoPlatform(ErrorKind::NotFound.error(message).hint(hint))
     }
 
     async fn fetch_index(&self, addr: &ProviderAddr) -> Result<MirrorIndex, ProviderRegistryError> {
@@ -231,7 +231,7 @@ impl NetworkMirrorClient {
 
         let message =
             format!("`{addr}` has a port in its hostname, which network mirrors do not support");
-        Err(ExitCode::NotFound.error(message).hint(format!(
+        Err(ErrorKind::NotFound.error(message).hint(format!(
             "use the mirror's `client/registry.rc` or a `filesystem_mirror`; to ask the registry itself, add `exclude = [\"{host}/*/*\"]` to `network_mirror`, and a `direct` block"
         )))
     }
@@ -257,11 +257,11 @@ pub fn require_mirror_success(
     let url = RedactedUrl::new(&response.final_url);
     let error = match (response.status, response.details.had_credentials()) {
         (200, _) => return Ok(response.reject_web_page()?),
-        (status @ (401 | 403), true) => ExitCode::Authentication
+        (status @ (401 | 403), true) => ErrorKind::Authentication
             .error(format!("the network mirror rejected the credentials ({status} from `{url}`)")),
-        (status @ (401 | 403), false) => ExitCode::Authentication
+        (status @ (401 | 403), false) => ErrorKind::Authentication
             .error(format!("the network mirror refused a request without credentials ({status} from `{url}`)")),
-        (status, _) => ExitCode::Remote.error(format!(
+        (status, _) => ErrorKind::Remote.error(format!(
             "the network mirror responded with status {status} for {description} (`{url}`), expected 200"
         )),
     };
@@ -293,20 +293,20 @@ fn require_json_success(
     let message = format!(
         "the network mirror's response from `{url}` must have content type `application/json`, got {got}"
     );
-    Err(ExitCode::Remote.error(message).hint(
+    Err(ErrorKind::Remote.error(message).hint(
         "the mirror's web server must send `Content-Type: application/json` for its `.json` files",
     ))
 }
 
 fn not_found(description: &str, url: &Url) -> Diagnostic {
     let url = RedactedUrl::new(url);
-    ExitCode::NotFound
+    ErrorKind::NotFound
         .error(format!("the network mirror does not have {description} (404 from `{url}`)"))
         .hint("check that the mirror's URL ends with `/` and that the mirror has this package")
 }
 
 fn protocol_violation(message: String) -> Diagnostic {
-    let error = ExitCode::Remote.error(message).with_permanence(true);
+    let error = ErrorKind::Remote.error(message).with_permanence(true);
     error.hint("this is a bug in the mirror; report it to its operator")
 }
 
@@ -334,7 +334,7 @@ fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, 
         let message = format!(
             "the network mirror returned the http URL `{url}` for {id} without a hash to verify the package"
         );
-        return Err(ExitCode::Verification.error(message).hint(
+        return Err(ErrorKind::Verification.error(message).hint(
             "serve the archive over https, or list its hash in the mirror's version document",
         ));
     }
@@ -383,6 +383,6 @@ mod tests {
         let unhashed = |value| archive_url(&id, &base, &ArchiveEntry::new(value, []));
         assert!(unhashed("c.zip").is_ok() && unhashed("http://m.example/c").is_ok());
         let error = unhashed("http://o.example/c").unwrap_err();
-        assert_eq!(error.exit_code(), ExitCode::Verification, "{error}");
+        assert_eq!(error.kind(), ErrorKind::Verification, "{error}");
     }
 }

@@ -12,7 +12,7 @@ use url::Url;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ExitCode, Hint, ReasonDetail, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::excerpt;
@@ -153,7 +153,9 @@ impl ProviderRegistryClient {
 
         let got = package.digest;
         let message = format!("the registry first announced SHA-256 {digest}, and now {got}");
-        Err(ExitCode::Verification.error(message).hint("ask the publisher why the release changed"))
+        Err(ErrorKind::Verification
+            .error(message)
+            .hint("ask the publisher why the release changed"))
     }
 
     /// When a version was published; `None` if the registry does not report it.
@@ -247,7 +249,7 @@ impl ProviderRegistryClient {
         let message = format!(
             "{id} uses plugin protocol {protocols}, but `terraform` and `tofu` support {SUPPORTED_PROTOCOLS}"
         );
-        Err(ProviderRegistryError::Unsupported(ExitCode::NotFound.error(message).hint(hint)))
+        Err(ProviderRegistryError::Unsupported(ErrorKind::NotFound.error(message).hint(hint)))
     }
 
     /// Explains a 404 for a package. The list of versions shows whether the provider, the version
@@ -295,7 +297,7 @@ fn no_such_provider(addr: &ProviderAddr, response: &ApiResponse) -> ProviderRegi
     let hint =
         if addr.is_implied() { hint!("check the address") } else { response.not_found_hint(addr) };
 
-    ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
+    ProviderRegistryError::NotFound(ErrorKind::NotFound.error(message).hint(hint))
 }
 
 fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryError {
@@ -312,7 +314,7 @@ fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryE
     let message = format!("the registry does not offer version {version} of `{addr}`");
     let upgrade =
         hint!("if the missing version is locked, run ", Suggestion::relock(addr.to_string()));
-    ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint).hint(upgrade))
+    ProviderRegistryError::NotFound(ErrorKind::NotFound.error(message).hint(hint).hint(upgrade))
 }
 
 /// `published` are the platforms of this version, and `newest` is the newest version for this
@@ -344,7 +346,7 @@ fn platform_not_published(
     }
 
     let message = format!("`{addr}` {version} is not published for `{platform}`");
-    let error = ExitCode::NotFound.error(message).with_hints(hints);
+    let error = ErrorKind::NotFound.error(message).with_hints(hints);
 
     let fact = ReasonDetail::new(format!("`{addr}` {version}"), "is not published for");
     let reason = ReasonKind::MissingPlatform.with([fact.object(format!("`{platform}`"))]);

@@ -1,6 +1,6 @@
 //! The error of provider registries and network mirrors.
 
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 
 /// Why a provider registry or network mirror gave no usable response.
 #[derive(Debug, thiserror::Error)]
@@ -40,6 +40,6 @@ impl Classify for ProviderRegistryError {
 
 /// The error for a registry that violates the protocol.
 pub(crate) fn protocol_violation(message: impl Into<String>) -> Diagnostic {
-    let error = ExitCode::Remote.error(message).with_permanence(true);
+    let error = ErrorKind::Remote.error(message).with_permanence(true);
     error.hint("this is a bug in the registry; report it to its operator")
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use provender_configuration::{ModuleInterface, is_configuration_file};
 use provender_foundation::archive::{ZipEntry, ZipReader};
-use provender_foundation::diagnostic::{Diagnostic, ExitCode};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 const MAX_README_BYTES: u64 = 1 << 20;
 
@@ -41,7 +41,7 @@ impl ModuleContents {
 
         let files = files_below(&archive, subdir, submodule);
         if files.is_empty() {
-            return Err(ExitCode::Verification.error("the module's directory has no files"));
+            return Err(ErrorKind::Verification.error("the module's directory has no files"));
         }
 
         let all_files = files_below(&archive, subdir, "");
@@ -121,7 +121,7 @@ fn read_interface(
     }
 
     let interface = ModuleInterface::parse(contents)
-        .map_err(|error| ExitCode::Local.error("cannot start a thread").caused_by(&error))?;
+        .map_err(|error| ErrorKind::Local.error("cannot start a thread").caused_by(&error))?;
     Ok(Some(interface))
 }
 

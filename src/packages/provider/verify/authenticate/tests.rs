@@ -154,7 +154,7 @@ fn one_matching_mirror_hash_suffices() {
     {
         let error = with(&hashes).unwrap_err();
         assert!(matches!(error, AuthenticationError::NoMatchingHash { .. }), "{error}");
-        assert_eq!(error.exit_code(), ExitCode::Verification);
+        assert_eq!(error.kind(), ErrorKind::Verification);
     }
 }
 
@@ -165,7 +165,7 @@ fn archive_is_not_read_if_its_zh_hash_matches() {
 
     let error = authenticate(missing_package(), PackageExpectation::Mirror(&zh[1..])).unwrap_err();
     assert!(matches!(error, AuthenticationError::Archive(_)));
-    assert_eq!(error.exit_code(), ExitCode::Local);
+    assert_eq!(error.kind(), ErrorKind::Local);
     assert_eq!(error.to_string(), "the archive cannot be hashed");
 }
 
