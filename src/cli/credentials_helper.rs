@@ -20,6 +20,7 @@ use provender_protocols::credentials::{
 };
 use provender_settings::{Environment, user_data_dir};
 
+use crate::exit_codes::exit_code;
 use crate::output::Printer;
 
 /// Far larger than any credentials object.
@@ -52,7 +53,7 @@ pub(super) fn run_helper(args: &[OsString], printer: &Printer) -> process::ExitC
         Ok(None) => {}
         Err(error) => {
             printer.error(&error);
-            return process::ExitCode::from(error.kind().number());
+            return process::ExitCode::from(exit_code(error.kind()));
         }
     }
 

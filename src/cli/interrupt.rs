@@ -13,6 +13,8 @@ use provender_foundation::process::{
     defer_interruption, has_foreground_command, kill_all, restore_terminal,
 };
 
+use crate::exit_codes::exit_code;
+
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
 /// leftovers are harmless.
 pub(super) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -113,7 +115,7 @@ fn run_with_timeout(print_error: impl FnOnce() + Send + 'static) {
 #[expect(clippy::exit, reason = "nothing else ends a computation")]
 fn exit_now() {
     kill_all();
-    std::process::exit(ErrorKind::Interrupted.number().into());
+    std::process::exit(exit_code(ErrorKind::Interrupted).into());
 }
 
 /// Resolves at the first signal after its first poll.

@@ -5,6 +5,8 @@
 use provender_foundation::diagnostic::ErrorKind;
 use provender_packages::report::{FindingKind, Fixability};
 
+use crate::exit_codes::{exit_code, exit_code_meaning};
+
 /// The forms of an address, for `--help` and the main manual page.
 pub(super) const ADDRESS_HELP: &str = "A provider address is `TYPE`, `NAMESPACE/TYPE` or `HOST/NAMESPACE/TYPE`, optionally \
      followed by `@` and a version constraint as in Terraform: \
@@ -46,7 +48,7 @@ fn addresses() -> Section {
 }
 
 fn exit_status() -> Section {
-    let entry = |code: ErrorKind| (code.number().to_string(), code.meaning().to_owned());
+    let entry = |kind| (exit_code(kind).to_string(), exit_code_meaning(kind).to_owned());
     let mut entries = vec![("0".to_owned(), "done".to_owned())];
     entries.extend(ErrorKind::ALL.map(entry));
 
@@ -80,7 +82,7 @@ fn problems() -> Section {
     let entry = |kind: FindingKind| {
         let name = kind.name();
         let meaning = kind.description();
-        let code = kind.error_kind().number();
+        let code = exit_code(kind.error_kind());
         let fix_note = match kind.fixability() {
             Fixability::Automatic => ", `--fix` may repair it",
             Fixability::Manual => "",
@@ -118,7 +120,7 @@ fn json_document() -> Section {
         JSON_FIELDS,
     );
 
-    let kinds = ErrorKind::ALL.map(|code| format!("`{}`", code.name()));
+    let kinds = ErrorKind::ALL.map(|kind| format!("`{}`", kind.name()));
     section.entries.push(("errors[].kind".to_owned(), format!("One of {}.", kinds.join(", "))));
 
     let results = JSON_RESULTS.iter().map(|&(term, fields)| (term.to_owned(), fields.to_owned()));

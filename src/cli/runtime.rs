@@ -15,6 +15,7 @@ use provender_settings::{Environment, environment, find_invalid_duration_variabl
 
 use crate::args::{ColorChoice, GlobalArgs};
 use crate::definition::{Cli, Command};
+use crate::exit_codes::exit_code;
 use crate::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
 use crate::output::{
     AnyReport, Colour, Format, Printer, PrinterOptions, Spinner, Verbosity, is_interactive,
@@ -29,15 +30,15 @@ pub(super) fn finish(
     result: Result<AnyReport, Diagnostic>,
 ) -> process::ExitCode {
     let report = result.unwrap_or_else(|error| AnyReport::from_error(error, printer));
-    let mut code = report.print(printer, command);
+    let mut kind = report.print(printer, command);
 
     if let Some(cause) = printer.take_write_error() {
         let error = stdout_error(&cause);
         printer.error(&error);
-        code = Some(error.kind());
+        kind = Some(error.kind());
     }
 
-    process::ExitCode::from(code.map_or(0, ErrorKind::number))
+    process::ExitCode::from(kind.map_or(0, exit_code))
 }
 
 /// Tokio's usual runtime, but without its variable `TOKIO_WORKER_THREADS`, which panics if it is

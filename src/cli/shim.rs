@@ -19,6 +19,7 @@ use provender_settings::Environment;
 
 use crate::args::{ColorChoice, ToolName};
 use crate::definition::{Cli, Command};
+use crate::exit_codes::exit_code;
 use crate::output::{Format, Printer, Verbosity, install_logger, tool_diagnostic};
 use crate::panics::catch_panics;
 use crate::runtime::{plain_printer, printer_options, with_session};
@@ -29,11 +30,11 @@ pub(super) fn run_shim(
     args: &[OsString],
     environment: &Environment,
 ) -> process::ExitCode {
-    let code = catch_panics(|| shim(tool, args, environment)).unwrap_or_else(|error| {
+    let kind = catch_panics(|| shim(tool, args, environment)).unwrap_or_else(|error| {
         plain_printer(Format::Text).error(&error);
         error.kind()
     });
-    process::ExitCode::from(code.number())
+    process::ExitCode::from(exit_code(kind))
 }
 
 fn shim(
@@ -152,7 +153,7 @@ impl<'s> Shim<'s> {
 
     /// Checks what the tool has added, even if it has failed. Returns an exit code to replace the
     /// tool's.
-    fn finish(&self, checkpoint: InstallCheckpoint, status: ExitStatus) -> Option<ErrorKind> {
+    fn finish(&self, checkpoint: InstallCheckpoint, status: ExitStatus) -> Option<u8> {
         let violations = checkpoint.audit().map_or(Ok(Vec::new()), |audit| {
             with_session(&self.cli, &self.environment, &self.printer, async |session| {
                 audit.find_violations(session).await
@@ -170,7 +171,7 @@ impl<'s> Shim<'s> {
             }
             Err(error) => vec![error],
         };
-        Some(fail_like_tool(self.tool, self.call, &errors, &self.printer))
+        Some(exit_code(fail_like_tool(self.tool, self.call, &errors, &self.printer)))
     }
 }
 

@@ -13,6 +13,7 @@ use provender_foundation::secret::register_path_tokens;
 use crate::commands::has_hcp_token;
 use crate::compatibility::compat_hint;
 use crate::definition::{Cli, innermost_command};
+use crate::exit_codes::exit_code;
 use crate::help::command_with_help;
 use crate::output::{Format, is_safe_line};
 use crate::runtime::{finish, plain_printer};
@@ -124,10 +125,10 @@ fn print_clap_message(error: &clap::Error) -> process::ExitCode {
     let code = match error.print() {
         Err(cause) if cause.kind() != io::ErrorKind::BrokenPipe => {
             eprintln!("error: cannot write to standard output: {cause}");
-            ErrorKind::Local.number()
+            exit_code(ErrorKind::Local)
         }
         Ok(()) | Err(_) if is_help_or_version => 0,
-        Ok(()) | Err(_) => ErrorKind::Usage.number(),
+        Ok(()) | Err(_) => exit_code(ErrorKind::Usage),
     };
 
     process::ExitCode::from(code)

@@ -1,4 +1,4 @@
-//! The result of a command, and the one place that prints it and derives the exit code.
+//! The result of a command, and the one place that prints it.
 
 use std::io;
 
@@ -81,8 +81,8 @@ impl Report for FailureReport {
 }
 
 impl Printer {
-    /// Prints the result and the errors of `command`, such as `cache gc`. Returns the exit code, or
-    /// `None` for success.
+    /// Prints the result and the errors of `command`, such as `cache gc`. Returns the kind of the
+    /// most severe error, or `None` for success.
     pub(crate) fn report(&self, command: &str, report: &impl Report) -> Option<ErrorKind> {
         let errors = report.errors();
         let error_kind = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));

@@ -1,28 +1,29 @@
-//! The exit codes of the program, which are also the kinds of errors.
+//! [`ErrorKind`], the category of an error.
 
-/// The kind of a failure. [`Self::number`] is the exit status of the process.
+/// The kind of a failure. Callers use it to decide whether to go on, and `cli` maps it to an exit
+/// code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum ErrorKind {
-    /// 1: local error, such as I/O, unreadable configuration or lock file, or a bug.
+    /// Local error, such as I/O, unreadable configuration or lock file, or a bug.
     Local,
-    /// 2: invalid command line or project file.
+    /// Invalid command line or project file.
     Usage,
-    /// 4: authentication required or refused.
+    /// Authentication required or refused.
     Authentication,
-    /// 10: verification failed: wrong digest or signature, or a malicious archive.
+    /// Verification failed: wrong digest or signature, or a malicious archive.
     Verification,
-    /// 11: a lock file does not match the configuration, or a check found other differences.
+    /// A lock file does not match the configuration, or a check found other differences.
     Difference,
-    /// 12: not found, no version matches, or all that match are denied.
+    /// Not found, no version matches, or all that match are denied.
     NotFound,
-    /// 13: server unavailable after retries, or invalid response.
+    /// Server unavailable after retries, or invalid response.
     Remote,
-    /// 130: the run was interrupted.
+    /// The run was interrupted.
     Interrupted,
 }
 
 impl ErrorKind {
-    /// In ascending order.
+    /// All kinds, in the order of the manual.
     pub const ALL: [Self; 8] = [
         Self::Local,
         Self::Usage,
@@ -33,41 +34,6 @@ impl ErrorKind {
         Self::Remote,
         Self::Interrupted,
     ];
-
-    /// The description in the manual.
-    pub fn meaning(self) -> &'static str {
-        match self {
-            Self::Local => "local error: I/O, unreadable configuration or lock file, a bug",
-            Self::Usage => "invalid command line or project file",
-            Self::Authentication => "authentication required or refused",
-            Self::Verification => {
-                "verification failed: wrong digest or signature, or a malicious archive; nothing unverified was written"
-            }
-            Self::Difference => {
-                "a lock file does not match the configuration, or a check found other differences"
-            }
-            Self::NotFound => {
-                "not found: no such provider, no version that matches the constraints, version denied, \
-                 platform not published, or not available with `--offline`"
-            }
-            Self::Remote => "server unavailable after retries, or its response is invalid",
-            Self::Interrupted => "interrupted",
-        }
-    }
-
-    /// The exit status of the process.
-    pub fn number(self) -> u8 {
-        match self {
-            Self::Local => 1,
-            Self::Usage => 2,
-            Self::Authentication => 4,
-            Self::Verification => 10,
-            Self::Difference => 11,
-            Self::NotFound => 12,
-            Self::Remote => 13,
-            Self::Interrupted => 130,
-        }
-    }
 
     /// The name in JSON reports, e.g. `not_found`.
     pub fn name(self) -> &'static str {
@@ -83,9 +49,8 @@ impl ErrorKind {
         }
     }
 
-    /// The exit code of a run with several failures: 10, 4, 12, 13, 11, 2, 1, in that order. An
-    /// interruption comes first.
-    pub fn most_severe(codes: impl IntoIterator<Item = Self>) -> Option<Self> {
+    /// The kind that represents a run with several failures; `None` if there are none.
+    pub fn most_severe(kinds: impl IntoIterator<Item = Self>) -> Option<Self> {
         const ORDER: [ErrorKind; 8] = [
             ErrorKind::Interrupted,
             ErrorKind::Verification,
@@ -97,8 +62,8 @@ impl ErrorKind {
             ErrorKind::Local,
         ];
 
-        let seen: Vec<Self> = codes.into_iter().collect();
-        ORDER.into_iter().find(|code| seen.contains(code))
+        let seen: Vec<Self> = kinds.into_iter().collect();
+        ORDER.into_iter().find(|kind| seen.contains(kind))
     }
 }
 
@@ -107,18 +72,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_codes_are_listed_once_in_order() {
-        let numbers = ErrorKind::ALL.map(ErrorKind::number);
-        assert!(numbers.is_sorted_by(|a, b| a < b), "{numbers:?}");
-        // A code missing from the list would also be missing from the manual.
-        assert_eq!(ErrorKind::most_severe(ErrorKind::ALL), Some(ErrorKind::Interrupted));
-    }
-
-    #[test]
     fn most_severe_follows_the_documented_order() {
         use ErrorKind::{Authentication, Difference, Local, NotFound, Remote, Verification};
 
         assert_eq!(ErrorKind::most_severe([]), None);
+        assert_eq!(ErrorKind::most_severe(ErrorKind::ALL), Some(ErrorKind::Interrupted));
         assert_eq!(ErrorKind::most_severe([Local, Difference, Remote]), Some(Remote));
         assert_eq!(ErrorKind::most_severe([Remote, NotFound]), Some(NotFound));
         assert_eq!(ErrorKind::most_severe([NotFound, Authentication]), Some(Authentication));

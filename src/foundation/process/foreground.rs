@@ -18,7 +18,7 @@ pub fn has_foreground_command() -> bool {
 #[expect(clippy::exit, reason = "an exit code has more than 8 bits on Windows")]
 pub fn run_and_exit(
     mut command: Command,
-    after: impl FnOnce(ExitStatus) -> Option<ErrorKind>,
+    after: impl FnOnce(ExitStatus) -> Option<u8>,
 ) -> Diagnostic {
     HAS_COMMAND.store(true, Ordering::Relaxed);
     let status = match run(&mut command) {
@@ -29,7 +29,7 @@ pub fn run_and_exit(
     // `after` may need a credentials helper, although earlier work has ended with `kill_all`.
     super::running().get_or_insert_default();
     if let Some(code) = after(status) {
-        std::process::exit(code.number().into());
+        std::process::exit(code.into());
     }
 
     #[cfg(unix)]

@@ -160,15 +160,17 @@ impl PackageRow {
 #[derive(Debug, Serialize)]
 pub struct ErrorRow {
     kind: &'static str,
-    exit_code: u8,
+    /// The name of the error kind, which `cli` replaces with its exit code.
+    #[serde(rename = "exit_code")]
+    error_kind: &'static str,
     message: String,
 }
 
 impl ErrorRow {
     /// Takes the message and the error kind of `error`, without its causes and hints.
     pub fn new(error: &Diagnostic) -> Self {
-        let code = error.kind();
-        Self { kind: code.name(), exit_code: code.number(), message: error.to_string() }
+        let kind = error.kind().name();
+        Self { kind, error_kind: kind, message: error.to_string() }
     }
 }
 
@@ -213,7 +215,9 @@ struct FindingRow<'f> {
     got: Option<&'f str>,
     expected: Option<&'f str>,
     explanation: Option<&'f str>,
-    exit_code: u8,
+    /// The name of the error kind, which `cli` replaces with its exit code.
+    #[serde(rename = "exit_code")]
+    error_kind: &'static str,
     fixed: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     root: Option<String>,
@@ -231,7 +235,7 @@ impl Serialize for Finding {
             got: self.actual.as_deref(),
             expected: self.expected.as_deref(),
             explanation: self.explanation.as_deref(),
-            exit_code: self.kind.error_kind().number(),
+            error_kind: self.kind.error_kind().name(),
             fixed: self.fixed,
             root: self.lock_name.clone(),
         };

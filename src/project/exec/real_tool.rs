@@ -64,7 +64,7 @@ impl RealTool {
     pub fn run(
         mut self,
         args: &[OsString],
-        after: impl FnOnce(ExitStatus) -> Option<ErrorKind>,
+        after: impl FnOnce(ExitStatus) -> Option<u8>,
     ) -> Diagnostic {
         self.command.args(args);
         run_and_exit(self.command, after)

@@ -11,7 +11,7 @@ use std::path::Path;
 use provender_configuration::lockfile::Locks;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{
     OriginPolicy, OriginSource, PackageSizes, ProviderDownloader, SignaturePolicy,
@@ -237,7 +237,7 @@ fn failed(name: &str, installed: &Installed) -> Result<(), String> {
             (summary.error_kind(), message.unwrap_or_default())
         }
     };
-    let got = code.map(ErrorKind::number);
+    let got = code.map(provender_cli::exit_code);
     check_eq(&got, &Some(exit_code(name)))
         .map_err(|difference| format!("{difference}: {message}"))?;
 

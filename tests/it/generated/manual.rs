@@ -20,7 +20,10 @@ fn text_of(section: &Section) -> String {
 fn every_exit_code_is_in_the_manual() {
     let section = section("EXIT STATUS");
     for code in ErrorKind::ALL {
-        let entry = (code.number().to_string(), code.meaning().to_owned());
+        let entry = (
+            provender_cli::exit_code(code).to_string(),
+            provender_cli::exit_code_meaning(code).to_owned(),
+        );
         assert!(section.entries.contains(&entry), "{code:?}");
     }
 }

@@ -4,19 +4,22 @@ use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
+use crate::exit_codes::exit_code;
 use crate::output::error_report::ErrorReport;
+use crate::output::json::exit_codes::with_exit_codes;
 
 /// Later versions may add fields, but do not remove any.
 #[derive(Serialize)]
-pub(crate) struct Envelope<'a, R> {
+pub(crate) struct Envelope<'a, R: Serialize> {
     format_version: &'static str,
     command: &'a str,
+    #[serde(serialize_with = "with_exit_codes")]
     result: &'a R,
     warnings: Vec<String>,
     errors: Vec<ErrorRow>,
 }
 
-impl<'a, R> Envelope<'a, R> {
+impl<'a, R: Serialize> Envelope<'a, R> {
     pub(crate) fn new(
         command: &'a str,
         result: &'a R,
@@ -43,16 +46,16 @@ impl ErrorRow {
         let ErrorReport { message, mut causes, problems, hints, .. } = ErrorReport::new(error);
         causes.extend(problems.into_iter().map(|problem| problem.message));
 
-        let code = error.kind();
-        Self { kind: code.name(), exit_code: code.number(), message, causes, hints }
+        let kind = error.kind();
+        Self { kind: kind.name(), exit_code: exit_code(kind), message, causes, hints }
     }
 }
 
 /// The most severe errors come first, since they explain the exit code.
 fn error_rows(errors: &[Diagnostic]) -> Vec<ErrorRow> {
-    let exit_code = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));
+    let kind = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));
     let (most_severe, others): (Vec<_>, Vec<_>) =
-        errors.iter().partition(|error| Some(error.kind()) == exit_code);
+        errors.iter().partition(|error| Some(error.kind()) == kind);
 
     most_severe.into_iter().chain(others).map(ErrorRow::new).collect()
 }
