@@ -247,7 +247,7 @@ pub(crate) enum Command {
     /// Edits the `version` of providers and modules, tags and commit pins in `?ref=`, and the sources
     /// of Terragrunt units, and follows locked branches. Each constraint keeps its style, and nothing
     /// else in a file changes. Takes the versions that `outdated` shows as compatible, unless you pass
-    /// `--major` or name a version. An obstacle holds back one dependency, and the others move.
+    /// `--major` or name a version. A blocker holds back one dependency, and the others move.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]

@@ -567,7 +567,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "`dry_run`, `packages` and `summary`. If the project file denies, holds back or allows \
          versions, `policy` is a list of objects with `address`, `version`, `decision` (`denied`, \
          `held_back`, `allowed` or `reserved`) and `message`. \
-         If the mirror does not serve all that was wanted, `omitted` is a list of objects with \
+         If the mirror does not serve all required packages, `omitted` is a list of objects with \
          `address`, `reason`, and if they apply, `version`, `platform` and `detail`. The reason \
          is `denied`, `held_back`, `pruned`, `deleted`, `filtered`, `unrunnable`, `unpublished`, \
          `blocked`, `built_in`, `unknown`, `no_release`, `direct`, \

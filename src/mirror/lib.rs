@@ -10,7 +10,7 @@
 //! Each command is a function that takes a request and returns a report: `add`, `copy`, `list`,
 //! `verify`, `prune`, `receipt`, `export`, `import`, `publish` and `delete`.
 //!
-//! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, publish.
+//! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, write the index.
 //! Packages are written first and index files last, so clients can use the mirror at every moment.
 //! What another program has listed is added to the catalog first (`adopt`).
 //! `requirements` says what `add` stores, `verify` requires and `prune` keeps.

@@ -1,4 +1,4 @@
-//! What a command wanted, less what its destination serves afterwards.
+//! What a command required, less what its destination serves afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -12,8 +12,8 @@ use provender_settings::ReleaseRules;
 
 use crate::{Catalog, EntryId, Status};
 
-/// The packages that were wanted and are not served, each with one reason. A package is either
-/// [excused](Self::omit), or it [fails](Self::fail) the command after the rest is done.
+/// The packages that were required and are not served, each with one reason. A package is either
+/// [omitted](Self::omit), or it [fails](Self::fail) the command after the rest is done.
 #[derive(Debug, Default)]
 pub struct OmittedPackages {
     packages: BTreeMap<PackageName, Omission>,
@@ -72,7 +72,7 @@ pub struct MatchCount {
     pub skipped: usize,
 }
 
-/// The packages with one excuse, which take one line of a report.
+/// The packages with one omission reason, which take one line of a report.
 #[derive(Debug)]
 pub struct OmissionGroup<'r> {
     pub reason: OmissionReason,
@@ -97,12 +97,12 @@ struct OmissionRow<'r> {
 }
 
 impl OmittedPackages {
-    /// Adds a package that does not fail the command. The first excuse of a package counts.
+    /// Adds a package that does not fail the command. The first omission reason of a package counts.
     pub fn omit(&mut self, name: impl Into<PackageName>, reason: OmissionReason) {
         self.insert(name.into(), Omission::Allowed { reason, detail: None });
     }
 
-    /// Excuses all that has one of these addresses.
+    /// Omits all that has one of these addresses.
     pub(crate) fn omit_addresses(&mut self, addresses: &[String], reason: OmissionReason) {
         for address in addresses {
             self.omit(PackageName::new(address), reason);
@@ -164,13 +164,13 @@ impl OmittedPackages {
             .collect()
     }
 
-    /// Excuses a repository for which an export leaves out bundles that the mirror lacks.
+    /// Omits a repository for which an export leaves out bundles that the mirror lacks.
     pub(crate) fn omit_commits(&mut self, name: PackageName) {
         let detail = Some("missing commits".to_owned());
         self.insert(name, Omission::Allowed { reason: OmissionReason::NotExported, detail });
     }
 
-    /// Excuses a version that is denied, held back or pruned. Does nothing for a listed one.
+    /// Omits a version that is denied, held back or pruned. Does nothing for a listed one.
     pub fn omit_for_status(&mut self, name: impl Into<PackageName>, status: &Status) {
         let reason = match status {
             Status::Listed => return,
@@ -193,7 +193,7 @@ impl OmittedPackages {
         self.hints.insert(reason, hint.into());
     }
 
-    /// Adds the remainder of another part of the run. A failure replaces an excuse.
+    /// Adds the omitted packages of another part of the run. A failure replaces an omission reason.
     pub fn merge(&mut self, other: Self) {
         self.hints.extend(other.hints);
         for (name, explanation) in other.packages {
@@ -201,7 +201,7 @@ impl OmittedPackages {
         }
     }
 
-    /// Whether the destination serves all that was wanted.
+    /// Whether the destination serves all that was required.
     pub fn is_empty(&self) -> bool {
         self.packages.is_empty()
     }
@@ -214,7 +214,7 @@ impl OmittedPackages {
         [name, &version, &address].into_iter().any(|name| self.packages.contains_key(name))
     }
 
-    /// The excused packages, grouped by their excuse.
+    /// The omitted packages, grouped by their omission reason.
     pub fn groups(&self) -> impl Iterator<Item = OmissionGroup<'_>> {
         let mut groups = BTreeMap::<OmissionReason, Vec<_>>::new();
         for (name, explanation) in &self.packages {
@@ -230,7 +230,7 @@ impl OmittedPackages {
         })
     }
 
-    /// The errors of the packages that have no excuse.
+    /// The errors of the packages that have no omission reason.
     pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
         self.packages.values().filter_map(|explanation| match explanation {
             Omission::Allowed { .. } => None,

@@ -119,7 +119,7 @@ impl MirrorPlan {
         *self == Self::default()
     }
 
-    /// Whether publishing the catalog would change nothing.
+    /// Whether writing the index files would change nothing.
     pub(crate) fn is_index_current(&self) -> bool {
         self.moves.is_empty() && self.writes.is_empty() && self.deletes.is_empty()
     }
@@ -250,7 +250,7 @@ mod tests {
         ObservedFile { size: bytes.len() as u64, sha256: Some(Sha256Digest::compute(bytes)) }
     }
 
-    /// The files of a catalog that is published.
+    /// The files of a catalog whose index is written.
     fn indexed(catalog: &Catalog) -> ObservedFiles {
         let packages = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
         let listed = catalog.entries().filter(|entry| entry.status.is_listed());

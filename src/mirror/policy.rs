@@ -1,6 +1,6 @@
 //! What the rules of a project file do to a mirror, for providers and modules alike.
 //!
-//! The result is a [`Status`] in the catalog, so runs without the project file publish the same
+//! The result is a [`Status`] in the catalog, so runs without the project file write the same
 //! index files. A denied version stays denied until a rule allows it. `mirror` records only the
 //! blocks of a file that the user has named; transfers record those of any project file.
 

@@ -34,7 +34,7 @@ pub struct UsedProvider {
     pub version: Version,
     /// Empty if it is not locked.
     pub hashes: Vec<PackageHash>,
-    /// Empty if only the state or an unread part needs it.
+    /// Empty if only the state or an unresolved part needs it.
     pub required_by: Vec<CallKey>,
 }
 

@@ -252,7 +252,7 @@ fn refusal_error(
     Diagnostic::from(refused).about_roots(locking.filter_map(|root| root.name.as_ref()))
 }
 
-/// Counts the matches of patterns, and excuses those that the listing rules out.
+/// Counts the matches of patterns, and omits those that the listing rules out.
 fn record_matches(named: &NamedPackages, update: &mut MirrorUpdate) {
     update.patterns.extend(named.patterns.iter().cloned());
 
@@ -299,7 +299,7 @@ fn omitted_packages(
     omitted
 }
 
-/// The gaps, and the outcomes of the modules.
+/// The unresolved requirements, and the outcomes of the modules.
 fn take_module_results(
     requirements: &mut MirrorRequirements<'_>,
     options: RequirementOptions,

@@ -100,7 +100,7 @@ impl MirrorUpdate {
         self.summary.merge(summary);
     }
 
-    /// Adds what the run has selected or passed over, and the mirror does not list, to the remainder.
+    /// Adds what the run has selected or passed over, and the mirror does not list, to the omitted packages.
     pub(super) async fn find_omitted(&mut self, mirror: &Mirror, mode: WriteMode) {
         let run = OmissionContext { mode, has_failed: self.has_failed() };
 

@@ -55,7 +55,7 @@ impl ReadArchive {
 
 impl Mirror {
     /// Adds the packages of `scan` to its catalog, in batches, so that an interrupted run keeps most
-    /// of its work. Publishes nothing. Returns the errors.
+    /// of its work. Writes no index files. Returns the errors.
     pub(super) async fn store(
         &self,
         scan: &MirrorScan,
@@ -138,7 +138,7 @@ impl Mirror {
         failures
     }
 
-    /// An archive that another writer has moved since the survey yields `None`.
+    /// An archive that another writer has moved since the scan yields `None`.
     pub(super) fn read_archives<'a>(
         &'a self,
         scan: &MirrorScan,

@@ -1,4 +1,4 @@
-//! The first step of a survey: the catalogs and provider directories of a whole mirror.
+//! The first step of a scan: the catalogs and provider directories of a whole mirror.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -56,7 +56,7 @@ impl Mirror {
         Ok(!self.find_misplaced(catalog, sample).await?.is_empty())
     }
 
-    /// Publishes a catalog if its index files have misplaced hashes. Adopt their packages first.
+    /// Rewrites the index files of a catalog if they have misplaced hashes. Adopt their packages first.
     pub(super) async fn repair_hashes(
         &self,
         snapshot: &mut CatalogSnapshot,

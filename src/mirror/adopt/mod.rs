@@ -1,11 +1,11 @@
 //! Adopts the provider packages that another program has listed in the index files of a mirror,
 //! such as `terraform providers mirror`.
 //!
-//! Index files are a function of a catalog, so publishing would drop what only they list. Therefore
+//! Index files are a function of a catalog, so writing them would drop what only they list. Therefore
 //! [`Mirror::update`] adopts a provider's packages first, and fails if it cannot. Adopting changes
 //! only the catalog, so the other program's index stays until the catalog has all of it.
 //!
-//! All commands find such packages with the same survey:
+//! All commands find such packages with the same scan:
 //!
 //! - `inventory` lists the catalogs and the directories of providers.
 //! - `scan` compares a provider's index files with its catalog, and reads no archive.
@@ -77,7 +77,7 @@ pub(crate) struct Adoption {
 }
 
 impl Mirror {
-    /// Adopts what the index files of all providers list, and publishes the catalogs whose index
+    /// Adopts what the index files of all providers list, and reindexes the catalogs whose index
     /// files another program has rewritten. A failure does not stop the other providers.
     pub(crate) async fn adopt_all(&self, context: &RunContext<'_>, mode: WriteMode) -> Adoption {
         let mut adoption = Adoption::default();
@@ -118,7 +118,7 @@ impl Mirror {
         adoption
     }
 
-    /// Adopts what the index files of one provider list, and publishes its catalog.
+    /// Adopts what the index files of one provider list, and writes its index files.
     ///
     /// Fails if the storage cannot be read or written, and with kind `Verification` if an archive
     /// contradicts its index.
@@ -131,7 +131,7 @@ impl Mirror {
         Ok(())
     }
 
-    /// Adds to a catalog what only its index files list, without publishing it. Returns whether there
+    /// Adds to a catalog what only its index files list, without writing them. Returns whether there
     /// was something. Does nothing for modules.
     pub(crate) fn adopt<'a>(
         &'a self,

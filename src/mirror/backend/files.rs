@@ -358,7 +358,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
             let paths: BTreeSet<&MirrorPath> =
                 plan.writes.iter().map(|change| &change.path).collect();
 
-            // Publish packages and their index files before the version lists that refer to them.
+            // Write packages and their index files before the version lists that refer to them.
             self.store.remove_leftovers(&catalog.id).await;
             self.move_packages(catalog, plan, true).await?;
             if let Some(root) = self.store.root() {
@@ -393,7 +393,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         Box::pin(async move { self.put_package(file, content, Overwrite::Refuse).await })
     }
 
-    /// Overwrites the package, and deletes the file at its other path, which publishing would
+    /// Overwrites the package, and deletes the file at its other path, which `write_index` would
     /// otherwise move over the new file.
     fn replace<'a>(
         &'a self,

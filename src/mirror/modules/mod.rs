@@ -1,6 +1,6 @@
 //! Mirrors modules with everything that they call.
 //!
-//! - `run` finds the needs of root modules, and `addresses` walks the trees (`tree`) of other modules.
+//! - `run` finds the required packages of root modules, and `addresses` walks the trees (`tree`) of other modules.
 //!   Both get their packages from `packages`, which handles each once.
 //! - `writer` adds one registry version, archive or repository, after comparing it with module locks
 //!   (`expected`).

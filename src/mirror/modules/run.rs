@@ -109,7 +109,7 @@ impl<'r> ModuleRun<'r> {
         self.origins
     }
 
-    /// Finds the needs of `roots`, and stores the modules among them. `verb` is for errors.
+    /// Finds the required packages of `roots`, and stores the modules among them. `verb` is for errors.
     pub(crate) async fn add_roots(
         &self,
         roots: &[NamedRoot],
@@ -123,7 +123,7 @@ impl<'r> ModuleRun<'r> {
         Box::pin(find_required_packages(roots, reading)).await
     }
 
-    /// Finds the needs of `roots` without storing their modules, which may also be installed ones.
+    /// Finds the required packages of `roots` without storing their modules, which may also be installed ones.
     pub(crate) async fn read_roots(
         &self,
         roots: &[NamedRoot],

@@ -330,10 +330,10 @@ impl<'a> ProviderRun<'a> {
         });
     }
 
-    /// Restores requested versions that were pruned, and publishes the changes of a killed run.
+    /// Restores requested versions that were pruned, and indexes the changes of a killed run.
     ///
     /// Returns the remaining plan, and the entries that contradict their signatures. If there are such
-    /// entries, nothing is published, because the index files may have the only intact copy.
+    /// entries, no index is written, because the index files may have the only intact copy.
     async fn observe(
         &self,
         snapshot: &mut CatalogSnapshot,

@@ -91,7 +91,7 @@ struct PrunePlan {
     report: PruneReport,
     /// The entries that change.
     entries: BTreeSet<(CatalogId, EntryId)>,
-    /// All catalogs, because an interrupted run may have left any of them unpublished.
+    /// All catalogs, because an interrupted run may have left any of them unindexed.
     catalogs: Vec<CatalogId>,
 }
 

@@ -136,7 +136,7 @@ async fn named_packages(
     Ok(named)
 }
 
-/// Fails with the first reason for which more may be wanted.
+/// Fails with the first reason for which more may be required.
 fn require_complete(
     requirements: &MirrorRequirements<'_>,
     targets: MirrorTargets<'_>,

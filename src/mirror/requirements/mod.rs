@@ -5,7 +5,7 @@
 //! - `targets` finds the root modules, lock files and project files, and splits them into groups.
 //! - `named` has the packages of a group that arguments and project files name.
 //! - `expand` finds the matches of their patterns, in a registry or in `stored_names`.
-//! - `roots` adds the needs of its root modules and lock files, except those in `direct`.
+//! - `roots` adds the required packages of its root modules and lock files, except those in `direct`.
 //! - `platforms` says for which platforms.
 
 mod direct;
@@ -55,7 +55,7 @@ pub(crate) struct MirrorRequirements<'g> {
     pub(crate) unresolved: Vec<UnresolvedRequirement>,
 }
 
-/// Why more may be wanted than is known.
+/// Why more may be required than is known.
 pub(crate) enum UnresolvedRequirement {
     /// Something cannot be read or listed, and no lock file stands in for it.
     Packages(Diagnostic),
@@ -65,7 +65,7 @@ pub(crate) enum UnresolvedRequirement {
     Providers(Diagnostic),
 }
 
-/// What a command adds to the needs of its targets, and what it leaves out.
+/// What a command adds to the required packages of its targets, and what it leaves out.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct RequirementOptions {
     /// The verb in "cannot VERB the root module".
@@ -91,7 +91,7 @@ impl RequirementOptions {
 }
 
 impl<'g> MirrorRequirements<'g> {
-    /// Combines the `named` packages with the needs of the group. Modules require further packages,
+    /// Combines the `named` packages with the required packages of the group. Modules require further packages,
     /// so `run` has to supply them, and may store them as it does.
     pub(crate) async fn find(
         group: &'g TargetGroup<'_>,
@@ -133,7 +133,7 @@ impl<'g> MirrorRequirements<'g> {
         requirements
     }
 
-    /// The gaps that fail a command which stores or requires the packages. If that includes
+    /// The unresolved requirements that fail a command which stores or requires the packages. If that includes
     /// modules, it reports a missing one itself.
     pub(crate) fn unresolved_errors(
         &self,

@@ -30,7 +30,7 @@ use crate::{CatalogId, EntryId};
 pub(crate) struct NamedPackages {
     pub(crate) providers: Vec<ProviderRequirement>,
     pub(crate) modules: Vec<ModuleMirrorRequirement>,
-    /// The modules and module patterns that do not count, because only providers are wanted.
+    /// The modules and module patterns that do not count, because only providers are required.
     pub(crate) filtered: Vec<String>,
     /// Each pattern with its matches, also those for which another block decides.
     pub(crate) patterns: Vec<(PackagePattern, Vec<String>)>,
@@ -110,7 +110,7 @@ impl NamedPackageCollector<'_> {
         Ok(())
     }
 
-    /// Narrows `**` if only providers are wanted.
+    /// Narrows `**` if only providers are required.
     fn parse_pattern(&mut self, text: &str) -> Result<PatternRequest, Diagnostic> {
         let mut request = PatternRequest::parse(text, self.context.tool)?;
 

@@ -1,4 +1,4 @@
-//! The platforms for which providers are wanted.
+//! The platforms for which providers are required.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Adds the needs of root modules and lock files to what is wanted.
+//! Adds the required packages of root modules and lock files to what is required.
 
 use std::sync::Arc;
 

@@ -94,7 +94,7 @@ impl Mirror {
         Ok(())
     }
 
-    /// Publishes what an interrupted writer has left unpublished (promise 10), and returns the
+    /// Indexes what an interrupted writer has left unindexed (promise 10), and returns the
     /// evicted packages that still exist. Index files that list packages which are not adopted yet
     /// stay as they are.
     ///

@@ -37,7 +37,7 @@ pub struct Mirror {
     quota: Option<Arc<dyn Quota>>,
 }
 
-/// A catalog that was stored, but is not published yet.
+/// A catalog that was stored, but whose index files are not written yet.
 pub(crate) struct UnindexedCatalog<T> {
     pub(crate) result: T,
     /// The entries whose index files may have changed.
@@ -100,7 +100,7 @@ impl Mirror {
         Ok(ids.map(move |id| async move { self.read(&id).await }).buffered(READ_AHEAD).boxed())
     }
 
-    /// Changes a catalog by compare-and-swap, then publishes it. Store the
+    /// Changes a catalog by compare-and-swap, then writes its index files. Store the
     /// packages first. `change` runs again if another writer came first, and `snapshot` is current
     /// afterwards. Each call takes time in proportion to the catalog, so collect changes.
     ///

@@ -23,7 +23,7 @@ pub(super) struct TransferDiff<'a> {
 }
 
 impl TransferDiff<'_> {
-    /// The remainder of a catalog that the options exclude as a whole.
+    /// The omitted packages of a catalog that the options exclude as a whole.
     pub(super) fn filtered(source: &Catalog) -> OmittedPackages {
         let mut omitted = OmittedPackages::default();
         for entry in source.entries().filter(|entry| entry.status.is_listed()) {

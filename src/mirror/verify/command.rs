@@ -159,7 +159,7 @@ impl<'a> Verifier<'a> {
                 let (after, _) = self.compare(&check, Some(mirror)).await?;
                 report = after.after_fix(&report);
 
-                // They only explain the problems that remain. Both steps report the same gaps.
+                // They only explain the problems that remain. Both steps report the same unresolved requirements.
                 if report.remaining().next().is_some() {
                     let mut failures: Vec<_> =
                         summary.errors().chain(omitted.errors()).cloned().collect();
@@ -180,7 +180,7 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    /// Compares what is wanted with the mirror. `mirror` is `None` for a web server. Also returns
+    /// Compares what is required with the mirror. `mirror` is `None` for a web server. Also returns
     /// how many packages `direct` leaves out.
     async fn compare(
         &self,

@@ -4,7 +4,7 @@
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `fix` applies the `repairs` that `run` has collected.
-//! - `roots` requires what is wanted, and `selection` finds the provider packages among that.
+//! - `roots` requires what is required, and `selection` finds the provider packages among that.
 //!   `unusable` has the exceptions.
 //! - `lock_files` compares lock files with what a mirror serves, and `lock_catalogs` with its
 //!   catalogs.

@@ -37,7 +37,7 @@ pub(super) struct RequirementsCheck<'a> {
     pub(super) mirrored: Option<BTreeSet<Platform>>,
 }
 
-/// The wanted provider packages, and the results for everything else.
+/// The required provider packages, and the results for everything else.
 #[derive(Default)]
 pub(super) struct CheckedRequirements {
     pub(super) locks: Vec<ParsedLockFile>,
@@ -52,7 +52,7 @@ pub(super) struct CheckedRequirements {
 }
 
 impl CheckedRequirements {
-    /// Finds what is wanted, and checks the modules among it. Asks no registry.
+    /// Finds what is required, and checks the modules among it. Asks no registry.
     pub(super) async fn find(
         context: &MirrorContext<'_>,
         check: &RequirementsCheck<'_>,

@@ -1,6 +1,6 @@
-//! Selects the wanted provider packages without a registry.
+//! Selects the required provider packages without a registry.
 //!
-//! A locked or exact version is wanted whatever the mirror has. For an open selection, the newest
+//! A locked or exact version is required whatever the mirror has. For an open selection, the newest
 //! stored match is enough. The publisher's checksums say which platforms a release has.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -128,7 +128,7 @@ impl StoredProviders<'_> {
             .await
     }
 
-    /// If the mirror cannot be listed, only the wanted providers show which platforms it has.
+    /// If the mirror cannot be listed, only the required providers show which platforms it has.
     async fn required_platforms(&self, requirements: &[ProviderRequirement]) -> PlatformChoice {
         let RequirementsCheck { targets, all, mirrored, .. } = self.check;
         let context = &self.group.context;

@@ -25,13 +25,13 @@ use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
 use crate::{Catalog, CatalogId, MirrorPath};
 
-/// Adds what the survey finds to the results for the catalogs.
+/// Adds what the scan finds to the results for the catalogs.
 pub(super) struct UncatalogedCheck<'a> {
     request: &'a VerifyMirrorRequest,
     inventory: &'a MirrorInventory,
     results: &'a mut VerifyResults,
     repairs: &'a mut Repairs,
-    /// The files that the survey has recognized.
+    /// The files that the scan has recognized.
     explained: BTreeSet<PathBuf>,
     /// One finding for each unindexed package that should not be there.
     unexpected: Vec<Finding>,

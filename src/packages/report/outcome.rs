@@ -178,7 +178,7 @@ impl Summary {
             let hints = self.matched.get(release).filter(|hints| !hints.is_empty())?;
             let (addr, version) = release;
             let message =
-                format!("a module requires `{addr}` {version}, which lacks all wanted platforms");
+                format!("a module requires `{addr}` {version}, which lacks all required platforms");
             Some(ErrorKind::NotFound.error(message).with_hints(hints.clone()))
         };
 

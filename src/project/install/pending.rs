@@ -291,7 +291,9 @@ fn providers_to_install(
     }
 
     for (addr, _) in resolved.unselectable_providers() {
-        tracing::warn!("`{addr}` is left to `init`, as an unread part may have constraints on it");
+        tracing::warn!(
+            "`{addr}` is left to `init`, as an unresolved part may have constraints on it"
+        );
         constraints.remove(&addr);
     }
 

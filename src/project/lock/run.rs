@@ -193,7 +193,7 @@ pub(crate) fn unlocked_provider_errors(
     errors.collect()
 }
 
-/// The error for a unit with unread parts whose providers are not all locked. Such a part may
+/// The error for a unit with unresolved parts whose providers are not all locked. Such a part may
 /// reject the version that would be selected, and `init` would then fail.
 fn check_unit_is_locked(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> Option<Diagnostic> {
     let required = resolved.required();

@@ -11,7 +11,7 @@ use provender_packages::module::{
     OfflineVersions, ResolvedModuleJob, ScratchDir, fetch_each,
 };
 
-/// The package of a call. `None` if the supplier lacks it and was told not to fetch it, or if
+/// The package of a call. `None` if the loader lacks it and was told not to fetch it, or if
 /// another call reports why it has failed.
 pub type LoadedPackage = Result<Option<FetchedModulePackage>, ModuleInstallError>;
 
@@ -43,7 +43,7 @@ pub struct CachedModuleLoader<'s> {
 }
 
 impl<'s> CachedModuleLoader<'s> {
-    /// Creates a supplier whose downloads go to `temp_dir`, and stay there until it is dropped.
+    /// Creates a loader whose downloads go to `temp_dir`, and stay there until it is dropped.
     pub fn new(
         resolver: &'s ModuleResolver,
         cache: Option<&PackageCache>,

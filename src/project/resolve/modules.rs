@@ -63,7 +63,7 @@ pub(super) struct HashedModule {
     pub(super) entry: LockedModule,
 }
 
-/// The module of a call; `None` if the supplier has no package for it.
+/// The module of a call; `None` if the loader has no package for it.
 pub(super) type ModuleResult = Result<Option<HashedModule>, ModuleInstallError>;
 
 /// Reads all modules of `trees` that are available, with up to `jobs` packages at once.
@@ -80,7 +80,7 @@ pub(super) async fn resolve_trees(
 }
 
 /// A mirror gets the calls of all trees at once, since it stores only what all of their locks accept.
-/// Otherwise each tree has its own supplier and its own errors.
+/// Otherwise each tree has its own loader and its own errors.
 fn group_trees<'v, 't>(
     trees: &'v mut [Result<ModuleTree<'t>, Diagnostic>],
 ) -> Vec<ModuleTrees<'v, 't>> {
@@ -316,7 +316,7 @@ impl<'t> ModuleTree<'t> {
     }
 }
 
-/// Trees whose calls go to a supplier together. `ModuleJob::tree_index` is an index into them.
+/// Trees whose calls go to a loader together. `ModuleJob::tree_index` is an index into them.
 struct ModuleTrees<'v, 't> {
     trees: &'v mut [Result<ModuleTree<'t>, Diagnostic>],
     reading: ModuleReadOptions<'v>,

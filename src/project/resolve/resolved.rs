@@ -77,7 +77,7 @@ pub enum CallPackage {
     /// Its installed files were read. They do not say which commit or archive they come from.
     Installed,
     /// It was not read, which is no error of this call: it is locked and not cached in an offline
-    /// run, the supplier has none, or a mirror leaves it out because of `direct`.
+    /// run, the loader has none, or a mirror leaves it out because of `direct`.
     Unread,
     /// It is not available. `mismatch` says how it differs from the locked one, if that is why.
     Failed { error: Diagnostic, mismatch: Option<Box<ModuleMismatch>> },
@@ -166,7 +166,7 @@ impl ResolvedRoot {
         &self.locks
     }
 
-    /// The module graph, the constraints on providers, and the unread parts.
+    /// The module graph, the constraints on providers, and the unresolved parts.
     pub(crate) fn required(&self) -> &ConfigRequirements {
         &self.required
     }
@@ -230,7 +230,7 @@ impl ResolvedRoot {
         self.required.unresolved.unlocked_providers(&self.locks.usable)
     }
 
-    /// The required providers that are not locked, and on which an unread part may have
+    /// The required providers that are not locked, and on which an unresolved part may have
     /// constraints. The tool could refuse any version that is selected for them.
     pub(crate) fn unselectable_providers(&self) -> Vec<(ProviderAddr, Diagnostic)> {
         let required = self.required.requirements.keys();

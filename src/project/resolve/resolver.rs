@@ -22,7 +22,7 @@ use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirem
 /// writes nothing in the checkout, and needs nothing to be installed.
 pub(crate) struct Resolver<'r> {
     options: ResolveOptions<'r>,
-    /// Root modules with the same sources share a supplier, and so its downloads.
+    /// Root modules with the same sources share a loader, and so its downloads.
     loaders: BTreeMap<SourceId, CachedModuleLoader<'r>>,
     packages: ParsedPackages,
 }

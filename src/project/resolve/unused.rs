@@ -25,7 +25,7 @@ pub(crate) enum KeepReason {
 impl fmt::Display for KeepReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::UnresolvedConfig => f.write_str("an unread part may need"),
+            Self::UnresolvedConfig => f.write_str("an unresolved part may need"),
             Self::UnreadTests => f.write_str("tests in another `-test-directory` may need"),
             Self::UnreadState => f.write_str("the state may need"),
             Self::Workspace(name) => write!(f, "the workspace `{}` needs", name.escape_debug()),

@@ -37,7 +37,7 @@ pub(crate) struct ConfigRequirements {
     pub(crate) graph: DependencyGraph,
     /// The providers that only the state needs.
     pub(crate) state_only: BTreeSet<ProviderAddr>,
-    /// The providers that are only taken from the lock file, since an unread part may need them.
+    /// The providers that are only taken from the lock file, since an unresolved part may need them.
     pub(crate) lock_only: BTreeSet<ProviderAddr>,
     /// The versions that the remote source of a unit locks, if the unit has no lock file. Nobody has
     /// reviewed that file here, so its hashes are not used, and the minimum age applies.
@@ -296,7 +296,7 @@ fn walk_installed(root: &RootModule) -> Result<(ModuleWalk, Vec<UnresolvedCall>)
 }
 
 /// Adds the providers in the lock file of `root` to its incomplete requirements. Their recorded
-/// constraints include those of the unread parts, so they apply, too, unless the configuration has
+/// constraints include those of the unresolved parts, so they apply, too, unless the configuration has
 /// changed so that it rejects the locked version.
 fn require_locked_providers(
     required: &mut ConfigRequirements,

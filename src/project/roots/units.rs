@@ -33,7 +33,7 @@ pub(crate) fn unlocked_unit_error(
     }
 
     let lock = Suggestion::lock_only(unlocked);
-    error.hint(hint!("if the unread parts have no version constraints, run ").command(lock))
+    error.hint(hint!("if the unresolved parts have no version constraints, run ").command(lock))
 }
 
 fn missing_lock_error(message: String, parts: &[UnresolvedUnitPart]) -> Diagnostic {

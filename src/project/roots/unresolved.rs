@@ -136,7 +136,7 @@ impl UnresolvedConfig {
         parts.map(|part| unlocked_provider_error(None, part.to_diagnostic())).collect()
     }
 
-    /// Whether an unread part may have the call with this key.
+    /// Whether an unresolved part may have the call with this key.
     pub(crate) fn may_contain(&self, key: &str) -> bool {
         self.is_everything || !self.unit_parts.is_empty() || self.is_in_unresolved_call(key)
     }

@@ -12,7 +12,7 @@ use crate::output::format_list;
 use crate::output::hints::hint_text;
 use crate::output::lines::Lines;
 
-/// One line for each excuse. Packages without one are among the errors of the report.
+/// One line for each omission reason. Packages without one are among the errors of the report.
 pub(crate) fn omitted_lines(omitted: &OmittedPackages) -> Lines {
     omitted.groups().map(|group| line(&group)).collect()
 }

@@ -296,7 +296,7 @@ impl<'a> Migration<'a> {
         Self { run, from, to, only, is_matched: false, storing, is_stopped: Cell::new(false) }
     }
 
-    /// Leaves out a match, or one `version` of it, if there is an `reason`. Returns whether it does.
+    /// Leaves out a match, or one `version` of it, if there is a `reason`. Returns whether it does.
     fn skip(&self, version: Option<&String>, reason: Option<OmissionReason>) -> bool {
         let Some(reason) = reason else { return false };
 
@@ -311,7 +311,7 @@ impl<'a> Migration<'a> {
     }
 
     /// Keeps the `versions`, each with its name, that the user asks for. Of a match, it skips those
-    /// that have an `reason`.
+    /// that have a `reason`.
     ///
     /// Fails if a named package has none.
     fn select<V>(

@@ -54,7 +54,7 @@ pub enum RequirementKind {
 }
 
 impl RequirementKind {
-    /// Whether a pattern leads to the provider, so that it may lack some of the wanted platforms.
+    /// Whether a pattern leads to the provider, so that it may lack some of the required platforms.
     pub fn is_from_pattern(&self) -> bool {
         matches!(self, Self::Matched | Self::ForMatchedModule { .. })
     }

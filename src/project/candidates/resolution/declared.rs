@@ -131,7 +131,7 @@ impl DependencyReader<'_> {
         {
             dependency.blocked = Some(format!("module `{key}` was not read, and may exclude it"));
         } else if required.unresolved.constraint_on(addr).is_some() {
-            dependency.blocked = Some("an unread part may exclude it".to_owned());
+            dependency.blocked = Some("an unresolved part may exclude it".to_owned());
         }
 
         for (key, declared) in required.graph.dependents(addr) {
@@ -252,7 +252,7 @@ impl DependencyReader<'_> {
         location: &Location,
         find: &dyn Fn(&str) -> Option<Range<usize>>,
     ) -> Constraint {
-        // Root modules call a shared file by different names, but it is one obstacle.
+        // Root modules call a shared file by different names, but it is one blocker.
         let explanation = if DependencyGraph::is_downloaded(location) || text.is_empty() {
             self.resolved.required().graph.explain(key, text, location)
         } else {

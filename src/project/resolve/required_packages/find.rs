@@ -40,7 +40,7 @@ impl NamedRoot {
     }
 }
 
-/// Returns the needs of each of `roots`, in their order, and asks the supplier for every module
+/// Returns the required packages of each of `roots`, in their order, and asks the loader for every module
 /// among them. With `ModuleFiles::Mirrored`, `ModuleJob::tree_index` is the index of its root module.
 /// Makes no request for providers, and needs nothing to be installed.
 ///
@@ -245,7 +245,7 @@ fn parse_source(text: &str, has_version: bool, tool: Tool) -> Option<ModuleSourc
     source.ok().filter(|source| !matches!(source, ModuleSource::Local(_)))
 }
 
-/// Asks the supplier for the packages of lock entries. They need not be read, since the lock files
+/// Asks the loader for the packages of lock entries. They need not be read, since the lock files
 /// list what they call and require.
 struct LockedModuleLoader<'v> {
     required_packages: &'v mut [RequiredPackages],

@@ -27,7 +27,7 @@ pub use find::{NamedRoot, find_required_packages};
 #[derive(Debug, Default)]
 pub struct RequiredPackages {
     pub providers: Vec<RequiredProviderVersions>,
-    /// The calls, then the lock entries that no call has reached. Each says whether the supplier
+    /// The calls, then the lock entries that no call has reached. Each says whether the loader
     /// had its package.
     pub modules: Vec<ResolvedCall>,
     /// The sources of the modules that are not in `modules` because `direct` matches them, without
@@ -41,7 +41,7 @@ pub struct RequiredPackages {
     pub stale_providers: Vec<String>,
     /// How the module lock differs from the configuration, one clause for each difference.
     pub stale_modules: Vec<String>,
-    /// Why further packages may be needed: the unread parts that no lock file stands in for.
+    /// Why further packages may be needed: the unresolved parts that no lock file stands in for.
     pub unknown: Vec<Diagnostic>,
     /// The downloads of code that are neither known nor locked. They matter unless only providers do.
     pub unknown_modules: Vec<Diagnostic>,

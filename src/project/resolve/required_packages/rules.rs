@@ -1,4 +1,4 @@
-//! Derives the needs of a resolved root module.
+//! Derives the required packages of a resolved root module.
 
 use provender_configuration::UnresolvedPartKind;
 use provender_configuration::lockfile::LockedModule;
@@ -25,7 +25,7 @@ impl RequiredProviderVersions {
     }
 }
 
-/// The parts of the needs of a root module that follow from its resolution.
+/// The parts of the required packages of a root module that follow from its resolution.
 pub(super) struct RequirementRules<'r> {
     resolved: &'r ResolvedRoot,
     diff: LockDiff,
@@ -101,7 +101,7 @@ impl<'r> RequirementRules<'r> {
     }
 
     /// The entries of the module lock that are needed although no call has used them: those of
-    /// unread parts, and all others if the lock files are stale.
+    /// unresolved parts, and all others if the lock files are stale.
     pub(super) fn unreached_modules(&self) -> Vec<UnreachedModule> {
         let resolved = self.resolved;
         let Some(lock) = &resolved.locks.modules else { return Vec::new() };

@@ -187,7 +187,7 @@ fn partly_unreadable_unit_falls_back_to_its_lock_file() {
     kept 1 package (1.3 KiB)
     --- stderr
     warning: using the lock file for 1 Terragrunt unit that cannot be read completely; in `unit/terragrunt.hcl`, cannot compute `generate "p"`: it depends on the environment variable `PINS`; allow variables with `--allow-env PINS`
-    note: `registry.example.test/acme/net` stays locked, as an unread part may need it
+    note: `registry.example.test/acme/net` stays locked, as an unresolved part may need it
     "#);
     assert_eq!(fixture.cx.read(LOCK), before);
 
