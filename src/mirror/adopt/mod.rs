@@ -153,7 +153,7 @@ impl Mirror {
 
             self.repair_hashes(snapshot).await?;
 
-            let packages = pluralize(packages, "package");
+            let packages = pluralize(packages, "provider package");
             tracing::warn!("adopted {packages} of `{address}` that another program has added");
             Ok(true)
         })

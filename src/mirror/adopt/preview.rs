@@ -84,7 +84,7 @@ impl Mirror {
         let (scans, _) = self.scan_all().await;
 
         for scan in scans.iter().filter(|scan| scan.has_packages()) {
-            let packages = pluralize(scan.packages().count(), "package");
+            let packages = pluralize(scan.packages().count(), "provider package");
             tracing::warn!(
                 "not serving {packages} of `{}` that another program has added; run `provender mirror --to {location}` to adopt such packages",
                 scan.addr

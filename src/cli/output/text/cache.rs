@@ -141,7 +141,7 @@ fn cache_totals(totals: &CacheTotals) -> String {
 
     format!(
         "{} (zipped {}, unpacked {}){modules_suffix} in `{}`",
-        pluralize(totals.providers, "package"),
+        pluralize(totals.providers, "provider package"),
         format_bytes(totals.archive_bytes),
         format_bytes(totals.unpacked_bytes),
         totals.directory.user_display()

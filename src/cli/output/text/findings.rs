@@ -120,7 +120,7 @@ fn verification_line(verification: &VerifyReport) -> String {
         details => format!(" ({})", details.join(", ")),
     };
 
-    let mut parts = vec![format!("verified {}{details}", pluralize(verified, "package"))];
+    let mut parts = vec![format!("verified {}{details}", pluralize(verified, "provider package"))];
     let modules = module_count(&[summary], Action::Verified);
     if modules > 0 {
         parts.push(pluralize(modules, "module"));

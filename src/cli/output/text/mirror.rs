@@ -129,7 +129,7 @@ impl Report for ExportReport {
         let Self { file, contents } = self;
         printer.note_result(omitted_lines(&contents.omitted));
 
-        let packages = pluralize(contents.provider_packages, "package");
+        let packages = pluralize(contents.provider_packages, "provider package");
         let modules = pluralize(contents.modules, "module");
         let size = format_bytes(contents.bytes);
         let description = match (contents.provider_packages, contents.modules) {
@@ -220,7 +220,7 @@ pub(super) fn confirm(printer: &Printer, question: String) -> BoxFuture<'static,
 fn adopted_lines(verb: &str, providers: &[AdoptedProvider]) -> Lines {
     let mut lines = Lines::default();
     for AdoptedProvider { address, packages, external, size } in providers {
-        let packages = pluralize(*packages, "package");
+        let packages = pluralize(*packages, "provider package");
         let size = format_bytes(*size);
         let external =
             if *external == 0 { String::new() } else { format!(", {external} external") };

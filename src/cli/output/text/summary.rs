@@ -43,7 +43,7 @@ const ACTIONS: [(Action, &str); 10] = [
 ];
 
 impl SummaryFormat {
-    /// The summary of a run, e.g. `mirrored 3 packages (12.0 MiB) and 1 module, 2 failures`.
+    /// The summary of a run, e.g. `mirrored 3 provider packages (12.0 MiB) and 1 module, 2 failures`.
     pub(crate) fn lines(self, summary: &Summary) -> Lines {
         self.lines_for_roots(&[(None, summary)])
     }
@@ -156,7 +156,9 @@ impl SummaryFormat {
                 let providers: BTreeSet<_> = ids.iter().map(|id| (&id.addr, &id.version)).collect();
                 pluralize(providers.len(), "provider")
             }
-            Self::Packages => pluralize(ids.len(), "package") + &size_suffix(summaries, action),
+            Self::Packages => {
+                pluralize(ids.len(), "provider package") + &size_suffix(summaries, action)
+            }
         })
     }
 }

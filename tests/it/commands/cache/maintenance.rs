@@ -51,7 +51,7 @@ fn info_lists_packages_and_sizes() {
     registry.example.test/acme/net  1.0.0    linux_amd64  2.4 KiB  signed by [KEY]
     registry.example.test/acme/net  1.1.0    linux_amd64  2.4 KiB  signed by [KEY]
     registry.example.test/acme/net  2.0.0    linux_amd64  2.4 KiB  signed by [KEY]
-    3 packages (zipped 4.1 KiB, unpacked 3.1 KiB) in [TEMP]/cache
+    3 provider packages (zipped 4.1 KiB, unpacked 3.1 KiB) in [TEMP]/cache
     --- stderr
     ");
 
@@ -67,7 +67,7 @@ fn empty_and_absent_caches_are_no_failure() {
     assert_snapshot!(fixture.run(["cache", "info"]), @"
     code: 0
     --- stdout
-    0 packages (zipped 0 B, unpacked 0 B) in [TEMP]/cache
+    0 provider packages (zipped 0 B, unpacked 0 B) in [TEMP]/cache
     --- stderr
     ");
 
@@ -83,7 +83,7 @@ fn verify_reports_and_removes_damaged_entries() {
     assert_snapshot!(fixture.run(["cache", "verify"]), @"
     code: 0
     --- stdout
-    no problems found: 3 packages (zipped 4.1 KiB, unpacked 3.1 KiB) in [TEMP]/cache
+    no problems found: 3 provider packages (zipped 4.1 KiB, unpacked 3.1 KiB) in [TEMP]/cache
     --- stderr
     ");
 
@@ -110,7 +110,7 @@ hint: no action is needed: damaged entries were removed and will be restored whe
     );
 
     let again = fixture.run(["cache", "verify"]).expect_code(0);
-    assert!(again.stdout.contains("no problems found: 1 package"), "{again}");
+    assert!(again.stdout.contains("no problems found: 1 provider package"), "{again}");
 }
 
 #[test]
@@ -145,10 +145,10 @@ fn gc_by_age_deletes_unused_packages() {
     --- stdout
     action  address                         version  platform     size
     remove  registry.example.test/acme/net  1.0.0    linux_amd64  1.0 KiB
-    would remove 1 package (1.0 KiB)
+    would remove 1 provider package (1.0 KiB)
     would remove 4.1 KiB of redundant files
     --- stderr
-    would remain: 2 packages (zipped 0 B, unpacked 2.0 KiB) in [TEMP]/cache
+    would remain: 2 provider packages (zipped 0 B, unpacked 2.0 KiB) in [TEMP]/cache
     ");
     assert_eq!(versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
 

@@ -356,7 +356,7 @@ fn info_lists_packages_of_modules() {
     assert_eq!(words(lines[2])[..2], ["[HOST]/net", "v1"]);
     assert!(lines[1].starts_with("http://[HOST]/a.zip?token="), "{outcome}");
     assert!(
-        lines[3].starts_with("0 packages (zipped 0 B, unpacked 0 B), 2 module packages ("),
+        lines[3].starts_with("0 provider packages (zipped 0 B, unpacked 0 B), 2 module packages ("),
         "{outcome}"
     );
 }
@@ -397,7 +397,7 @@ fn gc_deletes_packages_of_modules_by_age_and_size() {
     assert_snapshot!(fixture.fixture.run(["cache", "info"]), @"
     code: 0
     --- stdout
-    0 packages (zipped 0 B, unpacked 0 B) in [TEMP]/cache
+    0 provider packages (zipped 0 B, unpacked 0 B) in [TEMP]/cache
     --- stderr
     ");
 }

@@ -71,7 +71,7 @@ fn installed_and_mirrored_packages_are_kept() {
     assert_snapshot!(fixture.mirror([option, file, "--offline"]), @"
     code: 0
     --- stdout
-    kept 1 package (1.3 KiB)
+    kept 1 provider package (1.3 KiB)
     --- stderr
     ");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);

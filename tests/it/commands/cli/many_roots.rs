@@ -24,7 +24,7 @@ fn root_modules_share_rows_and_are_counted() {
     code: 0
     --- stdout
     wrote .terraform.lock.hcl in 5 root modules
-    locked 2 packages (2.7 KiB) in 5 root modules
+    locked 2 provider packages (2.7 KiB) in 5 root modules
     --- stderr
     + registry.example.test/acme/net 1.1.0
     + registry.example.test/acme/net 2.0.0 (4 root modules)
@@ -48,7 +48,7 @@ fn root_modules_share_rows_and_are_counted() {
     --- stdout
     problem  address                         version  platform     root module
     missing  registry.example.test/acme/net  2.0.0    linux_amd64  4 root modules
-    verified 1 package, 4 problems
+    verified 1 provider package, 4 problems
     --- stderr
     error: verification found 4 problems
 
@@ -72,7 +72,7 @@ fn root_modules_share_rows_and_are_counted() {
     assert_snapshot!(run("verify"), @"
     code: 0
     --- stdout
-    verified 2 packages, no problems
+    verified 2 provider packages, no problems
     --- stderr
     ");
 }
@@ -82,7 +82,7 @@ fn errors_that_differ_only_in_the_root_module_are_printed_once() {
     assert_snapshot!(five_roots().cx.run(["verify", "--recursive"]), @"
     code: 1
     --- stdout
-    verified 0 packages, 1 failure
+    verified 0 provider packages, 1 failure
     --- stderr
     error: cannot verify the root modules `accounts/production/app-1`, `accounts/production/app-2`, `accounts/production/app-3` and 2 more
       caused by: the lock file `accounts/production/app-1/.terraform.lock.hcl` does not exist

@@ -19,7 +19,7 @@ fn packages_are_unpacked_into_the_directory() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
-    installed 1 package (1.3 KiB)
+    installed 1 provider package (1.3 KiB)
     --- stderr
     + registry.example.test/acme/net 1.1.0
     ");
@@ -47,7 +47,7 @@ fn several_platforms_and_addresses_are_one_run() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
-    installed 4 packages (5.5 KiB)
+    installed 4 provider packages (5.5 KiB)
     --- stderr
     + registry.example.test/acme/net 1.0.0 (darwin_arm64, linux_amd64)
     + registry.example.test/acme/net 2.0.0 (darwin_arm64, linux_amd64)
@@ -66,7 +66,7 @@ fn installed_package_is_kept() {
     assert_snapshot!(fixture.install(["--dir", "plugins", address]), @"
     code: 0
     --- stdout
-    kept 1 package
+    kept 1 provider package
     --- stderr
     ");
 
@@ -106,7 +106,7 @@ fn package_for_an_unpublished_platform_fails_and_the_rest_is_installed() {
     assert_snapshot!(outcome, @"
     code: 12
     --- stdout
-    installed 1 package (1.3 KiB), 1 failure
+    installed 1 provider package (1.3 KiB), 1 failure
     --- stderr
     + registry.example.test/acme/net 1.0.0
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `plan9_arm`
@@ -133,7 +133,7 @@ fn files_that_differ_from_the_package_are_replaced() {
 
     fixture.cx.write(&plugin, "corrupted");
     let outcome = install().expect_code(0);
-    assert!(outcome.stdout.starts_with("installed 1 package"), "{outcome}");
+    assert!(outcome.stdout.starts_with("installed 1 provider package"), "{outcome}");
     assert_eq!(std::fs::read(fixture.cx.work_dir().join(&plugin)).unwrap(), good);
 }
 

@@ -214,7 +214,7 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     --- stdout
     wrote .terraform.lock.hcl
     wrote .provender.lock.hcl
-    locked 2 packages (2.7 KiB) and 2 modules
+    locked 2 provider packages (2.7 KiB) and 2 modules
     --- stderr
     + registry.example.test/acme/dns 1.0.0
     + registry.example.test/acme/net 1.0.0
@@ -249,7 +249,7 @@ fn locked_and_installed_module_is_not_requested_again() {
     fixture.registry.clear_requests();
 
     for (arguments, expected) in [
-        (&[][..], "kept 1 package (1.3 KiB) and 1 module"),
+        (&[][..], "kept 1 provider package (1.3 KiB) and 1 module"),
         (&["--check"], "lock files are up to date"),
         (&["--modules-only"], "kept 1 module"),
     ] {
@@ -435,7 +435,10 @@ fn packages_are_fetched_once_for_all_root_modules() {
 
     let outcome = lock(&fixture, &["--recursive", "-v"]).expect_code(0);
 
-    assert!(outcome.stdout.contains("a: locked 1 package (1.3 KiB) and 1 module\n"), "{outcome}");
+    assert!(
+        outcome.stdout.contains("a: locked 1 provider package (1.3 KiB) and 1 module\n"),
+        "{outcome}"
+    );
     assert_eq!(download_count(&fixture), 1);
     let text = |dir: &str| fs::read_to_string(fixture.cx.work_dir().join(dir).join(LOCK)).ok();
     assert!(text("a").is_some() && text("a") == text("b"));

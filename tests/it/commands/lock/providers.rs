@@ -39,7 +39,7 @@ fn hashes_of_all_platforms_are_locked() {
     code: 0
     --- stdout
     wrote .terraform.lock.hcl
-    locked 2 packages (2.7 KiB)
+    locked 2 provider packages (2.7 KiB)
     --- stderr
     + registry.example.test/acme/net 1.1.0 (darwin_arm64, linux_amd64)
     ");
@@ -51,7 +51,7 @@ fn hashes_of_all_platforms_are_locked() {
     assert_snapshot!(lock(&fixture, []), @"
     code: 0
     --- stdout
-    kept 2 packages (2.7 KiB)
+    kept 2 provider packages (2.7 KiB)
     --- stderr
     ");
 }
@@ -181,7 +181,7 @@ fn missing_platform_is_reported_and_the_rest_is_written() {
 
     let warning = format!("warning: `{HOST}/acme/dns` 2.0.0 is not published for `darwin_arm64`");
     assert!(outcome.stderr.contains(&warning), "{outcome}");
-    assert!(outcome.stdout.contains("locked 3 packages"), "{outcome}");
+    assert!(outcome.stdout.contains("locked 3 provider packages"), "{outcome}");
     let lock_file = fixture.lock_file().unwrap();
     assert!(lock_file.contains(&block(&fixture, "acme/net", "1.0.0", "")));
     assert!(lock_file.contains(&fixture.registry.h1("acme/dns", "2.0.0", LINUX)));
@@ -195,7 +195,7 @@ fn failed_download_writes_no_lock_file() {
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
 
     let outcome = lock(&fixture, []).expect_code(10);
-    assert_eq!(outcome.stdout, "skipped 2 packages (2.7 KiB), 2 failures\n");
+    assert_eq!(outcome.stdout, "skipped 2 provider packages (2.7 KiB), 2 failures\n");
     let message = "note: lock files are unchanged where a package could not be locked";
     assert!(outcome.stderr.contains(message), "{outcome}");
     assert_eq!(fixture.lock_file(), None);
@@ -341,7 +341,7 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
     }
 
     let outcome = lock(&fixture, ["--recursive", "--no-cache"]).expect_code(0);
-    let summary = "wrote .terraform.lock.hcl in 200 root modules\nlocked 6 packages (8.3 KiB) in 200 root modules\n";
+    let summary = "wrote .terraform.lock.hcl in 200 root modules\nlocked 6 provider packages (8.3 KiB) in 200 root modules\n";
     assert_eq!(outcome.stdout, summary);
     assert_eq!(archives(&fixture), 6, "three versions for two platforms");
 

@@ -142,7 +142,7 @@ fn export_has_only_what_the_receipt_lacks() {
     --- stdout
     sha256:[DIGEST]
     --- stderr
-    wrote update.tar with 1 package (1.3 KiB)
+    wrote update.tar with 1 provider package (1.3 KiB)
     ");
     assert_eq!(count_exported_packages(&fixture), 1);
 
@@ -151,7 +151,7 @@ fn export_has_only_what_the_receipt_lacks() {
     assert_snapshot!(fixture.run(import), @"
     code: 0
     --- stdout
-    mirrored 1 package (1.3 KiB)
+    mirrored 1 provider package (1.3 KiB)
     --- stderr
     + registry.example.test/acme/net 1.2.0
     ");

@@ -21,7 +21,7 @@ fn address_is_mirrored_with_its_catalog_and_index_files() {
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 0
     --- stdout
-    mirrored 1 package (1.3 KiB)
+    mirrored 1 provider package (1.3 KiB)
     --- stderr
     + registry.example.test/acme/net 2.0.0
     ");
@@ -56,7 +56,7 @@ fn second_run_fetches_nothing() {
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 0
     --- stdout
-    kept 1 package (1.3 KiB)
+    kept 1 provider package (1.3 KiB)
     --- stderr
     ");
 
@@ -130,7 +130,7 @@ fn dry_run_reports_sizes_without_fetching_and_changes_nothing() {
     keep    registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB
     fetch   registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB
     fetch   registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB
-    would fetch 2 packages (2.7 KiB), kept 1 package (1.3 KiB)
+    would fetch 2 provider packages (2.7 KiB), kept 1 provider package (1.3 KiB)
     --- stderr
     ");
 
@@ -148,7 +148,7 @@ fn dry_run_of_many_packages_requests_a_bounded_number_of_sizes() {
     let fixture = Fixture::with_providers([net]);
 
     let outcome = fixture.mirror(["--dry-run", "--all-versions", NET]).expect_code(0);
-    assert!(outcome.stdout.contains("would fetch 120 packages (about "), "{outcome}");
+    assert!(outcome.stdout.contains("would fetch 120 provider packages (about "), "{outcome}");
     let lines = fixture.registry.request_lines();
     assert_eq!(lines.iter().filter(|line| line.starts_with("HEAD ")).count(), 100);
 }
@@ -184,7 +184,7 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     assert_snapshot!(fixture.mirror(["--tool", "tofu", address]), @"
     code: 0
     --- stdout
-    mirrored 1 package (1.3 KiB)
+    mirrored 1 provider package (1.3 KiB)
     --- stderr
     + acme/net 1.0.0 (checksum only)
     ");

@@ -77,7 +77,7 @@ pub(super) fn is_read_like_a_directory(fixture: &Fixture, url: &str) {
     assert_eq!(list(url), list("mirror"));
     let verified =
         fixture.run(["mirror", "verify", "--mirror", url, "--require-signature"]).expect_code(0);
-    assert!(verified.stdout.contains("verified 3 packages"), "{verified}");
+    assert!(verified.stdout.contains("verified 3 provider packages"), "{verified}");
 
     for version in ["1.0.0", "1.1.0+b1", "1.2.0-Beta1"] {
         fixture.root([("acme/net", version)]);
@@ -145,7 +145,7 @@ fn pruned_version_leaves_the_bucket_and_comes_back() {
 
     let prune = ["mirror", "prune", "--mirror", &url, "--unused-for", "0d", "--yes"];
     let pruned = fixture.run(prune).expect_code(0);
-    assert!(pruned.stdout.contains("removed 1 package"), "{pruned}");
+    assert!(pruned.stdout.contains("removed 1 provider package"), "{pruned}");
     assert_ne!(versions(), before);
 
     let archive = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
@@ -171,7 +171,7 @@ fn run_with_nothing_new_requests_listings_but_no_packages() {
     assert_eq!(first.iter().filter(|line| line.contains("/.probe")).count(), 2, "{first:#?}");
 
     let kept = mirror(&fixture, &url, &[]).expect_code(0);
-    assert!(kept.stdout.contains("kept 30 packages"), "{kept}");
+    assert!(kept.stdout.contains("kept 30 provider packages"), "{kept}");
     let (listings, others) = listings_and_others(&bucket);
     assert!(listings.len() <= 13, "{listings:#?}");
     assert!(others.len() <= 8 && others.iter().all(|line| !line.starts_with("PUT")), "{others:#?}");
@@ -221,7 +221,7 @@ fn conditional_writes_are_used_only_if_the_store_supports_them() {
         }
 
         let verified = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
-        assert!(verified.stdout.contains("verified 2 packages"), "{verified}");
+        assert!(verified.stdout.contains("verified 2 provider packages"), "{verified}");
     }
 }
 
@@ -274,7 +274,7 @@ fn terraform_installs_from_the_web_address_of_a_bucket() {
 fn fill_read_and_empty(fixture: &Fixture, url: &str) {
     mirror(fixture, url, &[]).expect_code(0);
     let kept = mirror(fixture, url, &[]).expect_code(0);
-    assert!(kept.stdout.contains("kept 1 package"), "{kept}");
+    assert!(kept.stdout.contains("kept 1 provider package"), "{kept}");
     fixture.run(["mirror", "verify", "--mirror", url, "--require-signature"]).expect_code(0);
 
     fixture.root([("acme/net", "1.0.0")]);

@@ -115,7 +115,7 @@ fn uppercase_version_is_stored_packed_and_unpacked() {
     assert_snapshot!(fixture.mirror([address]), @"
     code: 0
     --- stdout
-    mirrored 1 package (1.4 KiB)
+    mirrored 1 provider package (1.4 KiB)
     --- stderr
     + registry.example.test/acme/net 1.0.0-Beta1
     ");
@@ -168,7 +168,7 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
     assert_snapshot!(fixture.mirror(["bücher.example/acme/net"]), @"
     code: 0
     --- stdout
-    mirrored 1 package (1.3 KiB)
+    mirrored 1 provider package (1.3 KiB)
     --- stderr
     + bücher.example/acme/net 1.0.0
     ");
@@ -208,7 +208,7 @@ fn host_with_a_port_is_mirrored_with_a_warning() {
     assert_snapshot!(fixture.mirror(["-j1", &net, &dns]), @"
     code: 0
     --- stdout
-    mirrored 2 packages (2.7 KiB)
+    mirrored 2 provider packages (2.7 KiB)
     --- stderr
     warning: `localhost:[PORT]` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror
     + localhost:[PORT]/acme/dns 1.0.0

@@ -193,5 +193,5 @@ fn dry_run_takes_a_size_from_every_provider() {
 
     let outcome = fixture.mirror([&format!("{HOST}/acme/*"), "--all-versions", "--dry-run"]);
 
-    assert!(outcome.stdout.contains("would fetch 111 packages (about "), "{outcome}");
+    assert!(outcome.stdout.contains("would fetch 111 provider packages (about "), "{outcome}");
 }

@@ -159,7 +159,7 @@ fn one_failed_package_stops_no_other_and_the_most_serious_code_wins() {
     assert_snapshot!(without_digests(&outcome), @"
     code: 10
     --- stdout
-    mirrored 1 package (1.3 KiB), 2 failures
+    mirrored 1 provider package (1.3 KiB), 2 failures
     --- stderr
     + registry.example.test/acme/good 1.0.0
     error: cannot mirror `registry.example.test/acme/bad` 1.0.0 for `linux_amd64`

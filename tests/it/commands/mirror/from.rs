@@ -56,7 +56,7 @@ fn directory_and_network_mirror_give_the_same_archives() {
 
         for more in [&["--replace"][..], &["--keys", "new.txt"]] {
             let again = copy(&fixture, &from, more).expect_code(0);
-            assert!(again.stdout.contains("kept 2 packages"), "{again}");
+            assert!(again.stdout.contains("kept 2 provider packages"), "{again}");
         }
 
         fs::remove_dir_all(fixture.cx.work_dir().join("copy")).expect("it is there");

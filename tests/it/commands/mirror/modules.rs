@@ -152,7 +152,7 @@ fn module_is_mirrored_with_its_modules_and_providers() {
     assert_snapshot!(fixture.mirror([&app(), "-j1"]), @"
     code: 0
     --- stdout
-    mirrored 2 packages (2.7 KiB) and 2 modules
+    mirrored 2 provider packages (2.7 KiB) and 2 modules
     --- stderr
     + registry.example.test/acme/dns 1.0.0
     + registry.example.test/acme/net 1.0.0
@@ -230,7 +230,10 @@ fn a_dry_run_fetches_no_package_and_changes_nothing() {
 
     fixture.mirror([&app()]).expect_code(0);
     let outcome = fixture.mirror([&app(), "--dry-run"]).expect_code(0);
-    assert!(outcome.stdout.contains("kept 2 packages (2.7 KiB) and 2 modules"), "{outcome}");
+    assert!(
+        outcome.stdout.contains("kept 2 provider packages (2.7 KiB) and 2 modules"),
+        "{outcome}"
+    );
     assert!(!outcome.stderr.contains("may require more"), "{outcome}");
 }
 
@@ -249,7 +252,10 @@ fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
     let error = "error: cannot mirror module `other` (root/main.tf:7)\n  caused by: `hg` sources are not supported yet";
     assert!(outcome.stderr.contains(error), "{outcome}");
     assert!(outcome.stdout.contains("/place/disk is on a local disk"), "{outcome}");
-    assert!(outcome.stdout.contains("mirrored 2 packages (2.7 KiB) and 3 modules"), "{outcome}");
+    assert!(
+        outcome.stdout.contains("mirrored 2 provider packages (2.7 KiB) and 3 modules"),
+        "{outcome}"
+    );
 }
 
 #[test]
@@ -278,7 +284,7 @@ fn module_in_a_subdirectory_keeps_its_sibling_directories() {
 
     let address = format!("{HOST}/acme/part/any");
     let outcome = fixture.mirror([&address]).expect_code(0);
-    assert_eq!(outcome.stdout, "mirrored 1 package (1.3 KiB) and 1 module\n");
+    assert_eq!(outcome.stdout, "mirrored 1 provider package (1.3 KiB) and 1 module\n");
     let download = format!("modules/{HOST}/acme/part/any/1.0.0/download");
     assert_eq!(
         fixture.cx.read(&format!("mirror/{download}")),
@@ -403,7 +409,7 @@ fn prune_reads_the_modules_of_the_mirror() {
     fixture.registry.clear_requests();
 
     let outcome = prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
-    assert!(outcome.stdout.contains("removed 1 package"), "{outcome}");
+    assert!(outcome.stdout.contains("removed 1 provider package"), "{outcome}");
     assert!(fixture.mirrored("net").join("index.json").exists());
     assert!(!fixture.mirrored("dns").join("index.json").exists());
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -552,7 +558,7 @@ fn a_page_that_redirects_is_stored_with_the_package_that_it_names() {
 
     let page = fixture.registry.url("/vpc");
     let outcome = mirror_source(&fixture, &page, &[]).expect_code(0);
-    assert_eq!(outcome.stdout, "mirrored 1 package (1.3 KiB) and 1 module\n");
+    assert_eq!(outcome.stdout, "mirrored 1 provider package (1.3 KiB) and 1 module\n");
 
     fixture.registry.clear_requests();
     assert_eq!(mirrored_file(&fixture, &page, "name"), "vpc");

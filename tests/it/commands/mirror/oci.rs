@@ -204,7 +204,7 @@ fn run_with_nothing_new_changes_nothing() {
     oci.server.clear_requests();
 
     let kept = mirror(&fixture, &url, &[]).expect_code(0);
-    assert!(kept.stdout.contains("kept 3 packages"), "{kept}");
+    assert!(kept.stdout.contains("kept 3 provider packages"), "{kept}");
     let lines = oci.server.request_lines();
     assert!(lines.iter().all(|line| line.starts_with("GET")), "{lines:#?}");
     assert!(lines.len() < 20, "{lines:#?}");

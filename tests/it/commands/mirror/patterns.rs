@@ -75,7 +75,7 @@ fn private_host_of_a_pattern_needs_no_host_block_or_token() {
 
     for line in [format!("mirror {pattern} --to argument"), "mirror --to label".to_owned()] {
         let outcome = run(&fixture, &format!("{line} --platform {LINUX}")).expect_code(0);
-        assert_says(&outcome, "mirrored 2 packages");
+        assert_says(&outcome, "mirrored 2 provider packages");
     }
 }
 

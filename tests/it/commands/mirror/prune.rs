@@ -70,7 +70,7 @@ fn prune_removes_unused_versions() {
     --- stdout
     action  address                         version  platforms    size     mirrored/served  by
     remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
-    would remove 1 package (1.3 KiB)
+    would remove 1 provider package (1.3 KiB)
     --- stderr
     warning: clients of a directory, a bucket or a web server leave no record, nor do clients with a cache; they may still use these versions
     ");
@@ -85,7 +85,7 @@ fn prune_removes_unused_versions() {
     --- stdout
     action  address                         version  platforms    size     mirrored/served  by
     remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
-    removed 1 package (1.3 KiB)
+    removed 1 provider package (1.3 KiB)
     --- stderr
     warning: clients of a directory, a bucket or a web server leave no record, nor do clients with a cache; they may still use these versions
     ");

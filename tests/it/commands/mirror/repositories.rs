@@ -166,7 +166,7 @@ fn submodules_are_mirrored_also_with_depth() {
     commit(&dir);
 
     let outcome = mirror_source(&fixture, &url, &[]).expect_code(0);
-    assert_eq!(outcome.stdout, "mirrored 1 package (1.3 KiB) and 1 module\n");
+    assert_eq!(outcome.stdout, "mirrored 1 provider package (1.3 KiB) and 1 module\n");
     assert_eq!(mirrored_file(&fixture, &url, "sub/main.tf"), text);
 }
 

@@ -33,7 +33,7 @@ fn latest_counts_the_newest_matching_versions() {
     assert_snapshot!(fixture.mirror(["-j1", "--latest", "2", NET]), @"
     code: 0
     --- stdout
-    mirrored 2 packages (2.7 KiB)
+    mirrored 2 provider packages (2.7 KiB)
     --- stderr
     + registry.example.test/acme/net 1.1.0
     + registry.example.test/acme/net 2.0.0
@@ -82,7 +82,7 @@ fn platform_all_selects_every_listed_platform() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
-    mirrored 3 packages (4.1 KiB)
+    mirrored 3 provider packages (4.1 KiB)
     --- stderr
     + registry.example.test/acme/net 1.0.0 (aix_ppc64, linux_amd64)
     + registry.example.test/acme/net 1.1.0
@@ -101,7 +101,7 @@ fn unpublished_platform_is_skipped() {
     code: 0
     --- stdout
     registry.example.test/acme/net 1.1.0 for aix_ppc64 is not published
-    mirrored 1 package (1.3 KiB), skipped 1 package
+    mirrored 1 provider package (1.3 KiB), skipped 1 provider package
     --- stderr
     + registry.example.test/acme/net 1.1.0
     skipped registry.example.test/acme/net 1.1.0 (aix_ppc64)
@@ -115,7 +115,7 @@ fn unpublished_platform_is_skipped() {
     skip    registry.example.test/acme/net  1.1.0    aix_ppc64    ?
     keep    registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB
     registry.example.test/acme/net 1.1.0 for aix_ppc64 is not published
-    kept 1 package (1.3 KiB), skipped 1 package
+    kept 1 provider package (1.3 KiB), skipped 1 provider package
     --- stderr
     ");
 }
@@ -205,7 +205,7 @@ fn requirements_for_one_provider_are_merged() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
-    mirrored 3 packages (4.1 KiB)
+    mirrored 3 provider packages (4.1 KiB)
     --- stderr
     + registry.example.test/acme/dns 0.1.0
     + registry.example.test/acme/net 1.0.0
@@ -252,7 +252,7 @@ fn platforms_of_the_mirror_are_the_default() {
     code: 0
     --- stdout
     registry.example.test/acme/dns 1.0.0 for aix_ppc64 is not published
-    mirrored 1 package (1.3 KiB), skipped 1 package
+    mirrored 1 provider package (1.3 KiB), skipped 1 provider package
     --- stderr
     + registry.example.test/acme/dns 1.0.0
     skipped registry.example.test/acme/dns 1.0.0 (aix_ppc64)
@@ -276,7 +276,7 @@ fn several_root_modules_and_lock_files_follow_one_option() {
 
     let files = ["a/.terraform.lock.hcl", "b/.terraform.lock.hcl"];
     let outcome = fixture.mirror(["--lock", files[0], files[1]]).expect_code(0);
-    assert_eq!(outcome.stdout, "kept 2 packages (2.7 KiB)\n");
+    assert_eq!(outcome.stdout, "kept 2 provider packages (2.7 KiB)\n");
 
     fixture.mirror(["--lock", files[0], files[1], "--", NET]).expect_code(0);
     let outcome = fixture.mirror(["--root", "a", NET]).expect_code(1);

@@ -92,7 +92,7 @@ fn import_names_a_lost_delta_until_it_arrives() {
     assert!(outcome.stderr.contains("; import the earlier export"), "{outcome}");
     assert_snapshot!(outcome.stdout, @"
     registry.example.test/acme/net 1.0.0, 1.1.0 for linux_amd64 are waiting for an earlier export
-    mirrored 1 package (1.3 KiB)
+    mirrored 1 provider package (1.3 KiB)
     ");
 
     import(&fixture, "first.tar", "").expect_code(0);
@@ -215,7 +215,7 @@ fn transfer_adds_what_the_destination_has_pruned() {
 
         let outcome = send(&fixture, method, "near", "").expect_code(0);
 
-        assert!(outcome.stdout.contains("mirrored 2 packages"), "{method:?}: {outcome}");
+        assert!(outcome.stdout.contains("mirrored 2 provider packages"), "{method:?}: {outcome}");
         assert_eq!(files(&fixture, "far"), files(&fixture, "near"), "{method:?}");
     }
 }

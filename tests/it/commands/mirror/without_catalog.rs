@@ -84,7 +84,7 @@ fn adopted_version_is_unauthenticated_until_it_is_requested() {
     fixture.registry.clear_requests();
 
     let outcome = fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
-    assert!(outcome.stdout.contains("adopted 4 packages"), "{outcome}");
+    assert!(outcome.stdout.contains("adopted 4 provider packages"), "{outcome}");
 
     // The signed SHA256SUMS also covers the platform that was not requested.
     let listed = fixture.run(["mirror", "list", "--mirror", "mirror", "--json"]).result();
@@ -153,7 +153,7 @@ fn whole_directory_can_be_copied() {
 
     let outcome =
         fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
-    assert!(outcome.stdout.starts_with("mirrored 4 packages"), "{outcome}");
+    assert!(outcome.stdout.starts_with("mirrored 4 provider packages"), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
 }
 
@@ -292,7 +292,7 @@ fn later_additions_of_the_tool_are_adopted_even_if_they_were_pruned() {
     }
     let outcome = fixture.mirror([NET]).expect_code(0);
 
-    assert!(outcome.stdout.contains("adopted 2 packages"), "{outcome}");
+    assert!(outcome.stdout.contains("adopted 2 provider packages"), "{outcome}");
     assert_eq!(listed_versions(&fixture), ["1.0.0", "2.0.0"]);
     assert!(fixture.mirror_json("2.0.0.json")["archives"][OTHER].is_object());
     verify(&fixture).expect_code(0);
@@ -402,7 +402,7 @@ fn bucket_is_adopted() {
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 
     let outcome = fixture.run(["mirror", "--to", &url]).expect_code(0);
-    assert!(outcome.stdout.contains("adopted 2 packages"), "{outcome}");
+    assert!(outcome.stdout.contains("adopted 2 provider packages"), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 

@@ -237,7 +237,7 @@ fn signature_can_be_required() {
     assert_snapshot!(fixture.cx.run(["mirror", "verify", "--mirror", "copy"]), @"
     code: 0
     --- stdout
-    verified 1 package (1.3 KiB, 1 checksum only), no problems
+    verified 1 provider package (1.3 KiB, 1 checksum only), no problems
     --- stderr
     ");
 
@@ -397,7 +397,7 @@ fn keys_of_kept_packages_are_recorded() {
 
     let outcome = fixture.mirror([OLD, "--keys", "keys.txt"]).expect_code(0);
 
-    assert!(outcome.stdout.contains("kept 1 package"), "{outcome}");
+    assert!(outcome.stdout.contains("kept 1 provider package"), "{outcome}");
     let expected = format!("{HOST}/acme/net {}", Signer::publisher().fingerprint());
     assert!(fixture.cx.read("keys.txt").contains(&expected));
 }
@@ -818,7 +818,7 @@ fn provider_in_the_checkout_is_replaced() {
         let address = format!("{HOST}/acme/net@1.0.0");
         let usual = ["install", "--platform", LINUX, "--dir", "plugins", &address];
         let outcome = fixture.cx.run(usual.iter().chain(arguments)).expect_code(0);
-        assert!(outcome.stdout.contains("installed 1 package"), "{outcome}");
+        assert!(outcome.stdout.contains("installed 1 provider package"), "{outcome}");
         assert_is_published(&fixture, dir);
     }
 }

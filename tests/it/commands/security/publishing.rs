@@ -241,7 +241,7 @@ fn dry_run_contacts_no_private_server_that_a_registry_names() {
     let address = format!("{HOST}/acme/net");
 
     let outcome = fixture.mirror(["--dry-run", &address]).expect_code(0);
-    assert!(outcome.stdout.ends_with("would fetch 1 package\n"), "{outcome}");
+    assert!(outcome.stdout.ends_with("would fetch 1 provider package\n"), "{outcome}");
     assert!(inner.requests().is_empty(), "{outcome}");
 
     fixture.mirror(["--dry-run", "--allow-host", &inner.host(), &address]).expect_code(0);

@@ -184,7 +184,7 @@ fn partly_unreadable_unit_falls_back_to_its_lock_file() {
     assert_snapshot!(run(&fixture, &["lock", "--upgrade"]), @r#"
     code: 0
     --- stdout
-    kept 1 package (1.3 KiB)
+    kept 1 provider package (1.3 KiB)
     --- stderr
     warning: using the lock file for 1 Terragrunt unit that cannot be read completely; in `unit/terragrunt.hcl`, cannot compute `generate "p"`: it depends on the environment variable `PINS`; allow variables with `--allow-env PINS`
     note: `registry.example.test/acme/net` stays locked, as an unresolved part may need it

@@ -147,7 +147,7 @@ fn only_the_characters_of_versions_change() {
     edited main.tf
     wrote .terraform.lock.hcl
     wrote .provender.lock.hcl
-    locked 1 package (1.3 KiB) and 1 module
+    locked 1 provider package (1.3 KiB) and 1 module
     --- stderr
     warning: `registry.example.test/acme/net` 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
     ");
@@ -295,7 +295,7 @@ fn named_module_is_held_back_by_a_pinned_provider() {
     no version changes
     wrote .terraform.lock.hcl
     wrote .provender.lock.hcl
-    locked 1 package (1.3 KiB) and 1 module
+    locked 1 provider package (1.3 KiB) and 1 module
     --- stderr
     warning: `registry.example.test/acme/far/any` 1.1.0 is held back: it requires `registry.example.test/acme/net` `>= 1.1.0`, which other constraints exclude; upgrade both together
     ");

@@ -311,7 +311,7 @@ fn healthy_root_module_gives_no_finding() {
     assert_snapshot!(verify(&fixture, &[]), @"
     code: 0
     --- stdout
-    verified 2 packages, no problems
+    verified 2 provider packages, no problems
     --- stderr
     ");
 
@@ -387,7 +387,7 @@ fn problems_show_actual_and_expected_values() {
     --- stdout
     problem  address                         version  platform
     missing  registry.example.test/acme/dns  2.0.0    linux_amd64
-    verified 1 package, 1 problem
+    verified 1 provider package, 1 problem
     --- stderr
     error: verification found 1 problem
 
@@ -422,7 +422,7 @@ fn every_lock_file_below_is_verified() {
     --- stdout
     problem  address                         version  platform     root module
     missing  registry.example.test/acme/net  1.0.0    linux_amd64  b/c
-    verified 1 package, 1 problem
+    verified 1 provider package, 1 problem
     --- stderr
     error: verification found 1 problem
 
@@ -448,7 +448,7 @@ fn missing_lock_file_is_an_error() {
     assert_snapshot!(fixture.run(["verify"]), @"
     code: 1
     --- stdout
-    verified 0 packages, 1 failure
+    verified 0 provider packages, 1 failure
     --- stderr
     error: the lock file `.terraform.lock.hcl` does not exist
 

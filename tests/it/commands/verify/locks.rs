@@ -54,7 +54,8 @@ fn with_directory_entry() -> Vec<u8> {
 #[test]
 fn complete_mirrors_match_the_lock_file() {
     let fixture = locked_and_mirrored(net());
-    let healthy = "code: 0\n--- stdout\nverified 2 packages (2.7 KiB), no problems\n--- stderr\n";
+    let healthy =
+        "code: 0\n--- stdout\nverified 2 provider packages (2.7 KiB), no problems\n--- stderr\n";
     let both = ["--platform", "darwin_arm64", "--mirror"];
     assert_eq!(verify(&fixture, &[&both[..], &["mirror"]].concat()).to_string(), healthy);
 

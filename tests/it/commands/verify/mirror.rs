@@ -107,7 +107,7 @@ fn healthy_mirror_gives_no_finding() {
             assert_snapshot!(verify(&fixture, more), @"
             code: 0
             --- stdout
-            verified 4 packages (5.5 KiB, 4 signed), no problems
+            verified 4 provider packages (5.5 KiB, 4 signed), no problems
             --- stderr
             ");
         }

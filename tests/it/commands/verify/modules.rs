@@ -280,7 +280,7 @@ mismatch  registry.example.test/acme/far/any  1.0.0
     got: {got}
     expected: {expected}
     changed main.tf
-verified 1 package, 1 problem
+verified 1 provider package, 1 problem
 --- stderr
 error: verification found 1 problem
 
@@ -319,13 +319,13 @@ fn root_modules_without_providers_and_trees_are_verified() {
     assert_snapshot!(verify(&fixture, &["--chdir", "a"]), @"
     code: 0
     --- stdout
-    verified 0 packages, 1 module, no problems
+    verified 0 provider packages, 1 module, no problems
     --- stderr
     ");
     assert_snapshot!(verify(&fixture, &["--recursive"]), @"
     code: 0
     --- stdout
-    verified 1 package, 1 module, no problems
+    verified 1 provider package, 1 module, no problems
     --- stderr
     ");
 

@@ -68,5 +68,5 @@ fn verify_with_fix_does_not_disturb_a_run() {
     fixture.registry.resume_stalled();
     run.wait().expect_code(0);
     let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
-    assert!(outcome.stdout.contains("verified 3 packages"), "{outcome}");
+    assert!(outcome.stdout.contains("verified 3 provider packages"), "{outcome}");
 }
