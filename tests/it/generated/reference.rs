@@ -21,6 +21,10 @@ fn reference_is_current() {
     let mut directory = Directory::new("docs/reference");
     directory.add("commands.md", commands());
 
+    // The glossary is the only page here that is written by hand.
+    let glossary = include_str!("../../../docs/reference/glossary.md");
+    directory.add("glossary.md", glossary.replace("\r\n", "\n"));
+
     let manual = [sections(None), sections(Some("verify"))].concat();
     for (file, heading, title) in PAGES {
         let section = manual.iter().find(|section| section.title == title).unwrap();
