@@ -99,9 +99,9 @@ impl PackageChanges {
         };
 
         // `install` locks a module after installing it, and this line also has the old version.
-        if change.action == Action::Locked {
+        if matches!(change.action, Action::Locked | Action::WouldLock) {
             self.0.retain(|other, _| {
-                other.action != Action::Installed
+                !matches!(other.action, Action::Installed | Action::WouldInstall)
                     || other.call != change.call
                     || other.address != change.address
                     || (is_recursive && other.version != change.version)

@@ -17,8 +17,8 @@ use provender_packages::report::{Summary, WriteMode};
 use crate::install::pending::{PendingInstall, difference};
 use crate::install::request::InstallRequest;
 use crate::lock::{
-    LockOptions, LockedPlatforms, NeededPackages, apply_module_changes, hash_packages,
-    needed_packages,
+    LockOptions, LockedPlatforms, NeededPackages, apply_module_changes, change_action,
+    hash_packages, needed_packages,
 };
 use crate::resolve::{LockDiff, RejectedVersions, VersionOverrides};
 use crate::roots::{ConfiguredRoot, DependencyScope, LockingState};
@@ -138,6 +138,10 @@ pub(super) async fn update_module_lock(state: &LockingState<'_>, diff: &LockDiff
         return;
     }
     if state.options.write_mode == WriteMode::DryRun {
+        for (key, change) in &diff.modules {
+            let outcome = change.outcome(key, change_action(change, WriteMode::DryRun));
+            state.options.reporter.on_module_change(&outcome);
+        }
         return state.add_difference(difference(MODULE_LOCK_NAME));
     }
 
@@ -153,23 +157,18 @@ pub(super) async fn update_module_lock(state: &LockingState<'_>, diff: &LockDiff
     }
 }
 
-/// Whether `lock` would add to `locks`, as far as that is known without a request.
+/// Whether `lock` may add to `locks`. Without a request, a missing platform shows only in the number
+/// of hashes, and cannot be told from one that the publisher has not built.
 pub(super) fn is_incomplete(state: &LockingState<'_>, locks: &Locks) -> bool {
-    let required = &state.resolved.required().requirements;
-    let are_all_locked = required.iter().all(|(addr, constraints)| {
-        let lock = locks.providers.get(addr);
-        lock.is_some_and(|lock| constraints.allows(&lock.version, Prereleases::ExactOnly))
-    });
-
-    // A single entry may lack a platform that its publisher has not built. If all do, the platform
-    // is new in the project file.
-    let platforms = state.root.platforms.len();
-    let lacks_platform = |lock: &ProviderLock| {
+    let has_all_platforms = |lock: &ProviderLock| {
         let count = |scheme| lock.hashes.iter().filter(|hash| hash.scheme() == scheme).count();
-        count(HashScheme::H1) < platforms && count(HashScheme::H1) != count(HashScheme::Zh)
+        let locked = count(HashScheme::H1);
+        locked >= state.root.platforms.len() || locked == count(HashScheme::Zh)
     };
-    let has_new_platform =
-        !required.is_empty() && locks.providers.values().all(|lock| lacks_platform(lock));
 
-    !are_all_locked || has_new_platform
+    !state.resolved.required().requirements.iter().all(|(addr, constraints)| {
+        locks.providers.get(addr).is_some_and(|lock| {
+            constraints.allows(&lock.version, Prereleases::ExactOnly) && has_all_platforms(lock)
+        })
+    })
 }

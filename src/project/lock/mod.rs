@@ -23,7 +23,7 @@ mod write;
 pub use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
 pub(crate) use hasher::HashedPackage;
 pub use hasher::PackageHasher;
-pub(crate) use modules::apply_module_changes;
+pub(crate) use modules::{apply_module_changes, change_action};
 pub(crate) use plan::{LockPlan, apply_plans};
 pub(crate) use platforms::LockedPlatforms;
 pub(crate) use providers::{NeededPackages, hash_packages, hash_providers, needed_packages};

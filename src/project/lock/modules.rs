@@ -113,7 +113,7 @@ async fn write_module_lock(
     Ok(outcome)
 }
 
-fn change_action(change: &ModuleChange, write_mode: WriteMode) -> Action {
+pub(crate) fn change_action(change: &ModuleChange, write_mode: WriteMode) -> Action {
     match (matches!(change, ModuleChange::Remove(_)), write_mode) {
         (false, WriteMode::Write) => Action::Locked,
         (false, WriteMode::DryRun) => Action::WouldLock,

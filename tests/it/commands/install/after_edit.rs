@@ -4,10 +4,10 @@ use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, module};
 use crate::commands::module_fixture::file;
-use crate::support::Reply;
 use crate::support::archive::zip;
 use crate::support::module::call;
 use crate::support::registry::paths;
+use crate::support::{ProviderSpec, Reply};
 
 const NOTE: &str = "`provender lock` completes them";
 
@@ -36,6 +36,11 @@ fn lock_files(fixture: &Fixture) -> [String; 2] {
 fn changed_module_and_its_provider_are_locked_with_one_download_each() {
     let fixture = locked();
     use_release(&fixture, "2.0.0");
+
+    let before = lock_files(&fixture);
+    fixture.install(["--dry-run"]).expect_code(0);
+    assert_eq!(lock_files(&fixture), before);
+    fixture.registry.clear_requests();
 
     assert_snapshot!(fixture.install(["--no-cache"]), @"
     code: 0
@@ -89,4 +94,19 @@ fn untracked_override_file_keeps_the_module_lock() {
 
     assert!(outcome.stderr.contains("`provender lock`"), "{outcome}");
     assert_eq!(lock_files(&fixture), before);
+}
+
+#[test]
+fn one_entry_that_lacks_a_platform_is_left_to_lock() {
+    let providers = ["acme/net", "acme/dns"].map(|name| ProviderSpec::new(name).version("1.0.0"));
+    let fixture = Fixture::with_providers(providers);
+    fixture.cx.write("provender.hcl", "platforms = [\"linux_amd64\", \"darwin_arm64\"]\n");
+    fixture.root([("acme/net", "")]);
+    assert!(!fixture.install([]).expect_code(0).stderr.contains(NOTE));
+
+    // `init` also locks only one platform.
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    fixture.run(["lock", "--platform", "linux_amd64"]).expect_code(0);
+
+    assert!(fixture.install([]).expect_code(0).stderr.contains(NOTE));
 }
