@@ -349,8 +349,10 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     let rest = if is_http { rest.trim_start_matches('/') } else { rest };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
 
-    // Promise 6: the path decides which organisation a repository belongs to.
-    if !is_local && percent_decode(path)?.split(['/', '\\']).any(|part| part.starts_with("..")) {
+    // Promise 6: the path decides which organisation a repository belongs to. An `insteadOf`
+    // that ends inside a segment could turn `acme..` into a step out of its replacement.
+    let may_ascend = |part: &str| part.starts_with("..") || part.ends_with("..");
+    if !is_local && percent_decode(path)?.split(['/', '\\']).any(may_ascend) {
         return Err(GitError::bad_source("its path contains `..`; write the path without it"));
     }
     check_no_brackets(path)?;
@@ -707,6 +709,8 @@ mod tests {
             // Here git would contact the host `o.example`.
             ("../../../o.example/x.git", None),
             ("../x/../../../o.example/x.git", None),
+            ("https://o.example/acme../x.git", None),
+            ("https://o.example/acme%2e%2e/x.git", None),
             ("ext::sh -c evil", None),
             ("--upload-pack=evil", None),
             ("-oProxyCommand=evil:x", None),
