@@ -9,8 +9,7 @@ use jiff::Timestamp;
 use serde_json::json;
 use url::Url;
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::hash::PackageHash;
+use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_protocols::registry::{
     ArchiveEntry, Deprecation, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex,
     PackageResponse, SigningKeys, VersionDocument, VersionsResponse,
@@ -104,13 +103,7 @@ pub fn module_location(subdir: Option<&str>) -> String {
 
 /// The provider versions that clients see.
 pub fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
-    catalog.entries().filter_map(|entry| match &entry.contents {
-        EntryContents::Provider(release) if entry.status.is_listed() => Some(release),
-        EntryContents::Provider(_)
-        | EntryContents::Module(_)
-        | EntryContents::Repository(_)
-        | EntryContents::Archive(_) => None,
-    })
+    catalog.entries().filter(|entry| entry.status.is_listed()).filter_map(Entry::release)
 }
 
 /// `index.json` of the network mirror protocol; `None` if it would be empty.
@@ -246,9 +239,8 @@ pub fn archives(
     urls: &dyn FileUrls,
 ) -> VersionDocument {
     let archives = release.packages.iter().map(|(platform, package)| {
-        let url = urls.archive(&package_id(addr, release, platform), package);
-        let hashes = [package.h1.clone(), PackageHash::zh(package.sha256)];
-        (platform.clone(), ArchiveEntry::new(url, hashes))
+        let url = urls.archive(&release.package_id(addr, platform), package);
+        (platform.clone(), ArchiveEntry::new(url, package.hashes()))
     });
 
     let external = release.external.iter().map(|(platform, archive)| {
@@ -272,7 +264,7 @@ fn registry_files(
     let dir = catalog.id.index_dir().join(&release.version).join("download");
     let urls = RelativeUrls::new(&catalog.id, "../../../");
     let responses = release.checksummed().map(|(platform, package)| {
-        let id = package_id(addr, release, platform);
+        let id = release.package_id(addr, platform);
         let response = package_response(catalog, release, &id, package, &urls);
         file(dir.join(platform.os()).join(platform.arch()), to_json(&response))
     });
@@ -316,10 +308,6 @@ pub fn package_response(
         packages: release.reported_with(&id.platform).cloned().unwrap_or_default(),
         own_release: catalog.is_published(&EntryId::Provider(id.version.clone())),
     }
-}
-
-fn package_id(addr: &ProviderAddr, release: &ProviderRelease, platform: &Platform) -> PackageId {
-    PackageId { addr: addr.clone(), version: release.version.clone(), platform: platform.clone() }
 }
 
 /// Makes the URLs with which a document refers to the files of a provider.

@@ -185,11 +185,7 @@ impl Entry {
         match (catalog, &self.contents) {
             (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
                 let packages = release.packages.iter().map(|(platform, package)| {
-                    let id = PackageId {
-                        addr: addr.clone(),
-                        version: release.version.clone(),
-                        platform: platform.clone(),
-                    };
+                    let id = release.package_id(addr, platform);
                     let name = stored_name(&id, package.foreign_name.as_ref());
                     file(name, Some(platform), package.sha256, package.size)
                 });

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use serde::Serialize;
 
-use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
@@ -104,11 +104,7 @@ impl Listing {
         match (&catalog.id, &entry.contents) {
             (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
                 self.summary.packages.extend(release.packages.iter().map(|(platform, package)| {
-                    let id = PackageId {
-                        addr: addr.clone(),
-                        version: release.version.clone(),
-                        platform: platform.clone(),
-                    };
+                    let id = release.package_id(addr, platform);
                     PackageOutcome::new(
                         id,
                         action,
@@ -129,12 +125,7 @@ impl Listing {
 
 impl ListedEntry {
     pub(super) fn new(catalog: &Catalog, entry: &Entry) -> Self {
-        let release = match &entry.contents {
-            EntryContents::Provider(release) => Some(release),
-            EntryContents::Module(_) | EntryContents::Repository(_) | EntryContents::Archive(_) => {
-                None
-            }
-        };
+        let release = entry.release();
         let files = entry.files(&catalog.id);
         let stored = files.iter().filter_map(|file| file.platform.as_ref());
         let external = release.into_iter().flat_map(|release| release.external.keys());

@@ -289,10 +289,7 @@ pub(crate) async fn warn_about_typos(
     for (addr, versions) in offered {
         // Include the stored versions, because the registry may have withdrawn some.
         let catalog = mirror.read(&CatalogId::Provider(addr.clone())).await?.catalog;
-        let stored = catalog.entries().filter_map(|entry| match entry.id() {
-            EntryId::Provider(version) => Some(version),
-            EntryId::Module(_) | EntryId::Source => None,
-        });
+        let stored = catalog.releases().map(|release| release.version.clone());
         known.insert(addr.clone(), Some(stored.chain(versions.iter().cloned()).collect()));
     }
 

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_packages::context::{PackageSources, RunContext};
@@ -197,13 +197,9 @@ impl TrustPolicy {
             return Ok(());
         };
 
-        let is_from_registry = |entry: &Entry| {
-            let EntryContents::Provider(release) = &entry.contents else { return false };
-            release.checksums.is_some()
-        };
         let is_new = catalog.keys.is_empty()
             && self.allowed_signers(addr).is_empty()
-            && catalog.entries().any(is_from_registry);
+            && catalog.releases().any(|release| release.checksums.is_some());
         if is_new && self.new_keys == NewKeyPolicy::Refuse {
             return Err(TrustError::FirstKey { got: signer.fingerprint.clone() });
         }
@@ -257,11 +253,7 @@ pub(crate) fn verify_release(
         }
 
         let Some(checksums) = &checksums else { continue };
-        let id = PackageId {
-            addr: addr.clone(),
-            version: release.version.clone(),
-            platform: platform.clone(),
-        };
+        let id = release.package_id(addr, platform);
         let listed = checksums.parsed.digest_for(&id, &package.filename, policy.names)?;
         if listed != package.sha256 {
             let filename = package.filename.clone();

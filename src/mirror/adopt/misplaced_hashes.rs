@@ -15,7 +15,8 @@ use provender_protocols::registry::VersionDocument;
 
 use crate::adopt::preview::format_versions;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
-use crate::catalog::{ProviderPackage, ProviderRelease};
+use crate::catalog::ProviderPackage;
+use crate::index::listed_releases;
 use crate::trust::{TrustPolicy, check_consistency};
 use crate::{Catalog, CatalogSnapshot, Entry, EntryId, Mirror};
 
@@ -96,10 +97,6 @@ impl Mirror {
         let found: Vec<_> = checks.try_collect().await?;
         Ok(found.into_iter().flatten().collect())
     }
-}
-
-fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
-    catalog.entries().filter(|entry| entry.status.is_listed()).filter_map(Entry::release)
 }
 
 fn lists_misplaced(catalog: &Catalog, version: &Version, document: &VersionDocument) -> bool {

@@ -26,10 +26,11 @@ use crate::adopt::{
 };
 use crate::backend::LocalCopy;
 use crate::catalog::ProviderPackage;
+use crate::index::listed_releases;
 use crate::omitted::{OmissionReason, OmittedPackages, PackageName};
 use crate::policy::find_rule;
 use crate::transfer::CopyFilter;
-use crate::{Catalog, CatalogId, Entry, EntryId, Mirror, MirrorPath, PackageFile};
+use crate::{Catalog, CatalogId, EntryId, Mirror, MirrorPath, PackageFile};
 
 /// A mirror whose packages count as adopted if no catalog has them. It is never written.
 pub(crate) struct SourceMirror {
@@ -265,12 +266,9 @@ impl SourceMirror {
     }
 
     fn omit_external(&self, scan: &MirrorScan, catalog: &Catalog) {
-        let listed = catalog.entries().filter(|entry| entry.status.is_listed());
-
-        for release in listed.filter_map(Entry::release) {
-            for platform in release.external.keys().cloned() {
-                let version = release.version.clone();
-                let id = PackageId { addr: scan.addr.clone(), version, platform };
+        for release in listed_releases(catalog) {
+            for platform in release.external.keys() {
+                let id = release.package_id(&scan.addr, platform);
                 self.omitted.lock().omit(&id, OmissionReason::External);
             }
         }

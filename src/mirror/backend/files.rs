@@ -221,11 +221,11 @@ impl<S: FileStore> MirrorRead for FileBackend<S> {
     }
 
     fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        Box::pin(async move { self.store.size(&file.path).await })
+        self.store.size(&file.path)
     }
 
     fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        Box::pin(async move { self.store.fetch(&file.path).await })
+        self.store.fetch(&file.path)
     }
 }
 
@@ -304,15 +304,15 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
     }
 
     fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
-        Box::pin(async move { self.store.lock_for_writing().await })
+        self.store.lock_for_writing()
     }
 
     fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
-        Box::pin(async move { self.store.exclude_writers().await })
+        self.store.exclude_writers()
     }
 
     fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
-        Box::pin(async move { self.store.allows_concurrent_writers().await })
+        self.store.allows_concurrent_writers()
     }
 
     fn plan<'a>(
@@ -411,7 +411,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         file: &'a PackageFile,
         range: Range<u64>,
     ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
-        Box::pin(async move { self.store.open(&file.path, range).await })
+        self.store.open(&file.path, range)
     }
 
     fn delete<'a>(

@@ -8,7 +8,9 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_protocols::signature::{Shasums, Verdict};
 
-use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderRelease};
+use crate::catalog::{
+    Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderPackage, ProviderRelease,
+};
 use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 
 /// The name that another program has given an archive, relative to the provider's directory.
@@ -60,6 +62,11 @@ impl Catalog {
     /// The provider versions, whatever their status.
     pub(crate) fn releases(&self) -> impl Iterator<Item = &ProviderRelease> {
         self.entries().filter_map(Entry::release)
+    }
+
+    /// The record of the provider package in `file`; `None` if this catalog has no such package.
+    pub(crate) fn provider_package(&self, file: &PackageFile) -> Option<&ProviderPackage> {
+        self.get(&file.entry)?.release()?.packages.get(file.platform.as_ref()?)
     }
 
     /// The external archive of a package.

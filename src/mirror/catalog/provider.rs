@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::{Platform, ProviderAddr, parse_packed_name};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_protocols::registry::ReportedPackage;
@@ -100,6 +100,10 @@ impl ProviderRelease {
             packages: BTreeMap::new(),
             external: BTreeMap::new(),
         }
+    }
+
+    pub(crate) fn package_id(&self, addr: &ProviderAddr, platform: &Platform) -> PackageId {
+        PackageId { addr: addr.clone(), version: self.version.clone(), platform: platform.clone() }
     }
 
     pub(crate) fn stored_platforms(&self) -> impl Iterator<Item = Platform> {

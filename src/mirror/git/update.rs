@@ -6,9 +6,6 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use jiff::Timestamp;
-use jiff::tz::Offset;
-
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
 use provender_packages::report::{Action, WriteMode};
@@ -25,7 +22,7 @@ use crate::git::name::source_id;
 use crate::policy::check_denied_source;
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite,
-    StagedFile,
+    StagedFile, today,
 };
 
 /// Adds repositories to a mirror.
@@ -324,7 +321,7 @@ pub async fn refresh_repository(
         writer.store(&mut snapshot, &all, &old, new, &mut slot).await?;
     }
 
-    let today = Offset::UTC.to_datetime(Timestamp::now()).date();
+    let today = today();
     let request = |catalog: &mut Catalog| {
         catalog.request(&EntryId::Source, today, &BTreeSet::new());
         Ok(())

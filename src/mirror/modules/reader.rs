@@ -87,7 +87,7 @@ impl MirrorModuleReader {
         let (package, file) = stored_package(&catalog, &EntryId::Source)
             .ok_or_else(|| self.not_mirrored(&source.redacted().to_string()))?;
 
-        unpack_checked(&self.mirror, &file, checksum(source)?, dest, self.getter.limits).await?;
+        unpack_package(&self.mirror, &file, checksum(source)?, dest, self.getter.limits).await?;
         Ok(package.identity())
     }
 
@@ -223,15 +223,6 @@ pub(super) fn checksum(source: &RemoteModule) -> Result<Option<ModuleChecksum>, 
 /// Verifies the file of a registry version or an archive, and unpacks it into the empty directory
 /// `dest`.
 pub(crate) async fn unpack_package(
-    mirror: &ReadOnlyMirror,
-    file: &PackageFile,
-    dest: &ConfinedPath,
-    limits: ModuleLimits,
-) -> Result<(), Diagnostic> {
-    unpack_checked(mirror, file, None, dest, limits).await
-}
-
-pub(super) async fn unpack_checked(
     mirror: &ReadOnlyMirror,
     file: &PackageFile,
     checksum: Option<ModuleChecksum>,

@@ -26,7 +26,7 @@ use provender_protocols::registry::SpecifiedModule;
 use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
 use crate::modules::download::{ModuleStager, StagedModule};
 use crate::modules::expected::ExpectedModule;
-use crate::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
+use crate::modules::reader::{archive_id, checksum, stored_package, unpack_package};
 use crate::modules::request::ModuleOptions;
 use crate::policy::{check_denied_source, check_refused};
 use crate::{
@@ -182,7 +182,7 @@ impl<'w> MirrorModuleWriter<'w> {
             ModulePackage::Remote(module) => checksum(&module.module)?,
         };
         let dir = self.create_temp_dir().await?;
-        unpack_checked(self.mirror, &file, checksum, &dir, self.origins.getter.limits).await?;
+        unpack_package(self.mirror, &file, checksum, &dir, self.origins.getter.limits).await?;
 
         let prefix = stored.subdir.as_deref().unwrap_or_default().parse();
         Ok(Some(StoredPackage {

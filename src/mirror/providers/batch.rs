@@ -238,8 +238,7 @@ pub fn find_package<'c>(
     catalog: &'c Catalog,
     id: &PackageId,
 ) -> Option<(&'c ProviderRelease, &'c ProviderPackage)> {
-    let entry = catalog.get(&EntryId::Provider(id.version.clone()))?;
-    let EntryContents::Provider(release) = &entry.contents else { return None };
+    let release = catalog.get(&EntryId::Provider(id.version.clone()))?.release()?;
     Some((release, release.packages.get(&id.platform)?))
 }
 

@@ -36,8 +36,8 @@ use crate::providers::locks::HashesByVersion;
 use crate::providers::unindexed::UnindexedPackages;
 use crate::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, IndexCheck, Mirror,
-    MirrorPath, MirrorPlan, OmissionReason, OmittedPackages, Overwrite, PackageFile, PackageName,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, IndexCheck, Mirror, MirrorPath,
+    MirrorPlan, OmissionReason, OmittedPackages, Overwrite, PackageFile, PackageName,
 };
 
 /// A dry run asks for the size of this many packages, or of one for each provider if that is more.
@@ -686,10 +686,8 @@ pub(crate) async fn mirrored_platforms(mirror: &Mirror) -> Result<BTreeSet<Platf
     let mut platforms = BTreeSet::new();
     let mut snapshots = pin!(mirror.read_all().await?);
     while let Some(snapshot) = snapshots.try_next().await? {
-        for entry in snapshot.catalog.entries() {
-            if let EntryContents::Provider(release) = &entry.contents {
-                platforms.extend(release.packages.keys().chain(release.external.keys()).cloned());
-            }
+        for release in snapshot.catalog.releases() {
+            platforms.extend(release.stored_platforms());
         }
     }
 

@@ -96,10 +96,7 @@ impl Retention {
         let CatalogId::Provider(addr) = &catalog.id else { return BTreeSet::new() };
 
         let listed = catalog.entries().rev().filter(|entry| entry.status.is_listed());
-        let listed = listed.filter_map(|entry| match entry.id() {
-            EntryId::Provider(version) => Some(version),
-            EntryId::Module(_) | EntryId::Source => None,
-        });
+        let listed = listed.filter_map(Entry::release).map(|release| release.version.clone());
         let newest_first: Vec<Version> = listed.collect();
 
         let select = |(requirement, policy): &(ProviderRequirement, Arc<ReleasePolicy>)| {

@@ -52,7 +52,16 @@ impl OpenMirrors {
         sources: &PackageSources,
         location: &MirrorLocation,
     ) -> Arc<MirrorReader> {
-        SourceBuilder { mirrors: self, sources }.reader(location)
+        let name = location.to_string();
+        let location = location.clone();
+        let mirrors = self.clone();
+        let remote = sources.remote.clone();
+        let http = sources.http.clone();
+        let credentials = Arc::clone(&sources.credentials);
+
+        let open =
+            async move { mirrors.open_read_only(&location, &remote, &http, &credentials).await };
+        Arc::new(MirrorReader::new(name, open))
     }
 }
 
@@ -63,7 +72,7 @@ struct SourceBuilder<'a> {
 
 impl SourceBuilder<'_> {
     fn mirror(&self, location: &MirrorLocation, layouts: AcceptedLayouts) -> Sources {
-        let reader = self.reader(location);
+        let reader = self.mirrors.reader(self.sources, location);
         let others: Box<dyn PackageSource> = match location {
             MirrorLocation::Dir(dir) => return self.local_mirror(reader, dir.clone(), layouts),
             MirrorLocation::Bucket(_) => Box::new(self.listed_archives(&reader, location)),
@@ -152,18 +161,5 @@ impl SourceBuilder<'_> {
         ListedArchives::new(Arc::clone(reader), async move {
             mirrors.open(&location, &remote, &http).await
         })
-    }
-
-    fn reader(&self, location: &MirrorLocation) -> Arc<MirrorReader> {
-        let name = location.to_string();
-        let location = location.clone();
-        let mirrors = self.mirrors.clone();
-        let remote = self.sources.remote.clone();
-        let http = self.sources.http.clone();
-        let credentials = Arc::clone(&self.sources.credentials);
-
-        let open =
-            async move { mirrors.open_read_only(&location, &remote, &http, &credentials).await };
-        Arc::new(MirrorReader::new(name, open))
     }
 }

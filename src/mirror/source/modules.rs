@@ -189,7 +189,7 @@ impl ModuleMirror for MirrorModules {
     ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>> {
         Box::pin(async move {
             let (package, file) = self.package(&release.addr, &release.version).await?;
-            unpack_package(&self.reader.mirror().await?, &file, dest, getter.limits).await?;
+            unpack_package(&self.reader.mirror().await?, &file, None, dest, getter.limits).await?;
             Ok(package.identity())
         })
     }

@@ -21,7 +21,7 @@ use provender_protocols::signature::Verdict;
 use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderRelease};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryId, ProviderRelease};
 use crate::layout::PackageFile;
 use crate::policy::check_denied;
 use crate::source::reader::{MirrorReader, MirroredArchive};
@@ -79,7 +79,7 @@ impl MirrorSource {
         let target = PullTarget::Provider(id.clone());
         let is_listed = |catalog: &Catalog| {
             let listed =
-                catalog.get(&key).filter(|entry| entry.status.is_listed()).and_then(release);
+                catalog.get(&key).filter(|entry| entry.status.is_listed()).and_then(Entry::release);
             listed.is_some_and(|release| release.packages.contains_key(&id.platform))
         };
         let catalog = CatalogId::Provider(id.addr.clone());
@@ -92,12 +92,13 @@ impl MirrorSource {
 
         let files = entry.map(|entry| entry.files(&catalog.id)).unwrap_or_default();
         let file = files.into_iter().find(|file| file.platform.as_ref() == Some(&id.platform));
-        if let (Some(release), Some(file)) = (entry.and_then(release), file) {
+        if let (Some(release), Some(file)) = (entry.and_then(Entry::release), file) {
             return self.cataloged_meta(id, &catalog, release, file).await;
         }
 
-        let published =
-            entry.and_then(release).and_then(|release| release.published_platforms(&id.addr));
+        let published = entry
+            .and_then(Entry::release)
+            .and_then(|release| release.published_platforms(&id.addr));
         let is_published = published.is_some_and(|platforms| platforms.contains(&id.platform));
 
         let response = match self.uncataloged.source(&catalog) {
@@ -173,13 +174,9 @@ impl MirrorSource {
     }
 }
 
-fn release(entry: &Entry) -> Option<&ProviderRelease> {
-    if let EntryContents::Provider(release) = &entry.contents { Some(release) } else { None }
-}
-
 /// The listed versions of a catalog, and the `others` that it does not hide.
 fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> AvailableVersions {
-    let releases = || catalog.entries().filter_map(|entry| Some((&entry.status, release(entry)?)));
+    let releases = || catalog.entries().filter_map(|entry| Some((&entry.status, entry.release()?)));
     let cataloged = releases().flat_map(|(_, release)| {
         release.packages.keys().map(|platform| (release.version.clone(), platform.clone()))
     });
@@ -199,7 +196,10 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
             let entry = catalog.get(&EntryId::Provider(version.clone()));
             *deprecation = entry.and_then(Entry::deprecation_reason);
             protocols.extend(
-                entry.and_then(release).into_iter().flat_map(|release| release.protocols.clone()),
+                entry
+                    .and_then(Entry::release)
+                    .into_iter()
+                    .flat_map(|release| release.protocols.clone()),
             );
             entry.is_none_or(|entry| entry.status.is_listed())
         },

@@ -467,7 +467,7 @@ impl Importer<'_> {
         file: &PackageFile,
     ) -> Result<(), Diagnostic> {
         let staging = self.mirror.backend().staging_path(&file.path);
-        let claimed = provider_package(&addition.incoming, file);
+        let claimed = addition.incoming.provider_package(file);
 
         let content = match pass {
             ImportPass::Verify(export, temporary) => {
@@ -589,7 +589,7 @@ impl CatalogImport {
 
             for file in &files {
                 let verdict =
-                    provider_package(&self.incoming, file).map(|package| package.verdict.clone());
+                    self.incoming.provider_package(file).map(|package| package.verdict.clone());
                 let outcome = |id| PackageOutcome::new(id, action(file), verdict, Some(file.size));
                 self.summary.packages.extend(file.package_id().map(outcome));
             }
@@ -658,11 +658,6 @@ fn reservation_outcome(catalog: &Catalog, reservation: &VersionReservation) -> P
         description: description.to_owned(),
         version: reservation.entry.id().version().unwrap_or_default(),
     }
-}
-
-fn provider_package<'c>(catalog: &'c Catalog, file: &PackageFile) -> Option<&'c ProviderPackage> {
-    let EntryContents::Provider(release) = &catalog.get(&file.entry)?.contents else { return None };
-    release.packages.get(file.platform.as_ref()?)
 }
 
 async fn extract(

@@ -221,7 +221,7 @@ impl<'a> CatalogCheck<'a> {
             return self.repair.damaged.push(file);
         }
 
-        match (hashes.contents, provider_package(self.catalog, &file)) {
+        match (hashes.contents, self.catalog.provider_package(&file)) {
             (Some(Err(reason)), _) => {
                 let finding = self.package_finding(FindingKind::Damaged, &file).manual();
                 self.fail(&file, finding.because(reason));
@@ -345,11 +345,6 @@ async fn read_package(
     let id = file.package_id();
     let compute = move || ArchiveHashes::compute(&copy, id.as_ref().map(|id| id.addr.ty()));
     run_cpu_bound(compute).await.map(Some)
-}
-
-fn provider_package<'c>(catalog: &'c Catalog, file: &PackageFile) -> Option<&'c ProviderPackage> {
-    let EntryContents::Provider(release) = &catalog.get(&file.entry)?.contents else { return None };
-    release.packages.get(file.platform.as_ref()?)
 }
 
 /// Verifies the signature of each provider version. Blocks.

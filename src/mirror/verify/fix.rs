@@ -13,7 +13,7 @@ use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_packages::module::ModuleResolver;
 
-use crate::catalog::{Catalog, CatalogId, EntryContents};
+use crate::catalog::{Catalog, CatalogId};
 use crate::layout::PackageFile;
 use crate::modules::repair_module;
 use crate::plan::IndexCheck;
@@ -200,9 +200,7 @@ impl MirrorRepairer<'_> {
 
 /// `None` if the catalog no longer has the package.
 fn set_h1(catalog: &mut Catalog, file: &PackageFile, h1: &PackageHash) -> Option<()> {
-    let EntryContents::Provider(release) = &mut catalog.get_mut(&file.entry)?.contents else {
-        return None;
-    };
+    let release = catalog.get_mut(&file.entry)?.release_mut()?;
     let package = release.packages.get_mut(file.platform.as_ref()?)?;
     if package.sha256 != file.sha256 {
         return None;

@@ -22,7 +22,7 @@ use crate::requirements::TargetGroup;
 use crate::source::MirrorReader;
 use crate::verify::roots::RequirementsCheck;
 use crate::verify::unusable::{CandidateEntries, note_unusable};
-use crate::{Catalog, CatalogId, EntryContents};
+use crate::{Catalog, CatalogId};
 
 /// The providers of a mirror, as one group sees them.
 pub(super) struct StoredProviders<'a> {
@@ -139,9 +139,8 @@ impl StoredProviders<'_> {
         }
 
         for addr in requirements.iter().map(|required| &required.addr).collect::<BTreeSet<_>>() {
-            platforms.extend(
-                releases(&*self.catalog(addr).await).flat_map(ProviderRelease::stored_platforms),
-            );
+            let catalog = self.catalog(addr).await;
+            platforms.extend(catalog.releases().flat_map(ProviderRelease::stored_platforms));
         }
 
         let choice = targets.platforms(self.group, all, &platforms);
@@ -161,7 +160,7 @@ impl StoredProviders<'_> {
         is_only_matched: bool,
     ) -> Result<BTreeSet<Platform>, Diagnostic> {
         let catalog = self.catalog(addr).await;
-        let release = releases(&catalog).find(|release| release.version == *version);
+        let release = catalog.releases().find(|release| release.version == *version);
         let published = release.and_then(|release| release.published_platforms(addr));
 
         match (choice, published) {
@@ -196,12 +195,6 @@ impl StoredProviders<'_> {
             Arc::new(Catalog::new(id.clone()))
         })
     }
-}
-
-fn releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
-    catalog.entries().filter_map(|entry| {
-        if let EntryContents::Provider(release) = &entry.contents { Some(release) } else { None }
-    })
 }
 
 fn quote(platforms: &BTreeSet<Platform>) -> String {
