@@ -1,5 +1,5 @@
-//! Records which hosts are more than a registry. The settings for clients depend on it, and a
-//! server behind an air gap cannot ask the hosts.
+//! Records which hosts offer services besides a registry, such as `tfe.v2`. The settings for
+//! clients depend on that, and a server behind an air gap cannot ask the hosts.
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;

@@ -1,4 +1,4 @@
-//! Index files: what clients of a mirror read. They are a pure function of a catalog.
+//! Index files: the documents that clients of a mirror read. They are a pure function of a catalog.
 //!
 //! They make up the network mirror protocol, the provider registry protocol and the module registry
 //! protocol, with relative URLs (facts/serving 1; facts/modules 6).
@@ -23,10 +23,10 @@ use crate::layout::{
     ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, provider_archive, stored_archive,
 };
 
-/// A file that clients read.
+/// A file that is generated from a catalog for clients to read, such as `index.json`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IndexFile {
-    /// Relative to the root of the mirror.
+    /// The file's path, relative to the root of the mirror.
     pub path: MirrorPath,
     pub(crate) bytes: Vec<u8>,
 }
@@ -67,8 +67,8 @@ pub(crate) fn is_download_response(catalog: &Catalog, path: &MirrorPath) -> bool
     version.parse().is_ok_and(|version| catalog.get(&EntryId::Provider(version)).is_some())
 }
 
-/// Whether `path` is an index file that the tools have written under the Unicode form of a host, where
-/// no client looks for it, and whose contents `catalog` has adopted.
+/// Whether `path` is an index file that the tools have written under the Unicode form of a host,
+/// where no client looks for it, and whose contents `catalog` has adopted.
 pub(crate) fn is_misplaced_index(catalog: &Catalog, path: &MirrorPath) -> bool {
     let dir = catalog.id.package_dir();
     let name = path.as_str().strip_prefix(dir.as_str()).and_then(|name| name.strip_prefix('/'));
@@ -93,7 +93,8 @@ pub fn list_files(catalog: &Catalog) -> Vec<IndexFile> {
     [public, versions, index].into_iter().flatten().collect()
 }
 
-/// The response to `download`, relative to that request. `subdir` is the module's directory.
+/// The archive URL with which a module's `download` endpoint responds, relative to that request.
+/// `subdir` is the module's directory.
 pub fn module_location(subdir: Option<&str>) -> String {
     match subdir {
         Some(subdir) => format!("./{MODULE_ARCHIVE}//{subdir}"),
@@ -152,7 +153,7 @@ pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
     }
 }
 
-/// A version in a module's `versions`.
+/// Builds the JSON object for one version in the module registry protocol's `versions` response.
 pub fn listed_module_version(
     version: &str,
     released: Option<Timestamp>,
@@ -173,7 +174,8 @@ fn to_json(response: &impl serde::Serialize) -> Vec<u8> {
     serde_json::to_vec(response).expect("texts make JSON")
 }
 
-/// A version in `versions`; `None` if the registry protocol can serve none of its packages.
+/// Describes a release for the provider registry's `versions` response; `None` if the registry
+/// protocol can serve none of its packages.
 pub fn listed_version(catalog: &Catalog, release: &ProviderRelease) -> Option<ListedVersion> {
     let platforms: Vec<ListedPlatform> =
         release.checksummed().map(|(platform, _)| platform.into()).collect();
@@ -181,7 +183,8 @@ pub fn listed_version(catalog: &Catalog, release: &ProviderRelease) -> Option<Li
         return None;
     }
 
-    // Clients read the date of the signature themselves.
+    // List the release date only if it is later than the signature's date, which clients read
+    // themselves.
     let signed = release.checksums.as_ref().and_then(|checksums| checksums.signed_at);
     let discovered = release.released.filter(|time| Some(*time) > signed);
 
@@ -330,7 +333,7 @@ pub trait FileUrls {
 struct RelativeUrls {
     /// The directory of the catalog's index files, with a final `/`.
     index_dir: String,
-    /// Leads from the index file to `index_dir`.
+    /// The relative path from the index file to `index_dir`.
     to_index_dir: &'static str,
 }
 

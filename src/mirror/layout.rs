@@ -36,11 +36,11 @@ pub struct PackageFile {
     pub entry: EntryId,
     /// The platform of a provider package; `None` for a module.
     pub(crate) platform: Option<Platform>,
-    /// Where it belongs, given the status of its entry.
+    /// The path at which the file belongs, which depends on whether its entry is listed.
     pub path: MirrorPath,
     /// The digest that the stored bytes must have.
     pub sha256: Sha256Digest,
-    /// In bytes.
+    /// The size of the file, in bytes.
     pub size: u64,
 }
 
@@ -52,7 +52,8 @@ impl MirrorPath {
         text.split('/').all(is_name).then(|| Self(text.to_owned()))
     }
 
-    /// `relative` must be made of values that were parsed into types.
+    /// Appends `relative` without validating it. Pass only parsed values, such as versions and
+    /// platforms, which cannot leave the directory.
     pub(super) fn join(&self, relative: impl fmt::Display) -> Self {
         Self(format!("{self}/{relative}"))
     }
@@ -101,17 +102,18 @@ impl CatalogId {
         self.index_dir().join("catalog.json")
     }
 
-    /// The directory of its index files.
+    /// The directory of this catalog's index files.
     pub(crate) fn index_dir(&self) -> MirrorPath {
         self.dir(Hostname::for_comparison)
     }
 
-    /// The directory of its packages.
+    /// The directory of this catalog's packages.
     pub fn package_dir(&self) -> MirrorPath {
         self.dir(Hostname::for_display)
     }
 
-    /// The one or two directories that hold all its packages and index files, and nothing else.
+    /// The one or two directories that hold all of this catalog's packages and index files, and
+    /// nothing else.
     pub fn dirs(&self) -> Vec<MirrorPath> {
         let mut dirs = vec![self.package_dir(), self.index_dir()];
         dirs.dedup();
@@ -169,7 +171,7 @@ impl Catalog {
 }
 
 impl Entry {
-    /// The files of its packages.
+    /// The paths, digests and sizes of this entry's packages.
     pub fn files(&self, catalog: &CatalogId) -> Vec<PackageFile> {
         let dir = catalog.package_dir();
         let dir = if self.status.is_listed() { dir } else { dir.join(UNLISTED_DIR) };

@@ -5,16 +5,18 @@
 //! - *Packages* never change under their names.
 //! - A [`Catalog`] describes one provider, registry module, git repository or archive. Catalogs are
 //!   the only stored state.
-//! - *Index files* are what the tools read. They are a pure function of a catalog (`index`).
+//! - *Index files* are the documents that the tools read. They are a pure function of a catalog
+//!   (`index`).
 //!
 //! Each command is a function that takes a request and returns a report: `add`, `copy`, `list`,
 //! `verify`, `prune`, `receipt`, `export`, `import`, `publish` and `delete`.
 //!
-//! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, write the index.
-//! Packages are written first and index files last, so clients can use the mirror at every moment.
-//! What another program has listed is added to the catalog first (`adopt`).
-//! `requirements` says what `add` stores, `verify` requires and `prune` keeps.
-//! `store` has the steps of that loop, and only `backend` knows where a mirror is stored.
+//! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, write the
+//! index. Packages are written first and index files last, so clients can use the mirror at every
+//! moment. Packages that another program has listed are added to the catalog first (`adopt`).
+//! `requirements` finds the packages that `add` stores, `verify` requires and `prune` keeps.
+//! `store` has the steps of that loop, and only `backend` knows where a mirror is stored. Start
+//! reading at [`Catalog`] and [`Mirror::update`], then follow one command from `add/command.rs`.
 
 mod add;
 mod adopt;

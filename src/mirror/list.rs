@@ -28,30 +28,31 @@ pub struct Listing {
     pub summary: Summary,
 }
 
-/// What users want to know about an entry, without its documents.
+/// One catalog entry as `mirror list` and `mirror prune` report it.
 #[derive(Debug, Serialize)]
 pub struct ListedEntry {
     /// The address, or the source of a repository or an archive.
     #[serde(rename = "address")]
     pub name: String,
     pub version: Option<String>,
-    /// Only for a repository: see [`EntryContents::revisions`].
+    /// A repository's tags, or else its commit; empty for other entries. For details, see
+    /// [`EntryContents::revisions`].
     #[serde(skip)]
     pub revisions: Vec<String>,
-    /// The same in a few words, e.g. `v1.0.0..v2.1.0`.
+    /// A short form of `revisions`, e.g. `v1.0.0..v2.1.0`.
     #[serde(skip)]
     pub revision_summary: Option<String>,
     pub status: Status,
-    /// The reason, if it is deprecated.
+    /// The reason, if the version is deprecated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deprecation: Option<String>,
-    /// Whether it came from `publish`.
+    /// Whether the entry came from `publish`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub published: bool,
-    /// Who has published it, and from what.
+    /// Who has published the version, and from which repository and commit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provenance: Option<Provenance>,
-    /// Whether another program has added it.
+    /// Whether another program has added the entry's packages.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
     pub platforms: Vec<Platform>,
@@ -62,14 +63,14 @@ pub struct ListedEntry {
     pub signed: Option<Timestamp>,
     /// The day of the last request, in UTC.
     pub requested: Option<Date>,
-    /// The root modules, files and modules that require it.
+    /// The root modules, files and modules that require the entry.
     pub required_by: BTreeSet<String>,
 }
 
 /// Which mirror `mirror list` reads.
 #[derive(Debug)]
 pub struct ListRequest<'a> {
-    /// `None` for the configured mirror.
+    /// The location of the mirror; `None` to use the configured mirror.
     pub mirror: Option<&'a str>,
 }
 

@@ -1,4 +1,4 @@
-//! What a command required, less what its destination serves afterwards.
+//! The packages that a command was asked to store or export, but left out, each with its reason.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -14,13 +14,16 @@ use crate::{Catalog, EntryId, Status};
 
 /// The packages that were required and are not served, each with one reason. A package is either
 /// [omitted](Self::omit), or it [fails](Self::fail) the command after the rest is done.
+///
+/// The commands that add to a mirror or export it collect this list for their reports, so that no
+/// package is dropped silently. A failure always overrides a harmless reason.
 #[derive(Debug, Default)]
 pub struct OmittedPackages {
     packages: BTreeMap<PackageName, Omission>,
     hints: BTreeMap<OmissionReason, Hint>,
 }
 
-/// One package, all packages of a version, or all that has an address.
+/// Names one package, all packages of a version, or all packages of an address.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct PackageName {
     /// An address, a module source without secrets, or the path of a file that has neither.
@@ -38,27 +41,29 @@ pub enum OmissionReason {
     HeldBack,
     Pruned,
     Deleted,
-    /// An option such as `--platform` or `--providers-only` excludes it.
+    /// An option such as `--platform` or `--providers-only` excludes the package.
     Filtered,
-    /// Neither tool supports its plugin protocol.
+    /// Neither tool supports the provider's plugin protocol.
     Unrunnable,
     /// The release has no package for a platform that the run may skip.
     Unpublished,
-    /// A pattern matches it, but its registry has blocked it.
+    /// A pattern matches the address, but its registry has blocked it.
     Blocked,
-    /// A pattern matches it, but it is a part of the tools.
+    /// A pattern matches the provider, but it is built into the tools.
     BuiltIn,
-    /// A pattern matches it, but its registry has only its name.
+    /// A pattern matches an address in the registry's listing, but the registry has no version list
+    /// for it.
     Unknown,
-    /// A pattern matches it, but no version meets the constraints.
+    /// A pattern matches the address, but no version meets the constraints.
     NoRelease,
     /// An index file refers to an archive outside the mirror.
     External,
     /// A module with a `file://` source or an absolute path.
     Local,
-    /// The `direct` setting matches it, so clients do not ask the mirror for it.
+    /// The `direct` setting matches the package, so clients do not ask the mirror for it.
     Direct,
-    /// An export assumes that the mirror has it. The mirror may have pruned it.
+    /// The export left the package out because a receipt lists it, but the importing mirror lacks
+    /// it, perhaps after pruning.
     NotExported,
     /// The destination keeps branches of a repository that are newer than those of the source.
     Superseded,
@@ -68,7 +73,8 @@ pub enum OmissionReason {
 #[derive(Debug, Default, Clone, Copy, Serialize)]
 pub struct MatchCount {
     pub total: usize,
-    /// Those of which the run takes nothing, because of a rule or a reason in its [`OmittedPackages`].
+    /// How many matches have no package in the run, because of a rule or a reason in its
+    /// [`OmittedPackages`].
     pub skipped: usize,
 }
 
@@ -76,7 +82,7 @@ pub struct MatchCount {
 #[derive(Debug)]
 pub struct OmissionGroup<'r> {
     pub reason: OmissionReason,
-    /// Each with the reason of its denial, or the time until which it is held back.
+    /// The packages, each with the reason of its denial, or the time until which it is held back.
     pub packages: Vec<(&'r PackageName, Option<&'r str>)>,
     pub hint: Option<&'r Hint>,
 }
@@ -97,26 +103,27 @@ struct OmissionRow<'r> {
 }
 
 impl OmittedPackages {
-    /// Adds a package that does not fail the command. The first omission reason of a package counts.
+    /// Adds a package that does not fail the command. The first omission reason of a package
+    /// counts.
     pub fn omit(&mut self, name: impl Into<PackageName>, reason: OmissionReason) {
         self.insert(name.into(), Omission::Allowed { reason, detail: None });
     }
 
-    /// Omits all that has one of these addresses.
+    /// Records all packages of these addresses as omitted.
     pub(crate) fn omit_addresses(&mut self, addresses: &[String], reason: OmissionReason) {
         for address in addresses {
             self.omit(PackageName::new(address), reason);
         }
     }
 
-    /// Whether anything with this address has a reason.
+    /// Whether any package with this address is recorded as omitted or failed.
     pub(crate) fn has_address(&self, address: &str) -> bool {
         let next = self.packages.range(PackageName::new(address)..).next();
         next.is_some_and(|(name, _)| name.address == address)
     }
 
-    /// The error for a pattern of whose `matches` the run takes nothing, if the source has nothing
-    /// suitable for any of them. A match that only the rules exclude shows that the pattern is right.
+    /// The error for a pattern none of whose `matches` has a suitable release or platform. Returns
+    /// `None` if a match is only excluded by rules, because that shows that the pattern is right.
     pub(crate) fn pattern_error(
         &self,
         pattern: &PackagePattern,
@@ -157,7 +164,7 @@ impl OmittedPackages {
         self.packages
             .range(PackageName::new(address)..)
             .take_while(|(name, _)| name.address == address)
-            .filter_map(|(_, explanation)| match explanation {
+            .filter_map(|(_, omission)| match omission {
                 Omission::Allowed { reason, .. } => Some(*reason),
                 Omission::Failed(_) => None,
             })
@@ -188,7 +195,8 @@ impl OmittedPackages {
         self.insert(name.into(), Omission::Failed(error));
     }
 
-    /// Says how to get the packages with `reason`. The hint is shown only if there are any.
+    /// Sets the hint that tells the user how to get the packages that were omitted for `reason`. It
+    /// is shown only if there are such packages.
     pub fn hint(&mut self, reason: OmissionReason, hint: impl Into<Hint>) {
         self.hints.insert(reason, hint.into());
     }
@@ -196,17 +204,18 @@ impl OmittedPackages {
     /// Adds the omitted packages of another part of the run. A failure replaces an omission reason.
     pub fn merge(&mut self, other: Self) {
         self.hints.extend(other.hints);
-        for (name, explanation) in other.packages {
-            self.insert(name, explanation);
+        for (name, omission) in other.packages {
+            self.insert(name, omission);
         }
     }
 
-    /// Whether the destination serves all that was required.
+    /// Whether no package was omitted.
     pub fn is_empty(&self) -> bool {
         self.packages.is_empty()
     }
 
-    /// Whether a package has a reason, or else its version or its address.
+    /// Whether the package is recorded here, by itself or as a part of its whole version or
+    /// address.
     pub fn contains(&self, name: &PackageName) -> bool {
         let version = PackageName { platform: None, ..name.clone() };
         let address = PackageName::new(&name.address);
@@ -217,8 +226,8 @@ impl OmittedPackages {
     /// The omitted packages, grouped by their omission reason.
     pub fn groups(&self) -> impl Iterator<Item = OmissionGroup<'_>> {
         let mut groups = BTreeMap::<OmissionReason, Vec<_>>::new();
-        for (name, explanation) in &self.packages {
-            if let Omission::Allowed { reason, detail } = explanation {
+        for (name, omission) in &self.packages {
+            if let Omission::Allowed { reason, detail } = omission {
                 groups.entry(*reason).or_default().push((name, detail.as_deref()));
             }
         }
@@ -232,22 +241,22 @@ impl OmittedPackages {
 
     /// The errors of the packages that have no omission reason.
     pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
-        self.packages.values().filter_map(|explanation| match explanation {
+        self.packages.values().filter_map(|omission| match omission {
             Omission::Allowed { .. } => None,
             Omission::Failed(error) => Some(error),
         })
     }
 
-    fn insert(&mut self, name: PackageName, explanation: Omission) {
-        if matches!(explanation, Omission::Failed(_)) || !self.packages.contains_key(&name) {
-            self.packages.insert(name, explanation);
+    fn insert(&mut self, name: PackageName, omission: Omission) {
+        if matches!(omission, Omission::Failed(_)) || !self.packages.contains_key(&name) {
+            self.packages.insert(name, omission);
         }
     }
 }
 
 impl Serialize for OmittedPackages {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.packages.iter().map(|(name, explanation)| match explanation {
+        serializer.collect_seq(self.packages.iter().map(|(name, omission)| match omission {
             Omission::Allowed { reason, detail } => {
                 OmissionRow { name, reason: reason.name(), detail: detail.clone() }
             }
@@ -259,7 +268,7 @@ impl Serialize for OmittedPackages {
 }
 
 impl PackageName {
-    /// Names all that has this address, source or path.
+    /// Names all packages with this address, source or path.
     pub fn new(address: impl Into<String>) -> Self {
         Self { address: address.into(), version: None, platform: None }
     }
@@ -306,8 +315,8 @@ impl From<SkipReason> for OmissionReason {
 }
 
 impl OmissionReason {
-    /// For a matched module whose registry has responded to the request for its versions with
-    /// `error`. `None` if that has to fail the run.
+    /// The reason to skip a module that a pattern has matched, after the request for its versions
+    /// has failed with `error`. `None` if the error has to fail the run.
     pub(crate) fn from_module_error(
         error: &Diagnostic,
         addr: &ModuleAddr,

@@ -14,12 +14,12 @@ use crate::layout::{MirrorPath, PackageFile, is_os_metadata, provider_archive};
 /// The files in the directories of a catalog.
 pub(crate) type ObservedFiles = BTreeMap<MirrorPath, ObservedFile>;
 
-/// What is known of an existing file.
+/// The size of a stored file, and its digest if the file was read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ObservedFile {
-    /// In bytes.
+    /// The size of the file, in bytes.
     pub(crate) size: u64,
-    /// `None` if the file was not read.
+    /// The file's digest; `None` if the file was not read.
     pub(crate) sha256: Option<Sha256Digest>,
 }
 
@@ -36,19 +36,24 @@ pub enum IndexCheck {
 /// An index file that has to be written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct IndexChange {
-    /// `None` for the lists of versions.
+    /// The entry that the file describes; `None` for a file about the whole catalog, such as a
+    /// version list.
     pub(crate) entry: Option<EntryId>,
     pub(crate) path: MirrorPath,
     /// Whether the file exists with other content.
     pub(crate) exists: bool,
 }
 
-/// What has to change so that the files agree with a catalog.
+/// The changes that would make the stored files agree with a catalog.
+///
+/// A backend creates the plan by comparing the catalog with a listing, and changes nothing while it
+/// does. Writers apply the moves, writes and deletes, and `mirror verify` reports them as findings.
+/// Applying a plan never downloads a missing package or deletes an unknown file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MirrorPlan {
     /// Packages of listed entries that do not exist. Only their origin has them.
     pub(crate) missing: Vec<PackageFile>,
-    /// Packages with another size or digest, and what was observed.
+    /// Packages whose size or digest differs from the catalog, each with the actual values.
     pub(crate) damaged: Vec<(PackageFile, ObservedFile)>,
     /// Packages that are at [`PackageFile::other_path`], because the status of their entry changed.
     pub(crate) moves: Vec<PackageFile>,
@@ -70,7 +75,7 @@ impl IndexCheck {
 }
 
 impl MirrorPlan {
-    /// Compares a catalog with what was observed, by digest where one is known, else by size.
+    /// Compares a catalog with the `observed` files, by digest where one is known, else by size.
     pub(crate) fn new(catalog: &Catalog, mut observed: ObservedFiles) -> Self {
         let mut plan = Self::default();
 
@@ -104,7 +109,8 @@ impl MirrorPlan {
 
         observed.retain(|path, _| !is_os_metadata(path.as_ref()));
 
-        // A replaced release may have lost platforms.
+        // Delete outdated index files, such as the download response for a platform that a replaced
+        // release has lost.
         let is_obsolete = |path: &MirrorPath| {
             is_download_response(catalog, path) || is_misplaced_index(catalog, path)
         };
@@ -124,7 +130,8 @@ impl MirrorPlan {
         self.moves.is_empty() && self.writes.is_empty() && self.deletes.is_empty()
     }
 
-    /// Tolerates the packages of pending versions, and plans to delete all files of deleted versions.
+    /// Tolerates the packages of pending versions, and plans to delete all files of deleted
+    /// versions.
     fn compare_reservations(&mut self, catalog: &Catalog, observed: &mut ObservedFiles) {
         let paths = |file: PackageFile| [file.other_path(), file.path];
 
@@ -141,8 +148,9 @@ impl MirrorPlan {
         }
     }
 
-    /// The tools store a package under its standard name, even if it is there under a foreign one. That
-    /// copy stays only while its version is listed, because a filesystem mirror would offer it.
+    /// Handles the second copy that the tools store under the standard name of an archive that was
+    /// adopted under another name. The copy is deleted once its version is unlisted, because a
+    /// filesystem mirror would still offer it.
     fn compare_duplicates(
         &mut self,
         catalog: &Catalog,

@@ -1,8 +1,8 @@
-//! What the rules of a project file do to a mirror, for providers and modules alike.
+//! Applies the rules of a project file to the providers and modules in a mirror.
 //!
-//! The result is a [`Status`] in the catalog, so runs without the project file write the same
-//! index files. A denied version stays denied until a rule allows it. `mirror` records only the
-//! blocks of a file that the user has named; transfers record those of any project file.
+//! The result is a [`Status`] in the catalog, so runs without the project file write the same index
+//! files. A denied version stays denied until a rule allows it. `mirror` records only the blocks of
+//! a file that the user has named; transfers record those of any project file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,8 +30,8 @@ pub(crate) struct PolicyRun {
     policy: Arc<ReleasePolicy>,
     mode: WriteMode,
     outcomes: BTreeSet<PolicyOutcome>,
-    /// Whether the rules deny every listed version. They are then applied after the run, which may add
-    /// a version that they allow.
+    /// Whether the rules deny every listed version. They are then applied after the run, which may
+    /// add a version that they allow.
     is_postponed: bool,
 }
 
@@ -66,7 +66,8 @@ impl PolicyRun {
     pub(crate) async fn finish(mut self, summary: &mut Summary) {
         let added = summary.count(Action::WouldFetch) + summary.count_modules(Action::WouldFetch);
 
-        // The run may have added a deprecated version.
+        // Apply the rules now if they were postponed, or if the run may have added a version that
+        // they deprecate.
         if self.is_postponed || self.policy.rules.can_deprecate() {
             match self.apply_rules(added > 0).await {
                 Ok(true) => {}
@@ -82,7 +83,8 @@ impl PolicyRun {
         summary.policy.append(&mut self.outcomes);
     }
 
-    /// Returns `false`, and changes nothing, if clients would lose every provider and module.
+    /// Applies the rules to all catalogs. Returns `false`, and changes nothing, if clients would
+    /// lose every provider and module.
     async fn apply_rules(&mut self, mut is_any_left: bool) -> Result<bool, Diagnostic> {
         let policy = Arc::clone(&self.policy);
         if !policy.rules.can_change_mirror() {
@@ -122,7 +124,8 @@ impl PolicyRun {
         Ok(true)
     }
 
-    /// Gives the denied versions that no catalog has an entry, so that transfers carry the denial.
+    /// Creates a catalog entry for each denied version that exists only as unindexed files, so that
+    /// copies and exports carry the denial.
     async fn deny_unindexed(&mut self) -> Result<(), Diagnostic> {
         let packages = self.mirror.unindexed_packages().await;
         let releases: BTreeSet<_> =
@@ -138,8 +141,8 @@ impl PolicyRun {
         Ok(())
     }
 
-    /// The versions that selection has passed over. Catalogs with new packages are included, because
-    /// these may supersede a version that was held back.
+    /// The versions that selection has passed over. Catalogs with new packages are included,
+    /// because these may supersede a version that was held back.
     fn skipped_versions(&self, summary: &Summary) -> BTreeMap<CatalogId, Vec<Entry>> {
         let providers =
             summary.packages.iter().filter(|package| package.action == Action::Mirrored);
@@ -208,14 +211,14 @@ pub(crate) fn check_denied(
     id: &EntryId,
     rules: &ReleaseRules,
 ) -> Result<(), Box<BlockedRelease>> {
-    // See `check_denied_source` for the others.
+    // Repositories and archives have no version; `check_denied_source` checks them.
     let Some(name) = release_name(&catalog.id, id) else { return Ok(()) };
 
     stored_denial(catalog, id, rules)
         .map_or(Ok(()), |reason| Err(BlockedRelease::new(name, reason)))
 }
 
-/// Fails if a mirror does not take a version, because it has deleted or denies it.
+/// Fails if the mirror refuses to store a version, because the version is deleted or denied there.
 pub(crate) fn check_refused(
     catalog: &Catalog,
     id: &EntryId,
@@ -230,7 +233,7 @@ pub(crate) fn check_refused(
     check_denied(catalog, id, rules)
 }
 
-/// The versions that a mirror does not take.
+/// The versions that the mirror refuses to store, because they are deleted or denied there.
 pub(crate) fn refused_releases(catalog: &Catalog, rules: &ReleaseRules) -> Vec<BlockedRelease> {
     let known = catalog.entries().chain(catalog.reserved_entries(ReservationState::Deleted));
     let refused = known.filter_map(|entry| check_refused(catalog, &entry.id(), rules).err());
@@ -398,7 +401,8 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
     outcomes
 }
 
-/// Stores the reasons of `deprecate` blocks. An `allow` block for its address removes a stored one.
+/// Stores the reasons of `deprecate` blocks. An `allow` block for its address removes a stored
+/// deprecation.
 fn apply_deprecations(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<PolicyOutcome> {
     let change = |entry: &Entry| {
         let id = entry.id();
@@ -420,8 +424,8 @@ fn apply_deprecations(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Policy
     outcomes
 }
 
-/// Adds entries without packages for versions that were skipped, and removes those that are no longer
-/// too new. Returns the skipped versions that clients cannot select.
+/// Adds entries without packages for versions that were skipped, and removes those that are no
+/// longer too new. Returns the skipped versions that clients cannot select.
 fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> Vec<PolicyOutcome> {
     let expired: Vec<_> =
         catalog.entries().filter(|entry| is_old_enough(entry, now)).map(Entry::id).collect();
@@ -462,7 +466,7 @@ fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
     })
 }
 
-/// The entry without packages that stands for a release.
+/// Builds a catalog entry without packages, which records why `release` is denied or held back.
 pub(crate) fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
     let (id, contents) = match release.name.clone() {
         ReleaseName::Provider(addr, version) => {

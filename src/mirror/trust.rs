@@ -25,11 +25,15 @@ use crate::catalog::{Catalog, CatalogId, Checksums, Entry, EntryContents, Provid
 pub enum NewKeyPolicy {
     #[default]
     Refuse,
-    /// `--accept-new-keys`.
+    /// Accept and pin the key, as `--accept-new-keys` requests.
     Accept,
 }
 
-/// The rules for signers. Only `pinned` comes from the mirror that is checked.
+/// The rules that decide which keys may sign a provider, and whether it needs a signature.
+///
+/// A command creates the policy with [`Self::load`], from the user's settings and key files.
+/// [`Self::with_pinned_keys`] or [`Self::for_adding_to`] then narrows it to one provider's catalog.
+/// A catalog contributes only its pinned keys, and cannot override `--keys` or a revocation.
 #[derive(Debug, Clone, Default)]
 pub struct TrustPolicy {
     /// The accepted names for archives in SHA256SUMS.
@@ -108,7 +112,7 @@ impl Classify for TrustError {
 }
 
 impl TrustPolicy {
-    /// The rules of a run for `tool`.
+    /// Loads the trust policy for `tool` from the run's settings and the key `files`.
     ///
     /// Fails if one of `files` cannot be read.
     pub fn load(
@@ -186,8 +190,8 @@ impl TrustPolicy {
         Ok(())
     }
 
-    /// Decides whether another mirror may bring the first key of a provider whose registry has listed
-    /// none. Once a key is pinned, `catalog` refuses the publisher's unsigned releases.
+    /// Decides whether another mirror may bring the first key of a provider whose registry has
+    /// listed none. Once a key is pinned, `catalog` refuses the publisher's unsigned releases.
     pub(crate) fn check_first_key(
         &self,
         catalog: &Catalog,
@@ -221,7 +225,8 @@ impl TrustPolicy {
         }
     }
 
-    /// The rules for adding to `catalog`. Once it has pinned keys, every new package must be signed.
+    /// The rules for adding to `catalog`. Once it has pinned keys, every new package must be
+    /// signed.
     #[must_use]
     pub fn for_adding_to(&self, catalog: &Catalog) -> Self {
         Self { is_strict: !catalog.keys.is_empty(), ..self.with_pinned_keys(catalog) }

@@ -32,7 +32,8 @@ use crate::{
 pub(crate) const COPY_HINT: &str =
     "to copy a whole mirror, run `provender mirror copy --from SOURCE --to DEST`";
 
-/// What to add to a mirror. The source and the platforms are settings of the run.
+/// The arguments of `provender mirror`: which packages to add to which mirror. The package source
+/// and the platforms come from the settings of the run.
 #[derive(Debug)]
 pub struct AddRequest<'a> {
     pub destination: Destination<'a>,
@@ -65,7 +66,8 @@ pub async fn add(
     match Box::pin(find_groups(context, targets, &mirror)).await {
         Ok(groups) => Box::pin(request.add_groups(context, &mirror, &groups)).await,
         Err(error) => {
-            // A denial must not wait until the targets are repaired.
+            // Record the `deny` rules even though the targets are invalid, so that clients lose a
+            // denied version at once.
             let mode = request.destination.mode.write_mode();
             let policy = context.for_mirroring().policy();
             Box::pin(PolicyRun::start(&mirror, policy, mode)).await?;
@@ -75,7 +77,8 @@ pub async fn add(
     }
 }
 
-/// The groups of `targets`. They may be empty only if there are rules to record in an existing mirror.
+/// Groups `targets` by tool, policy and platforms. Fails if there is nothing to mirror, unless the
+/// project file has rules to record in an existing mirror.
 async fn find_groups<'a>(
     context: &RunContext<'a>,
     targets: MirrorTargets<'a>,
@@ -110,7 +113,7 @@ fn no_targets_error(context: &RunContext<'_>) -> Diagnostic {
 }
 
 impl AddRequest<'_> {
-    /// Adds the groups of the request's targets. Fails like [`add`].
+    /// Mirrors the packages that each group of targets requires. Fails like [`add`].
     pub(crate) async fn add_groups(
         &self,
         context: &MirrorContext<'_>,
@@ -252,7 +255,8 @@ fn refusal_error(
     Diagnostic::from(refused).about_roots(locking.filter_map(|root| root.name.as_ref()))
 }
 
-/// Counts the matches of patterns, and omits those that the listing rules out.
+/// Records in `update` which addresses the patterns have matched. Marks a match as omitted if its
+/// registry has blocked it, or if it is built into the tools.
 fn record_matches(named: &NamedPackages, update: &mut MirrorUpdate) {
     update.patterns.extend(named.patterns.iter().cloned());
 
@@ -271,7 +275,8 @@ fn record_matches(named: &NamedPackages, update: &mut MirrorUpdate) {
     }
 }
 
-/// The modules on this machine's disk, and the packages that `direct` or the options leave out.
+/// Collects the packages that are deliberately not mirrored: modules on the local disk, and
+/// packages that the `direct` setting or an option excludes.
 fn omitted_packages(
     requirements: &MirrorRequirements<'_>,
     named: &NamedPackages,
@@ -299,7 +304,8 @@ fn omitted_packages(
     omitted
 }
 
-/// The unresolved requirements, and the outcomes of the modules.
+/// Moves the outcomes and errors of modules from `requirements` into a summary, and adds an error
+/// for each unresolved requirement.
 fn take_module_results(
     requirements: &mut MirrorRequirements<'_>,
     options: RequirementOptions,

@@ -1,4 +1,5 @@
-//! The mirror that `mirror` and `mirror copy` add to: which keys it trusts, and when they are saved.
+//! The mirror that `mirror` and `mirror copy` add to: which keys it trusts, and when they are
+//! saved.
 
 use std::path::Path;
 
@@ -16,22 +17,22 @@ use crate::providers::{ExistingPackageCheck, MirroredProviders, ProviderMirror, 
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, UpdateReport, open_mirror};
 
-/// The mirror to add to, and what it accepts.
+/// The mirror that a command adds packages to, and the rules for accepting these packages.
 #[derive(Debug, Clone, Copy)]
 pub struct Destination<'a> {
-    /// `None` for the configured mirror.
+    /// The location of the mirror; `None` to use the configured mirror.
     pub location: Option<&'a str>,
     pub signatures: SignaturePolicy,
     pub new_keys: NewKeyPolicy,
     /// The file that lists the signing keys of providers (`--keys`).
     pub keys_file: Option<&'a Path>,
     pub overwrite: Overwrite,
-    /// How closely to check the providers that it has.
+    /// How closely to check the providers that the mirror already has.
     pub check: ExistingPackageCheck,
     pub mode: UpdateMode,
 }
 
-/// Which packages to take of the providers that are required.
+/// The platforms to mirror of each required provider, and whether pre-releases are eligible.
 #[derive(Clone)]
 pub(crate) struct PackageSelection {
     pub(crate) platforms: PlatformChoice,
@@ -52,7 +53,8 @@ impl Destination<'_> {
     ///
     /// Fails if it is also the source of the run.
     pub(crate) async fn open(&self, context: &MirrorContext<'_>) -> Result<Mirror, Diagnostic> {
-        // Only registries add keys, so with another source a missing file is a mistake.
+        // Only a run that reads registries creates the `--keys` file. With another package source,
+        // the file must already exist.
         if !reads_registries(context)
             && let Some(file) = context.signer_files(self.keys_file).named
         {
@@ -64,8 +66,9 @@ impl Destination<'_> {
         open_mirror(context, &location).await
     }
 
-    /// Adopts what another program has listed, and adds nothing. `None` if there is no such mirror, or
-    /// if no other program has ever added to it.
+    /// Adopts the packages that another program has listed in the mirror, and downloads nothing.
+    /// Returns `None` if the run has `--from`, the mirror cannot be opened, or no other program has
+    /// ever added to it.
     pub(crate) async fn only_adopt(&self, context: &MirrorContext<'_>) -> Option<UpdateReport> {
         if !reads_registries(context) {
             return None;
@@ -159,8 +162,8 @@ impl<'a> ProviderWriter<'a> {
         mirrored
     }
 
-    /// Adds `signers` to the file of `--keys`. Further keys of a provider that it already has are
-    /// added only with `--accept-new-keys`.
+    /// Adds `signers` to the file of `--keys`. Further keys of a provider that the file already
+    /// lists are added only with `--accept-new-keys`.
     async fn save_signers(&self, mut signers: KnownSigners) -> Result<(), Diagnostic> {
         let Some(file) = self.context.signer_files(self.destination.keys_file).named else {
             return Ok(());

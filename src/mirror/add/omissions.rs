@@ -1,4 +1,5 @@
-//! The end of `mirror`: what the run has selected, less what the catalogs list now.
+//! The last step of `provender mirror`: finds the packages that the run has selected, but that the
+//! catalogs still do not list.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +19,7 @@ use crate::{
 /// How many catalogs are read at once.
 const READ_AHEAD: usize = 8;
 
-/// What a run has selected or passed over, by catalog.
+/// The versions that a run has selected for mirroring or has skipped, grouped by catalog.
 #[derive(Default)]
 pub(crate) struct SelectedByCatalog(BTreeMap<CatalogId, SelectedEntries>);
 
@@ -30,11 +31,12 @@ struct SelectedEntries {
     skipped: BTreeMap<EntryId, Status>,
 }
 
-/// What decides whether a selected package may be absent.
+/// The state of a run that decides whether a missing package is an error. It is no error in a dry
+/// run, or after another failure.
 #[derive(Clone, Copy)]
 pub(crate) struct OmissionContext {
     pub(crate) mode: WriteMode,
-    /// Whether errors already say what the mirror lacks.
+    /// Whether the run already has errors, which explain any missing package.
     pub(crate) has_failed: bool,
 }
 
@@ -62,7 +64,8 @@ impl SelectedByCatalog {
         skipped.map(|(id, _)| Catalog::new(id.clone()).name()).collect()
     }
 
-    /// What the catalogs do not list, now that the run has written them.
+    /// Reads the catalogs after the run, and returns the selected or skipped packages that they do
+    /// not list.
     pub(crate) async fn find_omitted(
         &self,
         mirror: &Mirror,

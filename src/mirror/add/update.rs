@@ -35,25 +35,25 @@ impl UpdateMode {
 #[derive(Debug, Serialize)]
 pub struct UpdateReport {
     pub dry_run: bool,
-    /// What another program had listed in the mirror.
+    /// The providers whose packages another program had stored, and that this run has adopted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub adopted: Vec<AdoptedProvider>,
     #[serde(flatten)]
     pub summary: Summary,
     #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
     pub omitted: OmittedPackages,
-    /// `None` if no pattern has a match.
+    /// How many addresses the patterns have matched; `None` if no pattern has a match.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub matches: Option<MatchCount>,
     /// Whether a preview lacks the dependencies of modules, because it has not downloaded them.
     #[serde(skip)]
     pub has_unresolved_modules: bool,
-    /// The error of `--check`.
+    /// The error with which `--check` fails if the mirror is not up to date.
     #[serde(skip)]
     pub difference: Option<Diagnostic>,
 }
 
-/// The results of a run so far.
+/// Collects the results of a command that adds to a mirror, until they become an [`UpdateReport`].
 #[derive(Default)]
 pub(crate) struct MirrorUpdate {
     pub(crate) summary: Summary,
@@ -74,7 +74,8 @@ impl MirrorUpdate {
         Self { summary, adopted: adoption.providers, ..Self::default() }
     }
 
-    /// The results of an importer, which reports only the statuses that it changes.
+    /// Wraps the results of `mirror copy` or `mirror import`. Their summary lists only changed
+    /// statuses, so any policy outcome counts as a change.
     pub(crate) fn from_transfer(summary: Summary, omitted: OmittedPackages) -> Self {
         let mut selected = SelectedByCatalog::default();
         for kept in summary.packages.iter().filter(|row| row.action == Action::Kept) {
@@ -100,7 +101,7 @@ impl MirrorUpdate {
         self.summary.merge(summary);
     }
 
-    /// Adds what the run has selected or passed over, and the mirror does not list, to the omitted packages.
+    /// Records as omitted each selected or skipped package that the mirror does not list.
     pub(super) async fn find_omitted(&mut self, mirror: &Mirror, mode: WriteMode) {
         let run = OmissionContext { mode, has_failed: self.has_failed() };
 
@@ -125,7 +126,8 @@ impl MirrorUpdate {
         self.summary.errors().chain(self.omitted.errors()).next().is_some()
     }
 
-    /// Adds the error of `--check` if the run would change what clients get.
+    /// Builds the final report. With `--check`, the report has an error if the mirror is not up to
+    /// date.
     pub(crate) async fn into_report(self, mirror: &Mirror, mode: UpdateMode) -> UpdateReport {
         let difference = match mode {
             UpdateMode::Check => self.check(mirror).await.err(),

@@ -25,7 +25,7 @@ use crate::{
     Overwrite, Status,
 };
 
-/// The fewest packages for which the catalog is written before the end.
+/// The minimum number of adopted packages between two intermediate writes of the catalog.
 const MIN_BATCH_LEN: usize = 32;
 
 /// A valid archive that an index lists.
@@ -45,7 +45,8 @@ impl ReadArchive {
         !contradicts(&self.listed, &self.package.hashes())
     }
 
-    /// The listed hashes, without those of the other versions in `catalog`.
+    /// The hashes that the index file lists for this archive, except for hashes that belong to
+    /// another version in `catalog`.
     pub(crate) fn own_hashes(&self, catalog: &Catalog) -> Vec<PackageHash> {
         let mut hashes = self.listed.clone();
         hashes.retain(|hash| !is_misplaced(catalog, &self.id.platform, &self.package, hash));
@@ -54,8 +55,8 @@ impl ReadArchive {
 }
 
 impl Mirror {
-    /// Adds the packages of `scan` to its catalog, in batches, so that an interrupted run keeps most
-    /// of its work. Writes no index files. Returns the errors.
+    /// Adds the packages of `scan` to its catalog, in batches, so that an interrupted run keeps
+    /// most of its work. Writes no index files. Returns the errors.
     pub(super) async fn store(
         &self,
         scan: &MirrorScan,
@@ -79,7 +80,8 @@ impl Mirror {
                 Err(error) => failures.push(error),
             }
 
-            // Writing a catalog takes time in proportion to its size.
+            // Let batches grow with the catalog, because each write takes time in proportion to its
+            // size.
             if pending.len() >= MIN_BATCH_LEN.max(stored / 4) {
                 stored += pending.len();
                 match self.commit(scan, snapshot, &mem::take(&mut pending)).await {
@@ -98,7 +100,8 @@ impl Mirror {
         failures
     }
 
-    /// Returns the errors for the packages that contradict the catalog.
+    /// Adds `archives` to the stored catalog. Returns an error for each archive that contradicts
+    /// the catalog or its index file.
     async fn commit(
         &self,
         scan: &MirrorScan,
@@ -116,7 +119,8 @@ impl Mirror {
         archives: &[ReadArchive],
         catalog: &mut Catalog,
     ) -> Vec<Diagnostic> {
-        // Only an archive that matches its index can explain the hashes of another.
+        // Add the archives that match their index files first. Their hashes show whether the index
+        // file of another archive merely lists the wrong version's hashes.
         let (matching, others): (Vec<_>, Vec<_>) =
             archives.iter().partition(|archive| archive.matches_index());
 
@@ -138,7 +142,8 @@ impl Mirror {
         failures
     }
 
-    /// An archive that another writer has moved since the scan yields `None`.
+    /// Hashes the archives that `scan` has found, `jobs` at a time. Yields `None` for an archive
+    /// that another writer has moved since the scan.
     pub(super) fn read_archives<'a>(
         &'a self,
         scan: &MirrorScan,
@@ -199,7 +204,8 @@ impl Mirror {
         Ok(ProviderPackage { from_directory: found.layout == Layout::Unpacked, ..package })
     }
 
-    /// Neither the archive nor the index is known to be right, so both stay (promise 10).
+    /// The error for an archive that cannot be adopted. Both the archive and its index file are
+    /// kept, because deleting either could destroy the only correct copy (promise 10).
     fn refusal(&self, path: &MirrorPath, reason: impl AsRef<str>) -> Diagnostic {
         let path = self.backend().display_path(path);
         ErrorKind::Verification
@@ -209,7 +215,8 @@ impl Mirror {
 }
 
 impl MirrorScan {
-    /// Adds the external archives, and lists the restored versions again.
+    /// Adds to `catalog` the packages that need no hashing: archives that the mirror only links to,
+    /// and pruned versions that another program has stored again.
     pub(super) fn add_unread(&self, catalog: &mut Catalog) {
         for (id, external) in &self.external {
             let entry_id = EntryId::Provider(id.version.clone());
@@ -282,7 +289,7 @@ pub(super) fn add_package(
     } else if let Some(release) = entry.and_then(Entry::release_mut)
         && let Some(stored) = release.packages.get_mut(&id.platform)
     {
-        // The other program may have moved it.
+        // The other program may have moved the archive.
         stored.foreign_name.clone_from(&package.foreign_name);
     }
 
@@ -301,8 +308,8 @@ pub(super) fn entry_for<'c>(catalog: &'c mut Catalog, id: &PackageId) -> Option<
     catalog.get_mut(&entry_id)
 }
 
-/// Somebody whom we do not know needs the entry, even if a run has requested other platforms. Only a
-/// denial keeps it from clients.
+/// Marks an entry as adopted, and lists it unless it is denied. Unknown clients may depend on the
+/// entry, even if a run has also requested it. A published entry is not changed.
 pub(super) fn mark_adopted(entry: Option<&mut Entry>) {
     let Some(entry) = entry.filter(|entry| !entry.is_published()) else { return };
 

@@ -13,17 +13,20 @@ use crate::catalog::UPGRADE_HINT;
 use crate::layout::CATALOGS_DIR;
 use crate::{CatalogId, Mirror, MirrorPath};
 
-/// Where a mirror has packages.
+/// The catalogs and provider directories that a listing of a whole mirror has found.
 #[derive(Debug, Default)]
 pub(crate) struct MirrorInventory {
     pub(crate) catalogs: BTreeSet<CatalogId>,
-    /// With or without a catalog, and in every spelling that the tools accept (facts/providers 6.3).
+    /// The directories of each provider, with or without a catalog, in every spelling that the
+    /// tools accept (facts/providers 6.3).
     pub(crate) provider_dirs: BTreeMap<CatalogId, Vec<MirrorPath>>,
-    /// One catalog of each kind that only a later version knows, for messages.
+    /// Maps each kind of catalog that only a newer `provender` knows to one example path, for
+    /// messages.
     pub(crate) later_kinds: BTreeMap<String, String>,
     /// The errors for the directories of hosts and namespaces that cannot be listed.
     pub(crate) unreadable: BTreeMap<String, Diagnostic>,
-    /// The symlinks in place of such directories, with their paths for messages.
+    /// The symlinks in place of host, namespace or provider directories, with their paths for
+    /// messages.
     pub(super) links: BTreeMap<MirrorPath, String>,
 }
 
@@ -34,9 +37,10 @@ impl Mirror {
         Ok(inventory)
     }
 
-    /// The inventory of a location that a command reads.
+    /// Lists the catalogs and provider directories of a mirror that must already exist.
     ///
-    /// Fails if it has no catalog, index or package, like a disk that is not mounted.
+    /// Fails if the location has no catalog, index file or package, like a disk that is not
+    /// mounted.
     pub(crate) async fn existing_inventory(&self) -> Result<MirrorInventory, Diagnostic> {
         let inventory = self.inventory().await?;
         if !inventory.later_kinds.is_empty()
@@ -54,7 +58,7 @@ impl Mirror {
         self.has_any(&self.inventory().await?, MirrorScan::has_package_files).await
     }
 
-    /// Whether there is a catalog, or a directory that `is_provider`.
+    /// Whether the mirror has a catalog, or a directory whose scan satisfies `is_provider`.
     async fn has_any(
         &self,
         inventory: &MirrorInventory,
@@ -105,7 +109,7 @@ impl Mirror {
         Ok(())
     }
 
-    /// An inventory without catalogs.
+    /// Finds the `HOST/NAMESPACE/TYPE` directories. The returned inventory has no catalogs yet.
     pub(super) async fn find_provider_dirs(&self) -> Result<MirrorInventory, Diagnostic> {
         let is_host = |name: &String| {
             provider_in(&format!("{name}/namespace/type")).is_some()
@@ -154,7 +158,8 @@ impl Mirror {
                         links.map(|link| (link.clone(), self.backend().display_path(&link))),
                     );
                 }
-                // A mirror may share its directory, but others rarely use the name of a host.
+                // An unreadable directory is an error only if it is named like a host. Other
+                // directories probably belong to unrelated programs.
                 Err(error) if dir.as_str().contains(['.', ':']) => {
                     inventory.unreadable.insert(self.backend().display_path(&dir), error);
                 }
@@ -173,7 +178,7 @@ impl MirrorInventory {
         ids.into_iter().cloned().collect()
     }
 
-    /// The path of a catalog of each later kind, with its error.
+    /// For each kind of catalog that needs a newer `provender`, an example path and an error.
     pub(crate) fn later_catalogs(&self) -> impl Iterator<Item = (&String, Diagnostic)> {
         self.later_kinds.values().map(|path| {
             let message = format!("catalogs such as `{path}` need a newer version of `provender`");
@@ -181,7 +186,8 @@ impl MirrorInventory {
         })
     }
 
-    /// Names all that cannot be searched, for a command that does not fail because of it.
+    /// Warns about the symlinks, unreadable directories and unknown kinds of catalogs that were
+    /// skipped.
     pub(super) fn warn(&self) {
         self.warn_about_links();
 
@@ -193,7 +199,8 @@ impl MirrorInventory {
         }
     }
 
-    /// The tools do not enter these either (facts/providers 6.2).
+    /// Warns about each symlinked directory that was skipped. The tools do not follow such symlinks
+    /// either (facts/providers 6.2).
     pub(super) fn warn_about_links(&self) {
         for link in self.links.values() {
             tracing::warn!("not following the symlink `{link}`");
@@ -211,7 +218,8 @@ fn provider_in(dir: &str) -> Option<CatalogId> {
     }
 }
 
-/// `KIND` in `catalogs/KIND/NAME.json`, unless this version has such catalogs.
+/// Extracts `KIND` from `catalogs/KIND/NAME.json`, if this version of `provender` does not know
+/// that kind.
 fn later_kind(path: &MirrorPath) -> Option<&str> {
     let name = path.as_str().strip_prefix(CATALOGS_DIR)?.strip_prefix('/')?;
     let (kind, _) = name.strip_suffix(".json")?.split_once('/')?;

@@ -1,4 +1,4 @@
-//! Resolves the address of an archive in `VERSION.json`, without following it.
+//! Resolves the URL of an archive in `VERSION.json` to a path in the mirror, without any request.
 
 use percent_encoding::percent_decode_str;
 use url::Url;
@@ -8,11 +8,12 @@ use provender_foundation::address::{PackageId, parse_packed_name};
 use crate::catalog::ForeignArchiveName;
 use crate::layout::{MirrorPath, archive_name};
 
-/// Stands for the unknown URL of the mirror. No relative address can guess its path.
+/// A placeholder for the mirror's URL, against which relative URLs are resolved. It has a path, so
+/// that a URL that leaves the mirror with `..` is detected.
 const ROOT: &str = "https://mirror.invalid/unknown.invalid/";
 
-/// The file that `url` names in a document in `dir`. `None` unless it is a relative address that stays
-/// in the mirror, and has no query.
+/// The file that `url` names in a document in `dir`. `None` unless it is a relative address that
+/// stays in the mirror, and has no query.
 pub(crate) fn archive_path(dir: &MirrorPath, url: &str) -> Option<MirrorPath> {
     let mut document = Url::parse(ROOT).ok()?;
     document.path_segments_mut().ok()?.pop_if_empty().extend(dir.as_str().split('/')).push("");
@@ -34,7 +35,8 @@ pub(super) enum ArchiveName {
 }
 
 impl ArchiveName {
-    /// `None` if `path` is outside `package_dir`, or if the layout has another use for it.
+    /// Classifies the file name of the archive at `path`. Returns `None` if `path` is outside
+    /// `package_dir`, or is reserved for another package or an index file.
     pub(super) fn new(id: &PackageId, package_dir: &MirrorPath, path: &MirrorPath) -> Option<Self> {
         let name = path.as_str().strip_prefix(package_dir.as_str())?.strip_prefix('/')?;
         if name == archive_name(id) {

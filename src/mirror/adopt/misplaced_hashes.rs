@@ -1,5 +1,6 @@
-//! `tofu providers mirror` 1.12 lists the hashes of its last download for all versions of a provider
-//! that have that platform. Such a hash counts as no hash, and the index file is written again.
+//! `tofu providers mirror` 1.12 lists the hashes of its last download for all versions of a
+//! provider that have that platform. Such a hash counts as no hash, and the index file is written
+//! again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -38,8 +39,9 @@ pub(super) fn describe(catalog: &Catalog, versions: &BTreeSet<Version>) -> Strin
 }
 
 impl Mirror {
-    /// Whether the tool has written misplaced hashes to a directory. Its files have the same sizes as
-    /// ours, so this reads two for each platform, of which at most one would be right.
+    /// Whether `tofu providers mirror` has listed another version's hashes in a local mirror. File
+    /// sizes do not reveal that, so this reads the index files of two versions for each platform.
+    /// If the bug has struck, at least one of them is wrong.
     pub(super) async fn has_misplaced_hashes(&self, catalog: &Catalog) -> Result<bool, Diagnostic> {
         if self.backend().local_dir().is_none() {
             return Ok(false);
@@ -57,7 +59,8 @@ impl Mirror {
         Ok(!self.find_misplaced(catalog, sample).await?.is_empty())
     }
 
-    /// Rewrites the index files of a catalog if they have misplaced hashes. Adopt their packages first.
+    /// Rewrites the index files of a catalog if they have misplaced hashes. Adopt their packages
+    /// first.
     pub(super) async fn repair_hashes(
         &self,
         snapshot: &mut CatalogSnapshot,

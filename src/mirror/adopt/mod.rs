@@ -1,9 +1,10 @@
 //! Adopts the provider packages that another program has listed in the index files of a mirror,
 //! such as `terraform providers mirror`.
 //!
-//! Index files are a function of a catalog, so writing them would drop what only they list. Therefore
-//! [`Mirror::update`] adopts a provider's packages first, and fails if it cannot. Adopting changes
-//! only the catalog, so the other program's index stays until the catalog has all of it.
+//! Index files are a function of a catalog, so writing them would drop the packages that only they
+//! list. Therefore [`Mirror::update`] adopts a provider's packages first, and fails if it cannot.
+//! Adopting changes only the catalog, so the other program's index stays until the catalog has all
+//! of its packages.
 //!
 //! All commands find such packages with the same scan:
 //!
@@ -12,7 +13,7 @@
 //! - `location` resolves the addresses in these files.
 //! - `unindexed` adds the archives, directories and symlinks that no index lists.
 //!
-//! The other modules use it:
+//! The other modules use the scan:
 //!
 //! - `archives` reads the archives, and adds them to the catalog.
 //! - `misplaced_hashes` repairs the index files of `tofu providers mirror`.
@@ -49,7 +50,7 @@ use provender_packages::report::{SilentReporter, WriteMode, pluralize};
 
 use crate::{CatalogId, CatalogSnapshot, Mirror};
 
-/// How many archives are read at once if no command says so.
+/// How many archives are read at once where the `--jobs` setting is not available.
 const DEFAULT_JOBS: usize = 4;
 
 /// The packages of one provider that a run has adopted, or would adopt.
@@ -58,9 +59,10 @@ pub struct AdoptedProvider {
     pub address: String,
     /// The number of packages, including the external ones.
     pub packages: usize,
-    /// How many of them the mirror only lists.
+    /// How many of the packages are external: the mirror lists their URLs, but does not manage
+    /// their files.
     pub external: usize,
-    /// In bytes.
+    /// The total size of the adopted archives, in bytes.
     pub size: u64,
 }
 
@@ -72,13 +74,14 @@ pub(crate) struct Adoption {
     pub(crate) platforms: BTreeSet<Platform>,
     /// Whether another program has left index files or packages, even if none can be adopted.
     pub(crate) has_foreign_files: bool,
-    /// A provider that has failed keeps its index files as they are.
+    /// The errors of the providers that could not be adopted. Their index files stay unchanged.
     pub(crate) failures: Vec<Diagnostic>,
 }
 
 impl Mirror {
-    /// Adopts what the index files of all providers list, and reindexes the catalogs whose index
-    /// files another program has rewritten. A failure does not stop the other providers.
+    /// Adopts the packages that the index files of all providers list, and reindexes the catalogs
+    /// whose index files another program has rewritten. A failure does not stop the other
+    /// providers.
     pub(crate) async fn adopt_all(&self, context: &RunContext<'_>, mode: WriteMode) -> Adoption {
         let mut adoption = Adoption::default();
         let (scans, failures) = self.scan_all().await;
@@ -118,7 +121,7 @@ impl Mirror {
         adoption
     }
 
-    /// Adopts what the index files of one provider list, and writes its index files.
+    /// Adopts the packages that the index files of one provider list, and writes its index files.
     ///
     /// Fails if the storage cannot be read or written, and with kind `Verification` if an archive
     /// contradicts its index.
@@ -131,8 +134,9 @@ impl Mirror {
         Ok(())
     }
 
-    /// Adds to a catalog what only its index files list, without writing them. Returns whether there
-    /// was something. Does nothing for modules.
+    /// Adds to a provider's catalog the packages that only its index files list, and returns
+    /// whether there were any. Rewrites index files only to repair misplaced hashes. Does nothing
+    /// for modules.
     pub(crate) fn adopt<'a>(
         &'a self,
         snapshot: &'a mut CatalogSnapshot,
@@ -171,7 +175,8 @@ impl Mirror {
             return self.finish_index(snapshot).await.map(drop);
         }
 
-        // A catalog that contradicts its signature is left to the run that requests and repairs it.
+        // Only log a failure. If the catalog contradicts its signature, the next run that requests
+        // this provider repairs it.
         if scan.is_stale
             && let Err(error) = self.finish_index(snapshot).await
         {

@@ -1,7 +1,7 @@
 //! Makes an archive of an unpacked provider, with the `h1:` hash of its directory.
 //!
-//! Every transfer packs it again, and a receipt knows it by its digest. So the archive has no dates,
-//! and no compression, whose output may change with the compressor's version.
+//! Every transfer packs it again, and a receipt knows it by its digest. So the archive has no
+//! dates, and no compression, whose output may change with the compressor's version.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -60,7 +60,8 @@ impl Mirror {
             return Err(self.invalid_package(package, "it is too large"));
         }
 
-        // A listing leaves out the names that a mirror cannot have, but the hash covers them.
+        // Count the files on disk, because a listing skips names that are invalid in a mirror.
+        // Packing without such a file would change the `h1:` hash.
         let Some(root) = self.backend().local_dir() else { return Ok(()) };
         let dir = root.join(&package.path);
         if run_blocking(move || count_files(&dir)).await? != package.files.len() {
@@ -89,7 +90,8 @@ fn count_files(dir: &Path) -> Result<usize, DiskError> {
     entries.map(|entry| Ok(usize::from(!entry?.file_type().is_dir()))).sum()
 }
 
-/// Has no entries for directories, which would change the hash (facts/providers 4.6). Blocks.
+/// Writes `files` to a reproducible zip archive at `path`. The archive has no entries for
+/// directories, which would change the hash (facts/providers 4.6). Blocks.
 fn write_archive(path: &Path, files: &[(String, LocalCopy)], ty: &str) -> Result<(), DiskError> {
     let write_error = |error: io::Error| DiskError::wrap("write", path)(error);
     let mut archive = ZipWriter::new(BufWriter::new(File::create_new(path).map_err(write_error)?));
@@ -97,7 +99,7 @@ fn write_archive(path: &Path, files: &[(String, LocalCopy)], ty: &str) -> Result
     for (name, copy) in files {
         let mut content = open_file(copy).map_err(DiskError::wrap("read", copy))?;
 
-        // Buckets have no permissions.
+        // Always make the plugin executable, because files from a bucket have no permissions.
         let mode = if is_plugin_name(name, ty) || is_executable(copy)? { 0o755 } else { 0o644 };
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Stored)

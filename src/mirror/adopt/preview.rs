@@ -15,12 +15,12 @@ use crate::adopt::archives::{entry_for, mark_adopted, unauthenticated};
 use crate::adopt::{Layout, MirrorInventory, MirrorScan, UnindexedPackage};
 use crate::{Catalog, CatalogId, Entry, EntryOrigin, Mirror};
 
-/// Which packages a preview has besides those of the catalogs.
+/// Which packages a preview of adoption adds to the stored catalogs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PreviewScope {
-    /// Those that a writer would adopt.
+    /// The packages that another program's index files list.
     Indexed,
-    /// Those that a transfer would take.
+    /// Also the archives and unpacked directories that no index file lists.
     All,
 }
 
@@ -44,7 +44,8 @@ impl Mirror {
         Ok(catalogs.try_filter_map(|catalog| ready(Ok(catalog))).boxed())
     }
 
-    /// `None` for a directory without a catalog and without packages.
+    /// Returns one catalog as it would be after adoption; `None` for a directory with neither a
+    /// catalog nor packages.
     async fn preview(
         &self,
         inventory: Arc<MirrorInventory>,
@@ -92,7 +93,8 @@ impl Mirror {
         }
     }
 
-    /// Names the packages that clients of a web server do not get.
+    /// Warns about the packages that no index file lists, because clients of a network mirror
+    /// cannot find them.
     pub(super) fn warn_about_unindexed(&self, scan: &MirrorScan) {
         let mut packed = BTreeSet::new();
         let mut unpacked = BTreeSet::new();
@@ -142,7 +144,8 @@ impl MirrorScan {
     }
 }
 
-/// Names the listed versions with archives that the mirror does not manage, and so cannot read.
+/// Warns about the listed versions with archives that the mirror does not manage, and so cannot
+/// read.
 pub(crate) fn warn_about_external(catalog: &Catalog) {
     let entries =
         catalog.entries().filter(|entry| entry.status.is_listed() && entry.has_external());

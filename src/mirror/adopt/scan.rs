@@ -29,6 +29,10 @@ use crate::{
 const INDEX_FILE: &str = "index.json";
 
 /// How the files of a provider differ from its catalog.
+///
+/// A scan finds the packages that another program, such as `terraform providers mirror`, has added.
+/// [`Mirror::scan`] creates it from listings and index files. Scanning writes nothing and opens no
+/// archive, so no package in a scan is verified yet.
 #[derive(Debug)]
 pub(crate) struct MirrorScan {
     pub(crate) addr: ProviderAddr,
@@ -45,11 +49,11 @@ pub(crate) struct MirrorScan {
     pub(crate) invalid: Vec<InvalidIndex>,
     /// The index files that were read, and the files that they list.
     pub(crate) indexed_files: Vec<MirrorPath>,
-    /// A warning for each directory that does not count.
+    /// A warning for each directory that the scan has ignored.
     pub(super) ignored: Vec<String>,
     /// The symlinks in place of the directories of versions.
     pub(super) linked_versions: Vec<(Version, MirrorPath)>,
-    /// Kept until the search for unindexed packages.
+    /// The directory listings of the scan, which the search for unindexed packages reuses.
     pub(super) listings: BTreeMap<MirrorPath, DirListing>,
     /// Whether a stored index file differs from the one generated from the catalog.
     pub(super) is_stale: bool,
@@ -59,7 +63,7 @@ pub(crate) struct MirrorScan {
 #[derive(Debug)]
 pub(crate) struct InvalidIndex {
     pub(crate) subject: FindingSubject,
-    /// For messages.
+    /// The path of the index file, as messages show it.
     pub(crate) path: String,
     pub(crate) reason: String,
 }
@@ -70,7 +74,7 @@ pub(crate) struct ListedArchive {
     pub(crate) id: PackageId,
     pub(crate) path: MirrorPath,
     pub(super) foreign_name: Option<ForeignArchiveName>,
-    /// In bytes.
+    /// The size of the archive, in bytes.
     pub(crate) size: u64,
     /// The hashes that the index file lists for the archive.
     pub(super) hashes: Vec<PackageHash>,
@@ -85,9 +89,10 @@ struct ForeignIndexFile {
 
 /// The files below a provider's directory.
 struct StoredFiles {
-    /// In bytes.
+    /// The size of each file, in bytes.
     sizes: BTreeMap<MirrorPath, u64>,
-    /// The archives that belong to a package. Each has only one, since it is moved and deleted with it.
+    /// The archives that already belong to a package. Two packages must not share an archive,
+    /// because it is moved and deleted with its package.
     claimed: BTreeSet<MirrorPath>,
 }
 
@@ -134,7 +139,8 @@ impl Mirror {
             return Ok(Some(scan));
         }
 
-        // Writers change the catalog first, so it now has all that they have listed.
+        // Read the catalog again. A concurrent writer changes it before the index files, so its new
+        // packages are then not mistaken for another program's.
         let sizes = self.backend().list_files(&id.package_dir()).await?;
         self.refresh(&mut scan.snapshot).await?;
 
@@ -176,7 +182,8 @@ impl Mirror {
             let index = match self.read_index(scan, dir).await? {
                 Ok(index) => index,
                 Err(invalid) => {
-                    // Without versions beside it, the file may have another purpose.
+                    // Report an invalid `index.json` only if unknown `VERSION.json` files are
+                    // beside it. Otherwise it may be unrelated to providers.
                     scan.invalid.extend((!unknown.is_empty()).then_some(invalid));
                     MirrorIndex::default()
                 }
@@ -212,7 +219,8 @@ impl Mirror {
         Ok(index)
     }
 
-    /// A damaged document is skipped if the catalog has its version, and so can replace it.
+    /// Reads the `VERSION.json` of each version. A damaged file is recorded as invalid, unless the
+    /// catalog has its version and so can regenerate it.
     async fn read_versions(
         &self,
         scan: &mut MirrorScan,
@@ -259,7 +267,8 @@ impl Mirror {
         }
     }
 
-    /// Adds to `scan` what an index says about the package `id`, whose address leads to `path`.
+    /// Records in `scan` whether the listed package `id` is new, restored, missing or external.
+    /// `path` is the file in the mirror that its URL refers to, if any.
     async fn classify(
         &self,
         scan: &mut MirrorScan,
@@ -304,7 +313,8 @@ impl Mirror {
         Ok(())
     }
 
-    /// A listing shows a symlink as an empty file. It may lead anywhere (promise 2).
+    /// Whether the listed file is a symlink, which a listing shows as an empty file. Following a
+    /// symlink could reach files outside the mirror (promise 2).
     pub(super) async fn is_link(
         &self,
         id: &PackageId,
@@ -369,7 +379,7 @@ impl Mirror {
         inventory: &MirrorInventory,
         id: CatalogId,
     ) -> Result<Option<MirrorScan>, Diagnostic> {
-        // Whatever needs this provider fails with the same error.
+        // Skip an unreadable catalog. Any later step that needs this provider reports the error.
         let snapshot = self.read(&id).await.inspect_err(|error| tracing::info!("{error}"));
         let Ok(snapshot) = snapshot else { return Ok(None) };
         let Some(mut scan) = self.scan(snapshot).await? else { return Ok(None) };
@@ -397,8 +407,8 @@ impl StoredFiles {
         self.sizes.contains_key(path) && entry.files(&catalog.id).iter().any(is_gone)
     }
 
-    /// Whether the archive at `path` is a second copy of a pruned package. If it is the only one, an
-    /// interrupted `mirror prune` has not moved it yet.
+    /// Whether the archive at `path` is a second copy of a pruned package. If it is the only one,
+    /// an interrupted `mirror prune` has not moved it yet.
     fn is_restored(&self, catalog: &Catalog, id: &PackageId, path: &MirrorPath) -> bool {
         let entry = catalog.get(&EntryId::Provider(id.version.clone()));
         let Some(entry) = entry.filter(|entry| entry.status.is_pruned()) else { return false };
@@ -471,7 +481,7 @@ impl MirrorScan {
             .hint("correct it, or delete it if clients do not need its versions"))
     }
 
-    /// `None` if there is nothing to adopt.
+    /// Counts the packages to adopt, for the report; `None` if there are none.
     pub(super) fn summary(&self) -> Option<AdoptedProvider> {
         self.has_packages().then(|| AdoptedProvider {
             address: self.addr.to_string(),
@@ -487,7 +497,7 @@ impl MirrorScan {
         ids.map(|id| id.platform.clone()).collect()
     }
 
-    /// Names the listed files that do not exist, and the directories that do not count.
+    /// Warns about listed files that do not exist, and about ignored directories.
     pub(super) fn warn(&self) {
         const MAX_NAMES: usize = 10;
 
@@ -506,7 +516,8 @@ impl MirrorScan {
     }
 }
 
-/// The file at `path`, whose digest is not known yet. Backends with index files do not need it.
+/// Describes the archive at `path` with a placeholder digest, so that it can be fetched before it
+/// is hashed. Directories and buckets find files by path alone.
 pub(crate) fn unread_file(id: &PackageId, path: MirrorPath, size: u64) -> PackageFile {
     PackageFile {
         catalog: CatalogId::Provider(id.addr.clone()),
@@ -518,7 +529,8 @@ pub(crate) fn unread_file(id: &PackageId, path: MirrorPath, size: u64) -> Packag
     }
 }
 
-/// The versions with a document in `dir` that does not have the size of the catalog's.
+/// The versions whose `VERSION.json` in `dir` differs in size from the file that the catalog would
+/// generate.
 fn changed_versions(catalog: &Catalog, dir: &MirrorPath, listing: &DirListing) -> Vec<Version> {
     let CatalogId::Provider(addr) = &catalog.id else { return Vec::new() };
     let is_index_dir = *dir == catalog.id.index_dir();
@@ -543,7 +555,8 @@ fn is_listed(catalog: &Catalog, version: &Version) -> bool {
 }
 
 /// Whether a package must not be adopted although the catalog has no archive for it: its version is
-/// published (promise 9), a server is evicting it, or it is known to be external.
+/// published and must never change (promise 9), a server is evicting the package, or it is known to
+/// be external.
 fn is_accounted_for(catalog: &Catalog, id: &PackageId, listed: &ArchiveEntry) -> bool {
     let entry = EntryId::Provider(id.version.clone());
     let is_evicted = match catalog.evicted(&entry) {
@@ -558,7 +571,8 @@ fn is_accounted_for(catalog: &Catalog, id: &PackageId, listed: &ArchiveEntry) ->
     is_evicted || is_external || catalog.immutable_entry(&entry).is_some()
 }
 
-/// Whether the version's SHA256SUMS lacks the platform, so that somebody else has built the archive.
+/// Whether the version's SHA256SUMS lacks the platform, so that somebody else has built the
+/// archive.
 pub(super) fn is_unpublished(catalog: &Catalog, id: &PackageId) -> bool {
     let entry = catalog.get(&EntryId::Provider(id.version.clone()));
     let checksums = entry.and_then(|entry| entry.release()?.checksums.as_ref());

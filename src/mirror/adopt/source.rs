@@ -1,4 +1,4 @@
-//! [`SourceMirror`]: all that `mirror copy` and `mirror export` can take from a mirror.
+//! [`SourceMirror`]: the packages that `mirror copy` and `mirror export` can take from a mirror.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -32,12 +32,14 @@ use crate::policy::find_rule;
 use crate::transfer::CopyFilter;
 use crate::{Catalog, CatalogId, EntryId, Mirror, MirrorPath, PackageFile};
 
-/// A mirror whose packages count as adopted if no catalog has them. It is never written.
+/// The mirror that `mirror copy` or `mirror export` reads from. Packages that its catalogs lack are
+/// adopted in memory only, so the mirror is never written.
 pub(crate) struct SourceMirror {
     mirror: Mirror,
     inventory: MirrorInventory,
     filter: CopyFilter,
-    /// For the unindexed packages whose denial no run of `mirror` has recorded yet.
+    /// The project's rules, which exclude denied packages that have no catalog entry to record the
+    /// denial.
     rules: ReleaseRules,
     temp_dir: PathBuf,
     /// The packages of the catalogs read so far that no index lists.
@@ -54,7 +56,7 @@ impl Deref for SourceMirror {
 }
 
 impl SourceMirror {
-    /// Lists `mirror`. What `filter` excludes need not be readable.
+    /// Lists `mirror`. Packages that `filter` excludes need not be readable.
     ///
     /// Fails if it cannot be listed, or is not a mirror.
     pub(crate) async fn open(
@@ -77,7 +79,8 @@ impl SourceMirror {
             omitted.fail(PackageName::new(path), error.clone());
         }
         for (link, path) in &inventory.links {
-            // A mirror may share its directory, but others rarely use the name of a host.
+            // A symlink is an error only if it is named like a host. Other symlinks probably belong
+            // to unrelated programs.
             let is_host =
                 link.as_str().contains(['.', ':']) || link.as_str().starts_with("localhost");
             if is_host && !is_alias(&mirror, &inventory, link) {
@@ -101,13 +104,14 @@ impl SourceMirror {
         self.inventory.ids()
     }
 
-    /// What the mirror has, but the catalogs read so far leave out.
+    /// Takes the record of the source mirror's packages that have been left out of the transfer so
+    /// far.
     pub(crate) fn take_omitted(&self) -> OmittedPackages {
         mem::take(&mut self.omitted.lock())
     }
 
-    /// Reads a catalog with all the packages that another mirror can get. Hashes those that the
-    /// stored catalog lacks.
+    /// Reads a catalog with all the packages that another mirror can get. Hashes the packages that
+    /// the stored catalog lacks.
     pub(crate) async fn read_for_transfer(
         &self,
         id: &CatalogId,
@@ -128,7 +132,7 @@ impl SourceMirror {
         Ok(Arc::new(catalog.without_external()))
     }
 
-    /// A package of the catalogs read so far, if no index lists it.
+    /// Looks up `file` among the packages found so far that no index file lists.
     pub(crate) fn unindexed_package(&self, file: &PackageFile) -> Option<UnindexedPackage> {
         self.unindexed.lock().get(&file.package_id()?).cloned()
     }
@@ -223,7 +227,8 @@ impl SourceMirror {
             return Some(OmissionReason::Denied);
         }
 
-        // As for an indexed archive: a signed version cannot have a package that others have built.
+        // Omit a platform that the version's SHA256SUMS lacks, because a signed version cannot
+        // include somebody else's build.
         is_unpublished(catalog, id).then_some(OmissionReason::External)
     }
 

@@ -13,7 +13,7 @@ use crate::layout::archive_name;
 use crate::providers::find_package;
 use crate::{EntryId, Mirror, MirrorPath};
 
-/// A package that is recognized by its path.
+/// A provider package that no index file lists, and that is recognized only by its path.
 #[derive(Debug, Clone)]
 pub(crate) struct UnindexedPackage {
     pub(crate) id: PackageId,
@@ -37,12 +37,14 @@ pub(crate) enum Layout {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum UnpackedSearch {
     AllVersions,
-    /// Saves a listing if every such directory is explained by the registry protocol's files.
+    /// Searches only if some version directory has no SHA256SUMS in the catalog. The other versions
+    /// have directories anyway, for the registry protocol's files.
     UnsignedVersions,
 }
 
 impl Mirror {
-    /// The unindexed packages of all providers that can be searched. Transfers report the others.
+    /// The packages that no index file lists, for all providers. Skips providers that cannot be
+    /// scanned; `mirror copy` and `mirror export` report their errors.
     pub(crate) async fn unindexed_packages(&self) -> Vec<UnindexedPackage> {
         let (scans, _) = Box::pin(self.scan_all()).await;
         scans.into_iter().flat_map(|scan| scan.unindexed).collect()
@@ -90,7 +92,8 @@ impl Mirror {
 
         for package in found {
             let id = &package.id;
-            // See `backend::unpacked`.
+            // The mirror itself unpacks versions with upper-case letters (see `backend::unpacked`),
+            // so such a directory deserves no warning.
             let is_own_copy = id.version.to_string().contains(char::is_uppercase);
 
             if !scan.is_cataloged(id) && seen.insert(id.clone()) {
@@ -148,7 +151,8 @@ impl UnindexedPackage {
             return Some(package(name, Layout::Packed, file.clone()));
         };
 
-        // Our own layout for a version with upper-case letters.
+        // `provender` stores the archive of a version with upper-case letters in the version's
+        // directory.
         if let Some((_, platform)) = parse_packed_name(second, addr.ty()) {
             let found = package((first.parse().ok()?, platform), Layout::Packed, file.clone());
             return (*file == dir.join(archive_name(&found.id))).then_some(found);
@@ -168,7 +172,7 @@ impl UnindexedPackage {
         self.files.keys().filter_map(move |file| file.as_str().strip_prefix(dir)?.strip_prefix('/'))
     }
 
-    /// In bytes.
+    /// The total size of the package's files, in bytes.
     pub(crate) fn size(&self) -> u64 {
         self.files.values().copied().fold(0, u64::saturating_add)
     }

@@ -54,7 +54,7 @@ pub(crate) struct BucketStore {
     stall_timeout: Duration,
     scratch: TransferDir,
     has_conditional_puts: OnceCell<bool>,
-    /// Without conditional puts, this orders the writers of one process.
+    /// Serializes this process's catalog writes if the bucket has no conditional puts.
     swap_guard: tokio::sync::Mutex<()>,
 }
 
@@ -66,7 +66,7 @@ impl fmt::Debug for BucketStore {
 }
 
 impl BucketStore {
-    /// Makes no request.
+    /// Configures the client for the bucket at `location`, without making a request.
     ///
     /// Fails if a setting is invalid.
     pub(crate) fn new(

@@ -17,12 +17,14 @@ const CHUNK_LEN: usize = 256 << 10;
 /// How many chunks a consumer can hold at once without causing allocations.
 const MAX_BUFFERS: usize = 3;
 
-/// Reads a range of a file in order. Only what is not in the page cache needs the blocking pool.
+/// Reads a range of a file in order. Only data that is not in the page cache needs the blocking
+/// pool.
 #[derive(Debug)]
 pub(super) struct ChunkReader {
     file: Arc<File>,
     unread: Range<u64>,
-    /// The last chunks, oldest first. Their memory is used again once the consumer has dropped them.
+    /// The last chunks, oldest first. Their memory is used again once the consumer has dropped
+    /// them.
     returned: VecDeque<Bytes>,
 }
 

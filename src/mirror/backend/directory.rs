@@ -1,4 +1,5 @@
-//! The files of a mirror in a local directory. Symlinks in it are never followed (promises 2, 9).
+//! The files of a mirror in a local directory. Symlinks in it are never followed, because they
+//! could let a writer or a client reach files outside the mirror (promises 2, 9).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -47,7 +48,7 @@ pub(super) struct DirectoryStore {
     root: ConfinedPath,
     /// Lets the tasks of this process queue for the lock file, instead of polling it.
     swap_guard: tokio::sync::Mutex<()>,
-    /// The directories whose leftovers this process has removed.
+    /// The directories from which this process has already removed stale temporary files.
     cleaned: parking_lot::Mutex<BTreeSet<PathBuf>>,
 }
 
@@ -132,7 +133,8 @@ impl FileStore for DirectoryStore {
     ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
         Box::pin(async move {
             let Some(dir) = dir else {
-                // The root may be a symlink.
+                // Skip the symlink check, because the mirror's root directory itself may be a
+                // symlink.
                 let root = self.root.root().to_owned();
                 return Ok(run_blocking(move || list_dir(&root)).await?);
             };
@@ -233,7 +235,8 @@ impl FileStore for DirectoryStore {
         Box::pin(async move {
             let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
             let lock = move || FileLock::exclusive_read_only(&path, || announce_wait(&path));
-            // NFS refuses this lock on a file that is only open for reading.
+            // Continue without the lock on failure: NFS refuses an exclusive lock on a file that is
+            // only open for reading.
             run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
         })
     }
@@ -430,13 +433,14 @@ fn revision(path: &ConfinedPath) -> Result<Option<Revision>, DiskError> {
     Ok(Some(to_revision(&FileFingerprint::read(path.unchecked())?)))
 }
 
-/// Leaves out the change time, which a backup with hard links would alter.
+/// Derives a revision from a file's metadata. Leaves out the ctime, which a backup with hard links
+/// would alter.
 fn to_revision(FileFingerprint { size, mtime_ns, inode, .. }: &FileFingerprint) -> Revision {
     Revision(format!("{inode}-{size}-{mtime_ns}"))
 }
 
-/// Prepares the file that replaces the one at `path`. Inodes are reused and clocks are coarse, so it
-/// gets a later modification time: then no two states of a catalog have the same revision.
+/// Prepares the file that replaces the one at `path`. Inodes are reused and clocks are coarse, so
+/// it gets a later modification time: then no two states of a catalog have the same revision.
 fn write_successor(path: &ConfinedPath, bytes: &[u8]) -> Result<TempFile, DiskError> {
     /// The resolution of the coarsest file systems.
     const MAX_TICK: Duration = Duration::from_secs(2);
@@ -462,7 +466,8 @@ fn write_successor(path: &ConfinedPath, bytes: &[u8]) -> Result<TempFile, DiskEr
     Ok(successor)
 }
 
-/// A directory is renamed first, so that the tools never find a part of an unpacked package.
+/// Deletes a file or directory, and its empty parents. A directory is renamed first, so that the
+/// tools never find a part of an unpacked package.
 fn remove(path: &ConfinedPath) -> Result<(), DiskError> {
     if metadata(path.unchecked())?.is_some_and(|metadata| metadata.is_dir()) {
         let trash = TempDir::create_beside(path)?;
@@ -479,7 +484,7 @@ fn remove(path: &ConfinedPath) -> Result<(), DiskError> {
     Ok(())
 }
 
-/// The tools would take an empty directory for an unpacked package.
+/// Removes the empty directories above `path`, which the tools would mistake for unpacked packages.
 fn remove_empty_parents(path: &ConfinedPath) {
     let parents = std::iter::successors(path.parent_dir(), ConfinedPath::parent_dir);
     for dir in parents.take_while(|dir| dir.unchecked() != dir.root()) {

@@ -28,10 +28,10 @@ use crate::store::overwrite::Overwrite;
 /// How many index files are in memory, and open, at once.
 const WRITE_BATCH_LEN: usize = 64;
 
-/// What a listing says about a file.
+/// The metadata of one file in a directory or bucket listing.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ListedFile {
-    /// In bytes.
+    /// The size of the file, in bytes.
     pub(super) size: u64,
     /// The entity tag, if it looks like an MD5 digest. If it matches, the file need not be read.
     pub(super) md5: Option<[u8; 16]>,
@@ -39,8 +39,11 @@ pub(crate) struct ListedFile {
 
 pub(super) type Listing = BTreeMap<MirrorPath, ListedFile>;
 
-/// Files by path. Readers see each file completely or not at all. The methods without a comment are
-/// documented in [`MirrorRead`] and [`MirrorWrite`].
+/// The file operations in which a local directory and a bucket differ.
+///
+/// [`FileBackend`] builds a mirror on top of this trait, so an implementation only moves bytes.
+/// Every write is atomic: readers see a file completely or not at all. The methods without a
+/// comment are documented in [`MirrorRead`] and [`MirrorWrite`].
 pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn location(&self) -> String;
 
@@ -58,13 +61,14 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
         dir: Option<&'a MirrorPath>,
     ) -> BoxFuture<'a, Result<DirListing, Diagnostic>>;
 
-    /// The digests of small files. Leaves out those that no longer exist.
+    /// The digests of small files. Leaves out files that no longer exist.
     fn digests(
         &self,
         paths: Vec<MirrorPath>,
     ) -> BoxFuture<'_, Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>>;
 
-    /// A catalog's file, and a revision that is not newer than the bytes.
+    /// Reads a catalog or index file, if it exists. The returned revision is never newer than the
+    /// bytes.
     fn read<'a>(
         &'a self,
         path: &'a MirrorPath,
@@ -75,7 +79,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
         path: &'a MirrorPath,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
-    /// See [`MirrorWrite::write_catalog`].
+    /// Replaces the file if it has the `expected` revision; see [`MirrorWrite::write_catalog`].
     fn compare_and_swap<'a>(
         &'a self,
         path: &'a MirrorPath,
@@ -115,7 +119,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
 
-    /// Returns `false` if the file exists and may not be replaced.
+    /// Stores `content` at `path`. Returns `false` if the file exists and may not be replaced.
     fn put<'a>(
         &'a self,
         path: &'a MirrorPath,
@@ -134,7 +138,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>>;
 }
 
-/// The mirror in a [`FileStore`].
+/// Implements a mirror's storage on the files of a [`FileStore`].
 #[derive(Debug)]
 pub(crate) struct FileBackend<S> {
     pub(crate) store: S,
@@ -335,7 +339,8 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
             let mut observed = ObservedFiles::new();
             observed.extend(listing.into_iter().map(observe));
 
-            // Not on the blocking pool, because the allocator keeps freed memory for each thread.
+            // Plan on this thread, not on the blocking pool, because the allocator keeps freed
+            // memory for each thread.
             let mut plan = MirrorPlan::new(catalog, observed);
             let Some(root) = self.store.root().cloned() else { return Ok(plan) };
 
@@ -370,7 +375,8 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
             lists.retain(|file| paths.contains(&file.path));
             self.store.write(lists).await?;
 
-            // Remove in the opposite order.
+            // Remove version lists before the files that they refer to, so that clients never
+            // follow a dead link.
             let list_paths = list_paths(&catalog.id);
             let (lists, others): (Vec<_>, Vec<_>) =
                 plan.deletes.iter().cloned().partition(|path| list_paths.contains(path));
@@ -426,7 +432,8 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
     }
 }
 
-/// The index files that `check` compares by content, unless their listed size or MD5 already decides.
+/// The index files that `check` compares by content, unless their listed size or MD5 already
+/// decides.
 fn paths_to_read(catalog: &Catalog, check: &IndexCheck, listing: &Listing) -> Vec<MirrorPath> {
     let needs_reading = |file: &IndexFile| {
         listing.get(&file.path).is_some_and(|listed| {

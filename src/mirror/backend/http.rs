@@ -35,7 +35,8 @@ pub(crate) struct HttpBackend {
 }
 
 impl HttpBackend {
-    /// `base` is an http or https URL, with or without a final slash. Makes no request.
+    /// Creates a reader for the mirror at `base`, which is an http or https URL, with or without a
+    /// final slash. Makes no request.
     pub(crate) fn new(
         base: Url,
         http: Client,
@@ -50,8 +51,8 @@ impl HttpBackend {
         Ok(Self { base, http, credentials, retry, scratch, pulls_through: Mutex::default() })
     }
 
-    /// Whether the server is a pull-through mirror. Every catalog response shows this in a header, so
-    /// the catalog `id` is requested only if no catalog has been requested before.
+    /// Whether the server is a pull-through mirror. Every catalog response shows this in a header,
+    /// so the catalog `id` is requested only if no catalog has been requested before.
     pub(super) async fn pulls_through(&self, id: &CatalogId) -> Result<bool, Diagnostic> {
         let is_known = self.pulls_through.lock().is_some();
         if !is_known {

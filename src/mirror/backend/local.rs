@@ -19,7 +19,7 @@ use crate::layout::MirrorPath;
 pub(super) struct TransferDir(TempDir);
 
 impl TransferDir {
-    /// Creates the directory in `temp_dir`, and removes what killed runs have left there.
+    /// Creates the directory in `temp_dir`, and removes the files that killed runs have left there.
     pub(super) fn create_in(temp_dir: &Path) -> Result<Self, DiskError> {
         TempDir::create_scratch_in(temp_dir).map(Self)
     }

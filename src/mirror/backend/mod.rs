@@ -45,7 +45,8 @@ use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::{IndexCheck, MirrorPlan};
 
-/// In bytes, as for packages from registries (promise 8).
+/// The maximum size of a package in bytes, as for registries. Without it, a hostile mirror could
+/// fill the disk (promise 8).
 pub(crate) const MAX_PACKAGE_LEN: u64 = 8 << 30;
 
 /// How many small requests a backend sends at once.
@@ -65,15 +66,20 @@ pub(crate) type StoredFile = (Vec<u8>, Revision);
 #[derive(Debug, Default)]
 pub struct DirListing {
     pub(crate) dirs: Vec<String>,
-    /// The symlinks that do not lead to a file. They are among the files below, too.
+    /// The symlinks that do not lead to a file. Each also appears in `documents` or `others`.
     pub(crate) linked_dirs: Vec<String>,
     /// The JSON files, with their sizes in bytes.
     pub(crate) documents: BTreeMap<String, u64>,
-    /// The other files. Their sizes would cost a system call each.
+    /// The names of the files that are not JSON. Their sizes are not read, which saves a system
+    /// call for each.
     pub(crate) others: Vec<String>,
 }
 
 /// Reads catalogs and packages by name. A mirror that does not exist yet is empty.
+///
+/// Every kind of storage implements this trait, including a web server, so it cannot list anything.
+/// Implementations return bytes unverified. Commands use them through [`crate::ReadOnlyMirror`],
+/// which parses catalogs and can verify digests.
 pub trait MirrorRead: fmt::Debug + Send + Sync {
     /// The directory or URL, for messages. Has no secrets.
     fn location(&self) -> String;
@@ -115,6 +121,10 @@ impl DirListing {
 }
 
 /// Lists, serves and changes a mirror. Needs direct access to the storage, not just a web server.
+///
+/// Directories, buckets and OCI registries implement this trait, and [`crate::open_mirror`] picks
+/// the implementation. Each method is a single step. [`crate::Mirror`] combines the steps so that
+/// catalogs and index files stay consistent.
 pub trait MirrorWrite: MirrorRead {
     /// The directory, if the mirror is on this machine.
     fn local_dir(&self) -> Option<&Path> {
@@ -197,8 +207,9 @@ pub trait MirrorWrite: MirrorRead {
         expected: Option<&'a Revision>,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
-    /// Announces that this process makes files differ from their catalog, until the lock is
-    /// dropped. Any number of writers can hold it. `None` if the storage has no locks.
+    /// Takes a shared lock that tells `mirror verify` that a write is in progress, so files may
+    /// differ from their catalog. Any number of writers can hold it. `None` if the storage has no
+    /// locks.
     ///
     /// Fails if the lock file cannot be created or locked.
     fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
@@ -240,8 +251,9 @@ pub trait MirrorWrite: MirrorRead {
     /// The local path beside which the temporary file for a package at `path` has to be created.
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
 
-    /// Stores a finished file from beside its [`Self::staging_path`], for a package that was
-    /// missing. Returns `false`, and changes nothing, if another writer came first.
+    /// Stores a new package from `content`, a complete temporary file beside its
+    /// [`Self::staging_path`]. Returns `false`, and changes nothing, if another writer has stored
+    /// the package first.
     ///
     /// Fails if the storage cannot be written.
     fn put<'a>(

@@ -14,7 +14,8 @@ use crate::catalog::{CatalogId, EntryId};
 use crate::index;
 use crate::layout::MirrorPath;
 
-/// A server holds each request for some seconds, so this is about an hour (promise 8).
+/// How often the client polls for one package, so that a server cannot keep it waiting forever
+/// (promise 8). The server holds each request for some seconds, so this is about an hour.
 const MAX_PULL_REQUESTS: usize = 600;
 const MAX_REASON_LEN: usize = 500;
 
@@ -26,7 +27,7 @@ pub(crate) struct PullClient<'a> {
 }
 
 impl<'a> PullClient<'a> {
-    /// `None` if `server` does not pull through.
+    /// Creates a client for `catalog`; `None` if `server` is not a pull-through server.
     pub(crate) async fn detect(
         server: &'a HttpBackend,
         catalog: &'a CatalogId,
@@ -34,7 +35,8 @@ impl<'a> PullClient<'a> {
         Ok(server.pulls_through(catalog).await?.then_some(Self { server, catalog }))
     }
 
-    /// The `versions` document, which lists more than the catalog. `None` if no upstream has one.
+    /// Requests the server's `versions` document, which includes upstream versions that are not
+    /// mirrored yet. `None` if no upstream has the address.
     pub(crate) async fn versions(&self) -> Result<Option<Vec<u8>>, Diagnostic> {
         let [_, versions, _] = index::list_paths(self.catalog);
         let response = self.server.get(self.server.url(&versions)).await?;
@@ -81,7 +83,8 @@ impl<'a> PullClient<'a> {
         Err(ErrorKind::Remote.error(message).hint("try again later"))
     }
 
-    /// The body of `response` is the server's reason.
+    /// The error for a request that the server has refused. It quotes the body of `response` as the
+    /// reason.
     fn refusal_error(&self, what: impl Display, response: &Response) -> Diagnostic {
         let reason = String::from_utf8_lossy(&response.body).replace(char::is_control, "");
         let reason = excerpt(&reason, MAX_REASON_LEN);

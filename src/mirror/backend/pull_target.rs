@@ -1,4 +1,4 @@
-//! How `provender` asks a pull-through server for something that a catalog lacks.
+//! How `provender` asks a pull-through server for a package that a catalog lacks.
 //!
 //! The client sends `GET pull?QUERY` until the status is no longer 202, and then reads the catalog
 //! again. So it verifies a pulled package like any other.
@@ -17,12 +17,12 @@ pub const PULL_THROUGH_HEADER: &str = "provender-pull-through";
 /// The path of the request, below the server's URL.
 pub const PULL_PATH: &str = "pull";
 
-/// What a server should add to its mirror.
+/// The package or repository that a client asks a pull-through server to add to its mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PullTarget {
     Provider(PackageId),
     Module(ModuleAddr, ModuleVersion),
-    /// `address` is `HOST/PATH`, and `reference` a branch, tag or commit.
+    /// A git repository. `address` is `HOST/PATH`, and `reference` a branch, tag or commit.
     Repository {
         address: String,
         reference: Option<String>,

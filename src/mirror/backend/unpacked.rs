@@ -65,8 +65,8 @@ fn copies(catalog: &Catalog) -> impl Iterator<Item = UnpackedCopy> {
     })
 }
 
-/// Refuses a package whose unpacked copy would have a file that a web server may show as a page, run,
-/// or read as its settings.
+/// Refuses a package whose unpacked copy would have a file that a web server may show as a page,
+/// run, or read as its settings.
 pub(super) async fn check_file_names(
     root: &ConfinedPath,
     file: &PackageFile,
@@ -100,7 +100,8 @@ fn is_inert(name: &str) -> bool {
     })
 }
 
-/// Adds the copies that have to be written or deleted to `plan`. Their files are not strays. Blocks.
+/// Adds to `plan` the unpacked copies of providers that have to be written or deleted, and stops
+/// counting their files as unexpected. Blocks.
 pub(super) fn extend_plan(
     root: &ConfinedPath,
     catalog: &Catalog,
@@ -126,7 +127,7 @@ pub(super) fn extend_plan(
     }
 }
 
-/// Writes the copies that are among `paths`.
+/// Unpacks the providers whose unpacked directories are among `paths`.
 pub(super) async fn write(
     root: &ConfinedPath,
     catalog: &Catalog,

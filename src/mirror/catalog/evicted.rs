@@ -1,5 +1,6 @@
-//! What a catalog remembers of evicted entries: their digests and tags, so that a replaced release
-//! is still refused (promise 3).
+//! The records of entries that a server has evicted to stay within its size limit. A catalog keeps
+//! their digests and tags, because it would otherwise accept a replaced release on the next pull
+//! (promise 3).
 
 use std::sync::Arc;
 

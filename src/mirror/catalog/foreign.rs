@@ -1,4 +1,4 @@
-//! Where the index of another program says that an archive is.
+//! Adopted archives that have non-standard file names, or that are stored outside the mirror.
 
 use std::fmt;
 
@@ -15,7 +15,8 @@ use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 
 /// The name that another program has given an archive, relative to the provider's directory.
 ///
-/// It stays in that directory, and is not the name of an index file or a hidden file (promise 2).
+/// The path stays in that directory, and is not the name of an index file or a hidden file.
+/// Otherwise a hostile index could make the mirror move or delete other files (promise 2).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ForeignArchiveName(String);
@@ -24,7 +25,7 @@ pub struct ForeignArchiveName(String);
 /// deleted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExternalArchive {
-    /// As in `VERSION.json`. Never used as a path.
+    /// The archive's URL, as written in `VERSION.json`. Never used as a path.
     pub(crate) url: String,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) hashes: Vec<PackageHash>,
@@ -74,7 +75,8 @@ impl Catalog {
         self.get(&EntryId::Provider(id.version.clone()))?.release()?.external.get(&id.platform)
     }
 
-    /// The package of `file`, under its foreign name if this catalog has one for it.
+    /// Returns `file` with the path at which it is really stored. That path differs if the archive
+    /// was adopted under a non-standard name.
     pub(crate) fn stored_file(&self, file: &PackageFile) -> PackageFile {
         let foreign_path = || {
             let entry = self.get(&file.entry)?;
@@ -147,7 +149,8 @@ impl ProviderRelease {
     }
 
     /// Compares the unauthenticated packages with the publisher's SHA256SUMS, which covers all
-    /// platforms. Those that match get its name for them, and the verdict of the other packages.
+    /// platforms. A matching package gets its file name from SHA256SUMS, and the verdict of the
+    /// other packages.
     pub(super) fn compare_with_checksums(&mut self, catalog: &CatalogId) {
         let (CatalogId::Provider(addr), Some(checksums)) = (catalog, &self.checksums) else {
             return;

@@ -7,14 +7,14 @@ use provender_foundation::address::{ModuleAddr, ProviderAddr, Tool};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
-/// What a catalog describes. The text form is a relative path that is safe to use:
-/// `providers/HOST/NAMESPACE/TYPE`, `modules/HOST/NAMESPACE/NAME/SYSTEM`, `git/DIGEST` or
-/// `archives/DIGEST`.
+/// Identifies a catalog by its provider or module source. The text form is a relative path that is
+/// safe to use: `providers/HOST/NAMESPACE/TYPE`, `modules/HOST/NAMESPACE/NAME/SYSTEM`, `git/DIGEST`
+/// or `archives/DIGEST`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum CatalogId {
-    /// `providers/HOST/NAMESPACE/TYPE`.
+    /// A provider, written as `providers/HOST/NAMESPACE/TYPE`.
     Provider(ProviderAddr),
-    /// `modules/HOST/NAMESPACE/NAME/SYSTEM`.
+    /// A registry module, written as `modules/HOST/NAMESPACE/NAME/SYSTEM`.
     Module(ModuleAddr),
     /// A git repository, by the digest of the name that all spellings of its URL share.
     Repository(Sha256Digest),
@@ -39,7 +39,8 @@ pub enum EntryId {
 }
 
 impl CatalogId {
-    /// Whether this is a provider or module of another host than the two public registries.
+    /// Whether `provender publish` can release under this address: it is a provider or module on a
+    /// host other than the two public registries.
     pub fn may_have_own_releases(&self) -> bool {
         let host = match self {
             Self::Provider(addr) => addr.hostname(),
@@ -88,7 +89,8 @@ impl FromStr for CatalogId {
 
         let id = text.split_once('/').and_then(|(kind, rest)| match kind {
             "providers" => ProviderAddr::parse_canonical(&address(rest)?).ok().map(Self::Provider),
-            // The tools differ only in their default hosts.
+            // Either tool will do: they differ only in their default hosts, and this address has a
+            // host.
             "modules" => ModuleAddr::parse(&address(rest)?, Tool::Tofu).ok().map(Self::Module),
             "git" => rest.parse().ok().map(Self::Repository),
             "archives" => rest.parse().ok().map(Self::Archive),

@@ -17,13 +17,15 @@ impl Catalog {
     /// Adds verified `contents` to their entry, or creates it as listed. Returns whether the
     /// catalog has changed. Pin the signing key first.
     ///
-    /// Platforms, bundles and refs are added to those that exist. An entry that was held back is
+    /// Platforms, bundles and refs are added to an existing entry. An entry that was held back is
     /// listed once it has a package; other statuses stay. If `overwrite` allows other bytes than
     /// the entry has, the contradicting packages leave the entry, and the caller deletes their
-    /// files. Nothing replaces a published version (promise 9).
+    /// files. Nothing replaces a published version, because clients have locked its hashes
+    /// (promise 9).
     ///
-    /// Fails with kind `Verification` if `contents` are invalid for this catalog, or contradict an entry
-    /// that may not be replaced. The catalog is then unchanged (promise 3).
+    /// Fails with kind `Verification` if `contents` are invalid for this catalog, or contradict an
+    /// entry that may not be replaced. The catalog is then unchanged, so a tampered release never
+    /// reaches clients (promise 3).
     pub fn merge(
         &mut self,
         contents: EntryContents,
@@ -100,7 +102,8 @@ impl Catalog {
 }
 
 impl EntryContents {
-    /// Adds `new`, which wins a conflict. Returns the description of a conflict.
+    /// Merges `new` into these contents. If the two conflict, `new` wins, and a description of the
+    /// conflict is returned.
     pub(super) fn add(&mut self, new: Self) -> Option<String> {
         match (self, new) {
             (Self::Provider(old), Self::Provider(new)) => add_release(old, new),
@@ -168,8 +171,9 @@ fn replace_external(old: &mut ProviderRelease, new: &ProviderRelease) -> Option<
     conflict
 }
 
-/// A package that was verified before keeps its verdict, unless the new one comes with checksums. A
-/// computed `h1:` is never replaced by a reported one, and an archive keeps its name.
+/// Merges the packages of `new` into `old`. A package that was verified before keeps its verdict,
+/// unless the new one comes with checksums. A computed `h1:` is never replaced by a reported one,
+/// and an archive keeps its name.
 fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
     for (platform, mut package) in new.packages {
         if let Some(stored) = old.packages.get(&platform) {
@@ -191,7 +195,8 @@ fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
     }
 }
 
-/// What was reported with a SHA256SUMS document stays, also if `new` comes from a source without it.
+/// Copies the hashes and sizes that the registry has reported from `old` to `new`, if both have the
+/// same SHA256SUMS. The source of `new` may not report any.
 fn keep_reported(old: &ProviderRelease, new: &mut ProviderRelease) {
     if let (Some(old), Some(new)) = (&old.checksums, &mut new.checksums)
         && old.document == new.document
@@ -202,9 +207,10 @@ fn keep_reported(old: &ProviderRelease, new: &mut ProviderRelease) {
     }
 }
 
-/// An entry has one SHA256SUMS document, which lists all its packages. A publisher may add platforms
-/// to it or sign it again, so a new document replaces the stored one if it lists every stored package.
-/// An older revision of the document is ignored. Returns the description of a conflict.
+/// An entry has one SHA256SUMS document, which lists all its packages. A publisher may add
+/// platforms to it or sign it again, so a new document replaces the stored one if it lists every
+/// stored package. An older revision of the document is ignored. Returns the description of a
+/// conflict.
 fn add_checksums(old: &mut ProviderRelease, new: &mut ProviderRelease) -> Option<String> {
     if new.checksums == old.checksums {
         return None;

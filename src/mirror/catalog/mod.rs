@@ -46,13 +46,19 @@ use provender_foundation::version::ModuleVersion;
 
 use crate::catalog::unknown::{StrictStatus, UnknownCatalogPart};
 
-/// The largest catalog that is read or written, in bytes (promise 8).
-/// 10,000 packages take about 6 MiB.
+/// The largest catalog that is read or written, in bytes, so that a hostile mirror cannot exhaust
+/// memory (promise 8). 10,000 packages take about 6 MiB.
 pub(crate) const MAX_CATALOG_LEN: u64 = 256 << 20;
 
 const FORMAT: u32 = 1;
 
-/// Everything that a mirror knows about one provider or module source. Clones share the entries.
+/// Everything that a mirror knows about one provider or module source: its versions, the digests of
+/// their packages, and the pinned signing keys.
+///
+/// A catalog is stored as one JSON file, from which all index files are generated.
+/// [`crate::ReadOnlyMirror::read`] loads it, and [`crate::Mirror::update`] changes it. Add packages
+/// with [`Self::merge`], which detects replaced releases. Parsing checks no signature, so a catalog
+/// is not trusted by itself. Clones share the entries.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Catalog {
     /// Decides where the catalog is stored, and which kind of entries it may have.
@@ -66,11 +72,16 @@ pub struct Catalog {
     evicted: BTreeMap<EntryId, Arc<Entry>>,
     /// The published versions that are pending or deleted. Never served.
     reserved: BTreeMap<EntryId, VersionReservation>,
-    /// See [`Self::check_understood`].
+    /// The first field or variant in the stored file that only a newer `provender` knows; see
+    /// [`Self::check_understood`].
     unknown: UnknownCatalogPart,
 }
 
-/// A version of a provider or module, a repository, or an archive.
+/// One item of a catalog: a version of a provider or module, a git repository, or an archive.
+///
+/// [`Catalog::merge`] creates an entry for its first package. A version that is denied or held back
+/// may have an entry without packages. Clients are offered an entry only while its status is
+/// [`Status::Listed`].
 ///
 /// Code that copies a part of an entry names every field, without `..`, so that the compiler asks
 /// what happens to a new one.
@@ -79,16 +90,18 @@ pub struct Entry {
     /// Whether clients are offered this entry.
     #[serde(default, with = "StrictStatus", skip_serializing_if = "Status::is_listed")]
     pub status: Status,
-    /// Why clients should not choose it. It stays until a project file allows the version.
+    /// The reason why this version is deprecated. The deprecation stays until a project file allows
+    /// the version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deprecation: Option<String>,
-    /// The day of the last request, in UTC.
+    /// The day, in UTC, on which a command or client last requested this entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested: Option<Date>,
-    /// The root modules and files that needed it on that day. Never served.
+    /// The root modules and files that last requested this entry. Clients never see these names.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub required_by: BTreeSet<String>,
-    /// When a client of a server last used it. Servers write it with a delay.
+    /// When a client of `provender serve` last used this entry. Servers record the time with a
+    /// delay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub used: Option<Timestamp>,
     #[serde(default, skip_serializing_if = "EntryOrigin::is_added")]
@@ -98,11 +111,12 @@ pub struct Entry {
     pub provenance: Option<Box<Provenance>>,
     #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
     pub upstream: UpstreamChanges,
-    /// Must be of the same kind as the catalog.
+    /// The entry's packages. The variant must match the kind of the catalog.
     pub contents: EntryContents,
 }
 
-/// The digests of a published version that is not among the entries.
+/// Reserves the number of a published version whose upload is unfinished or that was deleted, so
+/// that it cannot get other content.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct VersionReservation {
     pub(crate) state: ReservationState,
@@ -207,7 +221,7 @@ impl Catalog {
         Ok(catalog)
     }
 
-    /// The stored form. Equal catalogs give equal bytes.
+    /// Serializes the catalog as the JSON that a mirror stores. Equal catalogs give equal bytes.
     pub fn render(&self) -> Vec<u8> {
         let entries: Vec<_> = self.entries().collect();
         let reserved = self.reserved.values().cloned().collect();
@@ -215,8 +229,8 @@ impl Catalog {
         self.render_entries(entries, self.evicted_entries().collect(), reserved)
     }
 
-    /// Like [`Self::render`], but fails if the result would lack an unknown part, or is too large
-    /// to be read again.
+    /// Like [`Self::render`], but fails if the result would drop data that a newer `provender` has
+    /// written, or is too large to be read again.
     pub(crate) fn render_checked(&self) -> Result<Vec<u8>, Diagnostic> {
         self.check_understood()?;
         self.render_within(MAX_CATALOG_LEN)
@@ -233,8 +247,8 @@ impl Catalog {
             .hint("prune mirrored versions, or publish under another name"))
     }
 
-    /// The form that clients may read: without the days of requests, the names of root modules, and
-    /// who has published what.
+    /// Serializes the catalog for clients, without private data: request dates, names of root
+    /// modules, and publishers.
     pub fn render_public(&self) -> Vec<u8> {
         #[derive(Serialize)]
         struct Public<'e> {
@@ -284,8 +298,8 @@ impl Catalog {
         bytes
     }
 
-    /// How many bytes to reserve for the file. glibc returns a freed buffer to the system only if it
-    /// has more than 32 MiB, and pages that are never written take no memory.
+    /// How many bytes to reserve for the file. glibc returns a freed buffer to the system only if
+    /// it has more than 32 MiB, and pages that are never written take no memory.
     fn buffer_capacity(&self) -> usize {
         const MAX_SMALL_ENTRIES: usize = 100;
         if self.entries.len() > MAX_SMALL_ENTRIES { 33 << 20 } else { 0 }
@@ -333,8 +347,9 @@ impl Catalog {
         digest
     }
 
-    /// Records a request for an entry, if it exists. A pruned entry is listed again, and a pulled
-    /// one counts as added. An adopted one stays so, since a request says nothing of its other users.
+    /// Records that the entry `id`, if it exists, was requested on `day`. A pruned entry is listed
+    /// again, and a pulled entry becomes [`EntryOrigin::Added`]. An adopted entry stays adopted,
+    /// because it may still have unknown users.
     pub(crate) fn request(&mut self, id: &EntryId, day: Date, required_by: &BTreeSet<String>) {
         self.record_day(id, day, required_by);
 
@@ -430,7 +445,8 @@ impl Entry {
         }
     }
 
-    /// What a catalog remembers of an entry that it no longer has.
+    /// A copy with only the entry's contents, which the catalog keeps for an evicted or reserved
+    /// version.
     fn to_record(&self) -> Self {
         let Self {
             contents,
@@ -465,8 +481,8 @@ impl Entry {
         self.origin == EntryOrigin::Published
     }
 
-    /// Whether it is published, in a catalog that can have such entries. Another mirror may claim
-    /// that for any entry.
+    /// Whether the entry came from `provender publish`. Always `false` for the public registries,
+    /// where such a claim by another mirror cannot be true.
     pub(crate) fn is_own_release(&self, catalog: &CatalogId) -> bool {
         self.is_published() && catalog.may_have_own_releases()
     }
@@ -482,8 +498,8 @@ impl Entry {
 }
 
 impl EntryContents {
-    /// What people see as the versions of a repository: its tags, the highest first, or else a short
-    /// commit id. Empty for other contents.
+    /// The names that reports show as the versions of a repository: its tags, the highest first, or
+    /// else a short commit id. Empty for other contents.
     pub fn revisions(&self) -> Vec<String> {
         let Self::Repository(repository) = self else { return Vec::new() };
 
@@ -496,8 +512,8 @@ impl EntryContents {
         tags.into_iter().map(|(name, _)| name.to_owned()).collect()
     }
 
-    /// [`Self::revisions`] in a few words. A catalog does not record which of them were requested, so
-    /// no single tag stands for the others.
+    /// Summarizes a repository's tags, such as `v1.0.0..v2.1.0`. A catalog does not record which of
+    /// the tags were requested, so no single tag stands for the others.
     pub(crate) fn revision_summary(&self) -> Option<String> {
         let revisions = self.revisions();
         if revisions.len() <= 2 {

@@ -11,18 +11,20 @@ use provender_foundation::version::ModuleVersion;
 /// Stands for the default branch in [`Repository::updated`].
 const HEAD: &str = "HEAD";
 
-/// The start of the tags that a mirror adds. The id of the object follows.
+/// The prefix of the tags with which a mirror keeps otherwise unreachable git objects. The object
+/// id follows the prefix.
 pub const KEPT_TAG_PREFIX: &str = "refs/tags/provender-kept-";
 
 /// A version of a registry module.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModuleRelease {
     pub version: ModuleVersion,
-    /// The date that counts for the minimum age. `None` if the source had none, and for an own
-    /// release.
+    /// The release date, to which the minimum age applies. `None` if the source had no date, or the
+    /// version came from `provender publish`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub released: Option<Timestamp>,
-    /// `None` for a version that was denied or held back before it was mirrored.
+    /// The version's archive; `None` for a version that was denied or held back before it was
+    /// mirrored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub package: Option<ModulePackage>,
 }
@@ -38,7 +40,7 @@ impl ModuleRelease {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModulePackage {
     pub sha256: Sha256Digest,
-    /// In bytes.
+    /// The size of the archive, in bytes.
     pub(crate) size: u64,
     /// The directory of the module in the package, if the origin names one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -46,7 +48,8 @@ pub struct ModulePackage {
     /// The commit that the origin served, if it was a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<CommitId>,
-    /// The digest of what the origin served, if it was an archive.
+    /// The digest of the origin's archive, which differs from `sha256` if the mirror has repacked
+    /// it. May be `None` if the two are equal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) archive: Option<Sha256Digest>,
 }
@@ -54,17 +57,18 @@ pub struct ModulePackage {
 /// A module source that is neither in a registry nor a repository.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Archive {
-    /// Its URL without secrets.
+    /// The module source's URL without secrets.
     pub source: String,
     pub package: ModulePackage,
 }
 
-/// A git repository, as bundles that grow by appending.
+/// A mirrored git repository: its refs, and the bundles that hold its objects. An update with new
+/// objects appends a bundle.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repository {
-    /// `HOST/PATH`, which all spellings of its URL share.
+    /// The repository's name as `HOST/PATH`, which all spellings of its URL share.
     pub source: String,
-    /// The spellings of its URL that were mirrored, without secrets.
+    /// The spellings of the repository's URL that were mirrored, without secrets.
     #[serde(default)]
     pub urls: BTreeSet<String>,
     /// The default branch as `refs/heads/NAME`, or a commit.
@@ -72,11 +76,11 @@ pub struct Repository {
     pub head: Option<String>,
     /// Object ids by full ref name.
     pub refs: BTreeMap<String, CommitId>,
-    /// When a mirror first found the current value of a ref at the origin: for `HEAD`, the branches,
-    /// and the tags that have moved.
+    /// When a mirror first found the current value of a ref at the origin: for `HEAD`, the
+    /// branches, and the tags that have moved.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) updated: BTreeMap<String, Timestamp>,
-    /// In the order of creation. A bundle depends only on earlier bundles.
+    /// The git bundles, in the order of creation. A bundle depends only on earlier bundles.
     pub(crate) bundles: Vec<Bundle>,
 }
 
@@ -84,7 +88,7 @@ pub struct Repository {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Bundle {
     pub(crate) sha256: Sha256Digest,
-    /// In bytes.
+    /// The size of the bundle, in bytes.
     pub(crate) size: u64,
 }
 
@@ -138,7 +142,7 @@ impl Repository {
     fn conflicts(&self, name: &str) -> Vec<String> {
         let parents =
             name.match_indices('/').filter_map(|(end, _)| self.refs.get_key_value(&name[..end]));
-        // `0` follows `/` in ASCII.
+        // This range covers all refs below `NAME/`, because `0` follows `/` in ASCII.
         let children = self.refs.range(format!("{name}/")..format!("{name}0"));
         parents.chain(children).map(|(name, _)| name.clone()).collect()
     }
@@ -169,9 +173,9 @@ impl Repository {
         is_later(name) || self.conflicts(name).iter().any(|conflict| is_later(conflict))
     }
 
-    /// Merges another state of the repository, and returns the name of a moved tag, if any. A branch
-    /// gets the later of its two values. Unless one state was derived from the other, the objects
-    /// that lose their refs are tagged.
+    /// Merges another state of the repository, and returns the name of a moved tag, if any. A
+    /// branch gets the later of its two values. Unless one state was derived from the other, the
+    /// objects that lose their refs are tagged.
     pub(super) fn add(&mut self, new: Self) -> Option<String> {
         let is_successor = self.bundles.iter().all(|bundle| new.bundles.contains(bundle));
         let is_predecessor = new.bundles.iter().all(|bundle| self.bundles.contains(bundle));

@@ -6,14 +6,18 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EntryOrigin {
-    /// `mirror`, `mirror copy` or `mirror import` has added it. `mirror prune` may remove it.
+    /// `mirror`, `mirror copy` or `mirror import` has added the entry. `mirror prune` may remove
+    /// it.
     #[default]
     Added,
-    /// Another program has stored it. Other teams may use it without our knowing.
+    /// Another program has stored the entry's packages, so they may have users that the mirror does
+    /// not know.
     Adopted,
-    /// A server has pulled it, and nobody has added it. A size limit may remove it, too.
+    /// A pull-through server has fetched the entry, and no command has requested it. The server may
+    /// evict it to meet its size limit.
     Pulled,
-    /// It came from `publish`. It may be the only copy, so it stays and never changes (promise 9).
+    /// The entry came from `publish`. It is never pruned or changed, because the mirror may have
+    /// the only copy (promise 9).
     Published,
 }
 

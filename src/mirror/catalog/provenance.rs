@@ -1,6 +1,6 @@
-//! Who has published an own release, and from what.
+//! Who has published a release, and from which repository and commit.
 //!
-//! All of it is only for display. It is no part of the release's identity, and clients of the
+//! This record is only for display. It is no part of the release's identity, and clients of the
 //! registry protocols never get it.
 
 use jiff::Timestamp;
@@ -15,7 +15,8 @@ const MAX_NAME_LEN: usize = 300;
 /// Describes the first successful `publish` of a version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Provenance {
-    /// By the clock of the server, or of the machine that wrote to the mirror.
+    /// When the version was published, by the clock of the server, or of the machine that wrote to
+    /// the mirror.
     pub date: Timestamp,
     /// The name of the token in the server's token file; `None` without a server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -28,12 +29,12 @@ pub struct Provenance {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReleaseSource {
-    /// `HOST[:PORT]/PATH`.
+    /// The git repository, as `HOST[:PORT]/PATH`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repository: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commit: Option<CommitId>,
-    /// Whether tracked files differed from that commit.
+    /// Whether tracked files differed from `commit`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_changes: bool,
     /// The address under which another registry had the release.
@@ -42,10 +43,11 @@ pub struct ReleaseSource {
 }
 
 impl ReleaseSource {
-    /// The name of the repository at a URL of git, without its credentials (promise 5). `None` for a
-    /// path on this machine.
+    /// Reduces a git URL to `HOST[:PORT]/PATH`, so that its credentials are not written to the
+    /// mirror (promise 5). `None` for a local path.
     pub(crate) fn repository_name(url: &str) -> Option<String> {
-        // The other form is `[USER@]HOST:PATH`. One letter is a drive, and `NAME::` a program.
+        // Without `://`, git expects `[USER@]HOST:PATH`. A one-letter host is a Windows drive, and
+        // `NAME::` names a remote helper.
         let url = match url.split_once(':')? {
             (_, rest) if rest.starts_with("//") => Url::parse(url).ok()?,
             (host, path) if host.len() == 1 || host.contains('/') || path.starts_with(':') => {
@@ -60,7 +62,8 @@ impl ReleaseSource {
         (url.has_host() && is_plain(&name)).then_some(name)
     }
 
-    /// Drops what a client should not have sent.
+    /// Removes credentials, and drops names that are too long or have unusual characters, because
+    /// the uploading client is not trusted.
     pub(crate) fn sanitized(self) -> Self {
         let repository = self.repository.map(|name| format!("https://{name}"));
 

@@ -18,20 +18,21 @@ use crate::catalog::{ExternalArchive, ForeignArchiveName};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderRelease {
     pub version: Version,
-    /// The date that counts for the minimum age. `None` if the source had none, and for an own
-    /// release.
+    /// The release date, to which the minimum age applies. `None` if the source had no date, or the
+    /// version came from `provender publish`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub released: Option<Timestamp>,
     /// The plugin protocols that the registry lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub protocols: Vec<String>,
-    /// `None` if the source had no SHA256SUMS document.
+    /// The publisher's SHA256SUMS and its signature; `None` if the source had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub checksums: Option<Checksums>,
     /// The mirrored platforms, which may be fewer than the publisher offers.
     #[serde(default)]
     pub packages: BTreeMap<Platform, ProviderPackage>,
-    /// The other platforms that an adopted index lists.
+    /// The platforms for which an adopted index file lists an archive that the mirror does not
+    /// manage.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub external: BTreeMap<Platform, ExternalArchive>,
 }
@@ -46,7 +47,7 @@ pub struct ProviderPackage {
     pub foreign_name: Option<ForeignArchiveName>,
     /// The digest of the zip file, as in SHA256SUMS and in the `zh:` hash.
     pub sha256: Sha256Digest,
-    /// In bytes.
+    /// The size of the zip file, in bytes.
     pub size: u64,
     /// The hash of the files in the archive (facts/providers 4.5).
     pub h1: PackageHash,
@@ -73,8 +74,9 @@ pub struct Checksums {
     pub key: Option<Sha256Digest>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signed_at: Option<Timestamp>,
-    /// The `packages` that the registry has reported with the document (facts/providers 2.12), also
-    /// for platforms that the mirror lacks. Nobody has signed them, so they verify no package.
+    /// The hashes and sizes that the registry has reported with the document (facts/providers
+    /// 2.12), also for platforms that the mirror lacks. Nobody has signed them, so they verify no
+    /// package.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub reported: BTreeMap<Platform, ReportedPackage>,
 }
@@ -110,8 +112,8 @@ impl ProviderRelease {
         self.packages.keys().chain(self.external.keys()).cloned()
     }
 
-    /// The platforms in the publisher's checksums, and the stored ones. `None` without checksums, or
-    /// if their file names do not show the platforms.
+    /// The platforms in the publisher's checksums, and the stored ones. `None` without checksums,
+    /// or if their file names do not show the platforms.
     pub(crate) fn published_platforms(&self, addr: &ProviderAddr) -> Option<BTreeSet<Platform>> {
         let checksums = Shasums::parse(&self.checksums.as_ref()?.document);
 
@@ -128,8 +130,9 @@ impl ProviderRelease {
         Some(platforms)
     }
 
-    /// The reported `packages` to pass on with the package for `platform`. `None` unless they
-    /// describe that package, since clients would then refuse it.
+    /// The hashes and sizes that the registry has reported, for the download response for
+    /// `platform`. `None` if they contradict the stored package, because clients would then refuse
+    /// it.
     pub fn reported_with(
         &self,
         platform: &Platform,
@@ -164,7 +167,8 @@ impl ProviderPackage {
 }
 
 impl PinnedKey {
-    /// Identifies the key in the catalog. A renewed key has different armor, and so a different digest.
+    /// Identifies the key in the catalog. A renewed key has different armor, and so a different
+    /// digest.
     pub(crate) fn digest(&self) -> Sha256Digest {
         Sha256Digest::compute(self.ascii_armor.as_bytes())
     }

@@ -1,4 +1,5 @@
-//! The rule that a published version never changes (promise 9).
+//! The rule that a published version never changes, since clients would otherwise get other code
+//! under the same version (promise 9).
 //!
 //! Not every store can create a large file conditionally. So a publisher first reserves its version
 //! in the catalog, then stores the packages, and then adds the entry. Clients see no reservation.
@@ -54,8 +55,8 @@ impl Catalog {
         self.entries().filter(|entry| entry.is_published()).chain(reserved)
     }
 
-    /// Reserves the version of `entry`, so that it cannot be published with other content. The caller
-    /// must have checked that [`Self::add_published`] accepts `entry`.
+    /// Reserves the version of `entry`, so that it cannot be published with other content. The
+    /// caller must have checked that [`Self::add_published`] accepts `entry`.
     pub(crate) fn reserve(&mut self, entry: &Entry) {
         if self.immutable_entry(&entry.id()).is_none() {
             let state = ReservationState::Pending;
@@ -64,7 +65,8 @@ impl Catalog {
         }
     }
 
-    /// Reserves a number that another mirror has reserved. Returns whether the catalog has changed.
+    /// Reserves a version number that another mirror has reserved. Returns whether the catalog has
+    /// changed.
     ///
     /// A version that has packages here is never marked as deleted, since that would delete them.
     pub(crate) fn add_reservation(&mut self, reservation: &VersionReservation) -> bool {
@@ -97,7 +99,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// An entry keeps its first `provenance`.
+    /// Marks an entry as published, and removes its reservation. An existing provenance is not
+    /// overwritten.
     pub(crate) fn mark_published(&mut self, id: &EntryId, provenance: Option<&Provenance>) {
         let Some(entry) = self.get_mut(id) else { return };
 
@@ -119,9 +122,11 @@ impl Catalog {
         self.remove(id);
     }
 
-    /// What may be merged in place of `new`; `None` if its version was never published.
+    /// Checks `new` against the published version with its number, and returns the contents to
+    /// merge in its place. `None` if that version was never published.
     ///
-    /// Fails with kind `Verification` if `new` would change what clients get for a published version.
+    /// Fails with kind `Verification` if `new` would change what clients get for a published
+    /// version.
     pub(super) fn unchanged_contents(
         &self,
         new: &Entry,
@@ -174,7 +179,8 @@ fn is_alias(one: &EntryId, other: &EntryId) -> bool {
     has_same_precedence || lower_case(one) == lower_case(other)
 }
 
-/// The packages of `new` with the documents of `published`; `None` if they differ.
+/// Returns the contents to store if `new` has the same packages as `published`, and otherwise
+/// `None`. The published checksums and signature are kept.
 fn same_contents(published: &EntryContents, new: &EntryContents) -> Option<EntryContents> {
     match (published, new) {
         (EntryContents::Provider(old), EntryContents::Provider(new)) => {

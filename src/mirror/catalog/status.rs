@@ -15,21 +15,22 @@ const MAX_REASON_LEN: usize = 300;
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Status {
-    /// Clients can find and download it.
+    /// Clients can find and download the entry's packages.
     #[default]
     Listed,
-    /// A project file denied it. It stays denied until a project file allows it, here or in the
-    /// mirror that the denial was imported from.
+    /// A project file has denied the entry. It stays denied until a project file allows it, here or
+    /// in the mirror that the denial was imported from.
     Denied {
         /// The explanation in the project file, if it has one.
         reason: Option<String>,
     },
-    /// It was too new to be mirrored, so the entry has no packages.
+    /// The version was too new to be mirrored, so the entry has no packages.
     HeldBack {
         /// When the release is old enough, if that is known.
         until: Option<Timestamp>,
     },
-    /// Nothing needs it. Its packages stay for a grace period, and a request lists it again.
+    /// `mirror prune` has found the entry unused. Its packages stay for a grace period, during
+    /// which a request lists it again.
     Pruned {
         /// The start of the grace period.
         at: Timestamp,
@@ -65,7 +66,7 @@ impl Status {
 }
 
 impl Catalog {
-    /// Whether it has an entry that clients do not get, whose files may still exist.
+    /// Whether the entry `id` exists, but is hidden from clients. Its files may still exist.
     pub(crate) fn is_unlisted(&self, id: &EntryId) -> bool {
         self.get(id).is_some_and(|entry| !entry.status.is_listed())
     }

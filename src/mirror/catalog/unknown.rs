@@ -19,7 +19,7 @@ pub(crate) const UPGRADE_HINT: &str = "upgrade `provender` on this machine";
 /// The names of the variants of [`EntryContents`](super::EntryContents).
 const CONTENTS_KINDS: [&str; 4] = ["provider", "module", "repository", "archive"];
 
-/// In characters.
+/// How many characters of an unknown field's or variant's name an error message shows.
 const MAX_NAME_LEN: usize = 60;
 
 /// Describes the first unknown part of a catalog, such as ``the field `legal_hold` ``.
@@ -42,7 +42,8 @@ impl Catalog {
     }
 }
 
-/// Reads a catalog's document. Only one with unknown variants takes a second pass.
+/// Deserializes a catalog, and returns its first unknown field or variant as well. Only a catalog
+/// with unknown variants is parsed twice.
 pub(super) fn read<T: DeserializeOwned>(
     document: &[u8],
 ) -> Result<(T, UnknownCatalogPart), JsonError> {
@@ -62,7 +63,7 @@ pub(super) fn read<T: DeserializeOwned>(
     unknown.replace_variants(&mut tree);
     match unknown.deserialize(tree) {
         Ok(value) if unknown.0.is_some() => Ok((value, unknown)),
-        // The first error has a line and a column.
+        // Return the error of the first pass, because it has a line and a column.
         Ok(_) | Err(_) => Err(error),
     }
 }
@@ -102,7 +103,8 @@ impl UnknownCatalogPart {
         }
     }
 
-    /// Returns `false` if the entry is of an unknown kind, and has to be left out.
+    /// Replaces the unknown variants in one entry with safe defaults. Returns `false` if the entry
+    /// is of an unknown kind, and has to be left out.
     fn replace_in_entry(&mut self, entry: &mut Value) -> bool {
         let kind = entry["contents"].as_object().and_then(|contents| contents.keys().next());
         if let Some(kind) = kind.filter(|kind| !CONTENTS_KINDS.contains(&kind.as_str())) {
@@ -110,7 +112,8 @@ impl UnknownCatalogPart {
             return false;
         }
 
-        // Every status but one hides its entry.
+        // Treat an unknown status as a denial, because every known status except `Listed` hides its
+        // entry.
         let reason = Some("its status needs a newer version of `provender`".to_owned());
         self.replace(entry, "status", &Status::Denied { reason });
         self.replace(entry, "origin", &EntryOrigin::Adopted);
@@ -182,7 +185,7 @@ pub(super) enum StrictVerdict {
     Unauthenticated,
 }
 
-/// `deny_unknown_fields` does not apply to a variant without fields.
+/// Rejects any field in a unit variant, where `deny_unknown_fields` has no effect.
 fn no_fields<'de, D: Deserializer<'de>>(from: D) -> Result<(), D::Error> {
     let fields = serde_json::Map::deserialize(from)?;
     fields.keys().next().map_or(Ok(()), |field| Err(D::Error::unknown_field(field, &[])))

@@ -1,12 +1,12 @@
-//! What a pull-through server has found out about the origin of an entry.
+//! The changes that a pull-through server has noticed at the origin of a mirrored entry.
 
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// How the origin differs from what is stored. Unless this is empty, the mirror may have the only
-/// copy. No index file depends on it.
+/// How the origin differs from the mirrored entry. Unless this is empty, the mirror may have the
+/// only copy. No index file depends on it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UpstreamChanges {

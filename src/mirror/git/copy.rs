@@ -18,11 +18,12 @@ use crate::{Catalog, CatalogId, EntryContents, EntryId, PackageFile, ReadOnlyMir
 #[derive(Debug)]
 pub struct RepositoryCopy {
     pub(super) repository: GitRepository,
-    /// The bundles whose objects it has.
+    /// The bundles whose objects this copy already has.
     pub(super) bundles: Vec<Sha256Digest>,
 }
 
-/// The copies that a run has made, so that it reads each bundle once.
+/// The temporary copies of mirrored repositories that a run has made, so that it reads each bundle
+/// once.
 #[derive(Debug, Default)]
 pub struct RepositoryCopies(
     parking_lot::Mutex<BTreeMap<CatalogId, Arc<Mutex<Option<RepositoryCopy>>>>>,
@@ -66,8 +67,8 @@ impl RepositoryCopy {
 
     /// Copies the repository of `catalog` into `slot`, or updates the copy that is already there.
     ///
-    /// Fails if git cannot run or the mirror cannot be read, and with kind `Verification` if a bundle is
-    /// missing or damaged. `slot` is then empty.
+    /// Fails if git cannot run or the mirror cannot be read, and with kind `Verification` if a
+    /// bundle is missing or damaged. `slot` is then empty.
     pub async fn open_in<'s>(
         slot: &'s mut Option<Self>,
         git: &GitClient,
@@ -89,7 +90,7 @@ impl RepositoryCopy {
         Ok(Self { repository: git.create_repository(sample).await?, bundles: Vec::new() })
     }
 
-    /// Takes the refs of a later state of the catalog, and reads the bundles that are new.
+    /// Updates this copy to the refs in `catalog`, and unpacks the bundles that it lacks.
     pub(crate) async fn update(
         &mut self,
         mirror: &ReadOnlyMirror,
@@ -136,7 +137,8 @@ impl RepositoryCopy {
         self.repository.set_refs(&state.refs, state.head.as_deref())
     }
 
-    /// The commit to check out for `source`. A copy has the whole history, so `depth` does not matter.
+    /// The commit to check out for `source`. A copy has the whole history, so `depth` does not
+    /// matter.
     pub(crate) async fn look_up(&self, source: &GitSource) -> Result<CommitLookup, GitError> {
         self.repository.look_up(&GitSource { depth: None, ..source.clone() }).await
     }

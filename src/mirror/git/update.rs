@@ -1,7 +1,8 @@
 //! Adds all branches and tags of an origin to a mirror.
 //!
-//! Clients may have pinned any commit. So a mirror never drops one: refs that the origin has deleted
-//! stay, a tag that has moved keeps its old commit, and a commit that no branch leads to gets a tag.
+//! Clients may have pinned any commit. So a mirror never drops one: refs that the origin has
+//! deleted stay, a tag that has moved keeps its old commit, and a commit that no branch leads to
+//! gets a tag.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -143,7 +144,8 @@ impl RepositoryWriter<'_> {
         Ok(false)
     }
 
-    /// Whether the origin need not be asked about a ref that has `commit` in the mirror.
+    /// Whether the mirror's `commit` can be used for `source` without contacting the origin. That
+    /// holds offline, and usually for a tag or a pinned commit.
     fn is_final(
         &self,
         source: &GitSource,
@@ -180,7 +182,8 @@ impl RepositoryWriter<'_> {
                 .into());
         }
 
-        // An earlier listing may be older than what another writer has stored since.
+        // Reuse a cached list of the origin's refs only if it changes nothing. It may be older than
+        // the refs that another writer has stored since.
         let overwrite = self.overwrite;
         let changes_nothing = |refs: &Refs| RefUpdate::new(old, refs, overwrite).new == *old;
         let origin = self.git.list_refs_unless(source, changes_nothing).await?;
@@ -200,8 +203,8 @@ impl RepositoryWriter<'_> {
         Ok(update)
     }
 
-    /// Fetches the new objects and the `unlisted` commit into the copy. Returns the commit of `source`,
-    /// and the updated refs.
+    /// Fetches the new objects and the `unlisted` commit into the copy. Returns the commit of
+    /// `source`, and the updated refs.
     async fn fetch(
         &self,
         source: &GitSource,
@@ -235,8 +238,8 @@ impl RepositoryWriter<'_> {
         Ok((commit, new))
     }
 
-    /// The commit of `source` in a copy that has all refs of the origin. Fetches a locked commit that
-    /// none of them leads to. If the origin has lost it, returns the tip of its branch.
+    /// The commit of `source` in a copy that has all refs of the origin. Fetches a locked commit
+    /// that none of them leads to. If the origin has lost it, returns the tip of its branch.
     async fn fetch_commit(
         &self,
         copy: &mut RepositoryCopy,
@@ -302,7 +305,8 @@ pub async fn refresh_repository(
 
     let stored = stored_repository(&snapshot.catalog).cloned();
     let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
-    // A tag that has moved keeps its commit, and stops no other update.
+    // Drop a requested tag or branch from the source, so that a moved tag does not stop the update
+    // of other refs.
     let all =
         GitSource { reference: source.commit().map(|commit| commit.to_string()), ..source.clone() };
     let mut update = RefUpdate::new(&old, origin, writer.overwrite);
@@ -329,7 +333,8 @@ pub async fn refresh_repository(
     mirror.update(&mut snapshot, request).await
 }
 
-/// Leaves out the tags that had other commits when the repository was evicted (promise 3).
+/// Leaves out the tags that had other commits when the repository was evicted. Otherwise eviction
+/// would let the origin replace a release unnoticed (promise 3).
 fn refuse_tags_moved_since_eviction(catalog: &Catalog, new: &mut Repository) {
     let Some(EntryContents::Repository(evicted)) = catalog.evicted(&EntryId::Source) else {
         return;
@@ -361,7 +366,7 @@ struct RefUpdate {
     new: Repository,
     /// The objects that must be kept, but may no longer be reachable from any ref.
     unnamed: BTreeSet<CommitId>,
-    /// The tags of the origin that were refused.
+    /// The tags that the origin has moved, and for which the mirror keeps the old commits.
     moved_tags: Vec<String>,
 }
 
@@ -422,7 +427,7 @@ async fn put_bundle(mirror: &Mirror, id: &CatalogId, path: &Path) -> Result<Bund
     let contents =
         EntryContents::Repository(Repository { bundles: vec![bundle], ..Repository::default() });
 
-    // The name is the digest, so no other content can belong there.
+    // Overwriting is safe, because a bundle's file name is its digest.
     staged.put(mirror, id, &Entry::new(contents), Overwrite::Replace).await?;
     Ok(bundle)
 }
@@ -443,7 +448,8 @@ pub(crate) async fn repair_repository(
     })?;
 
     if !source.is_local() {
-        // Promise 6: a third party may have named it.
+        // A third party may have chosen this URL. Fetching it with the user's logins could copy a
+        // private repository into the mirror (promise 6).
         source.specified_by = SpecifiedBy::ThirdParty;
     }
 

@@ -1,4 +1,5 @@
-//! Mirrors modules that are named by their addresses: walks a tree for each version, level by level.
+//! Mirrors modules that are named by their addresses: walks a tree for each version, level by
+//! level.
 
 use futures_util::{StreamExt as _, stream};
 
@@ -20,11 +21,11 @@ use crate::modules::run::{ModuleRun, PackageAccess};
 use crate::modules::tree::MirroredModuleTree;
 use crate::{OmissionReason, PackageName};
 
-/// What a run takes of one module.
+/// The versions of one module that a run mirrors, or the reason for mirroring none.
 enum SelectedModuleVersions {
-    /// Newest first.
+    /// The selected versions, newest first.
     Versions(Vec<ModuleVersion>),
-    /// Nothing, which is allowed because only a pattern has matched it.
+    /// No version is mirrored. That is no error, because the module was only matched by a pattern.
     Skipped(OmissionReason),
 }
 
@@ -70,7 +71,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         self.walk_trees(offline).await;
     }
 
-    /// Walks the current trees to their ends, and keeps only their results.
+    /// Follows all module calls in the pending trees, records their provider requirements and
+    /// failures, and drops the trees.
     async fn walk_trees(&mut self, offline: OfflineVersions<'_>) {
         let ModuleRun { origins, options, .. } = *self.run;
         let visit = ModuleVisit { visitor: &mut *self, resolver: origins, offline };
@@ -94,7 +96,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
         for (index, version) in versions.into_iter().enumerate() {
             if module.except.as_ref() != Some(&version) {
                 let mut tree = MirroredModuleTree::new(module, version, self.run.options.tool);
-                // Versions for a root module are in addition to the one that it selects.
+                // Only the newest version of a named module is essential. For a root module, these
+                // versions all come on top of the version that it selects.
                 tree.is_optional = index > 0 || module.required_by.is_some();
                 self.trees.push(tree);
             }
@@ -148,14 +151,15 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
             return Ok(SelectedModuleVersions::Skipped(OmissionReason::NoRelease));
         }
         if versions.is_empty() && locked.is_none() {
-            // Returns the same error as for a call.
+            // No version matches. Select again as for a `module` block, to get the same error
+            // message.
             origins.select_version(addr, Some(constraints), offline, None).await?;
         }
 
         Ok(SelectedModuleVersions::Versions(versions))
     }
 
-    /// Passes the module's directory to its tree.
+    /// Finds the called module's directory in its package, and records it in the call's tree.
     async fn record_module(
         &mut self,
         job: &ModuleJob,

@@ -1,7 +1,8 @@
 //! Turns the package at an origin into one file for a mirror.
 //!
-//! An archive keeps its bytes. Everything else is packed as a zip archive that all tools can unpack:
-//! the versions of registries, directories in buckets, OCI artifacts, and what a server redirects to.
+//! An archive keeps its bytes. Everything else is packed as a zip archive that all tools can
+//! unpack: the versions of registries, directories in buckets, OCI artifacts, and packages that a
+//! server redirects to.
 
 use std::path::Path;
 
@@ -182,7 +183,8 @@ fn describe(file: &StagedFile, origin: &PackageIdentity) -> ModulePackage {
 
 /// The part of a package that is kept, and the module's directory in it. If the registry sends a
 /// pattern, only the matching directory is kept, since the tools no longer understand patterns
-/// (facts/modules 2.3, 6.4). A plain directory is kept with its neighbours, which the module may call.
+/// (facts/modules 2.3, 6.4). A plain directory is kept with its neighbours, which the module may
+/// call.
 fn resolve_prefix(
     files: UnverifiedModule,
     prefix: PackageDir,
@@ -274,7 +276,8 @@ pub(crate) async fn repair_module(
     download.file.put(mirror, &catalog.id, entry, Overwrite::Replace).await
 }
 
-/// The source of an archive, which a third party may have named (promise 6).
+/// Parses the URL that the catalog records for an archive. A third party may have chosen the URL,
+/// so it must not reach private content with the user's logins (promise 6).
 fn recorded_source(
     archive: &Archive,
     origins: &ModuleResolver,

@@ -33,7 +33,8 @@ impl ExpectedModule {
         }
     }
 
-    /// Compares a package, in which a registry names `prefix` as the module's directory.
+    /// Verifies a downloaded package against every lock entry. `prefix` is the module's directory
+    /// in the package, according to the registry.
     pub(super) async fn check(
         &self,
         files: &UnverifiedModule,

@@ -1,9 +1,9 @@
 //! Mirrors modules with everything that they call.
 //!
-//! - `run` finds the required packages of root modules, and `addresses` walks the trees (`tree`) of other modules.
-//!   Both get their packages from `packages`, which handles each once.
-//! - `writer` adds one registry version, archive or repository, after comparing it with module locks
-//!   (`expected`).
+//! - `run` finds the required packages of root modules, and `addresses` walks the trees (`tree`) of
+//!   other modules. Both get their packages from `packages`, which handles each once.
+//! - `writer` adds one registry version, archive or repository, after comparing it with module
+//!   locks (`expected`).
 //! - `download` turns an origin's package into one file, and `reader` unpacks such files.
 
 mod addresses;

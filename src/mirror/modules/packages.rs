@@ -19,7 +19,8 @@ use crate::modules::expected::ExpectedModule;
 use crate::modules::writer::{MirrorModuleWriter, StoredPackage};
 use crate::{CatalogId, EntryId};
 
-/// The trees that calls belong to.
+/// Describes module calls for reports and catalogs, according to the module tree that each call
+/// belongs to.
 pub(super) trait CallTrees {
     /// The key of a call in reports.
     fn key(&self, job: &ModuleJob) -> String;
@@ -34,20 +35,21 @@ pub(super) trait CallTrees {
 pub(super) struct ModulePackages<'r> {
     writer: MirrorModuleWriter<'r>,
     reporter: &'r dyn Reporter,
-    /// By [`ModulePackage::key`]. Each is locked while its package is stored.
+    /// The state of each package, by [`ModulePackage::key`]. A state is locked while its package is
+    /// stored.
     states: Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<PackageStates>>>>,
     /// The outcome of each package that has not failed.
     pub(super) outcomes: Mutex<Vec<ModuleOutcome>>,
-    /// The entries that the calls need.
+    /// The catalog entries that the module calls of this run need.
     pub(super) entries: Mutex<BTreeSet<(CatalogId, EntryId)>>,
 }
 
-/// What happened to a package.
+/// The state of a module package that this run has already handled.
 #[derive(Clone)]
 enum PackageState {
-    /// It is in the mirror.
+    /// The package is in the mirror, and its files are unpacked for reading.
     Present(Arc<StoredPackage>),
-    /// It is in the mirror and has been reported, but another call has to unpack it again.
+    /// The package is in the mirror and has been reported, but another call has to unpack it again.
     Packed,
     /// The package has failed, or a dry run would fetch it. One of its calls reports that.
     Missing,
@@ -65,7 +67,7 @@ impl PackageStates {
             return (!matches!(state, PackageState::Packed)).then(|| state.clone());
         }
 
-        // A call without a lock must not add what the lock of another call has rejected.
+        // A call without a lock must not add a package that the lock of another call has rejected.
         let is_any_missing = self.0.values().any(|state| matches!(state, PackageState::Missing));
         (commit.is_none() && is_any_missing).then_some(PackageState::Missing)
     }
@@ -100,7 +102,7 @@ impl<'r> ModulePackages<'r> {
         &self.writer.scratch
     }
 
-    /// Lists the packages that are stored so far. Returns the failures.
+    /// Adds the packages stored so far to their catalogs and index files. Returns the failures.
     pub(super) async fn flush(&mut self) -> Vec<Diagnostic> {
         self.writer.flush().await
     }
@@ -120,7 +122,8 @@ impl<'r> ModulePackages<'r> {
         }
     }
 
-    /// Stores the package that all `calls` need unless the mirror has it, and records their requests.
+    /// Stores the package that all `calls` need unless the mirror has it, and records their
+    /// requests.
     pub(super) async fn load(
         &self,
         calls: Vec<ResolvedModuleJob>,
@@ -206,7 +209,7 @@ impl<'r> ModulePackages<'r> {
             .at_commit(identity.and_then(PackageIdentity::commit));
 
         if action == Action::Mirrored {
-            // A mirror has packages, whichever calls need them.
+            // Report progress without the call's key, because many calls may share the package.
             self.reporter.on_module_change(&outcome);
         }
         self.outcomes.lock().push(ModuleOutcome { key: trees.key(&call.job), ..outcome });

@@ -69,7 +69,8 @@ impl MirrorModuleReader {
 
     /// Writes the package of `module` into the empty directory `dest`.
     ///
-    /// Fails with kind `NotFound` if the mirror does not list it, and with `Verification` if it is damaged.
+    /// Fails with kind `NotFound` if the mirror does not list it, and with `Verification` if it is
+    /// damaged.
     pub(crate) async fn fetch_remote(
         &self,
         module: &SpecifiedModule,

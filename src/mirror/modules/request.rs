@@ -20,13 +20,14 @@ pub(crate) struct ModuleOptions {
     /// How many packages are processed at once.
     pub(crate) jobs: usize,
     pub(crate) tool: Tool,
-    /// Directory for files that are only read.
+    /// The directory in which packages are unpacked to read their module calls.
     pub(crate) temp_dir: PathBuf,
-    /// A preview fetches nothing, so the calls in unknown packages stay unknown.
+    /// Whether this is a dry run. A dry run downloads nothing, so it cannot follow the calls in
+    /// modules that the mirror lacks.
     pub(crate) mode: WriteMode,
 }
 
-/// A module given by address.
+/// A registry module to mirror, with the rules for selecting its versions.
 #[derive(Debug, Clone)]
 pub(crate) struct ModuleMirrorRequirement {
     pub(crate) request: ModuleRequest,
@@ -37,7 +38,7 @@ pub(crate) struct ModuleMirrorRequirement {
     /// The name of the root module that has selected `except`.
     pub(crate) required_by: Option<String>,
     pub(crate) specified_by: SpecifiedBy,
-    /// Whether a pattern has matched it, so that it may have no usable release at all.
+    /// Whether the module comes from a pattern. If so, having no usable release is no error.
     pub(crate) is_matched: bool,
 }
 

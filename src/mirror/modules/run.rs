@@ -39,13 +39,13 @@ pub(crate) struct MirroredModules {
     pub(crate) failures: Vec<Diagnostic>,
     /// The named modules of which no version could be selected, and why.
     pub(crate) unselected: Vec<(ModuleMirrorRequirement, Diagnostic)>,
-    /// The matches of patterns that are left out as a whole.
+    /// The modules that a pattern has matched, but of which no version is mirrored.
     pub(crate) skipped: OmittedPackages,
     /// The failed `outcomes` of named modules, each with its call and the selected version.
     pub(crate) failed_calls: Vec<(ModuleOutcome, UnresolvedCall, Option<ModuleVersion>)>,
-    /// What the modules that were named by their addresses require.
+    /// The providers that are required by modules which were requested by address.
     pub(crate) providers: Vec<ProviderRequirement>,
-    /// The entries that all modules need.
+    /// The catalog entries of all module packages that the run needs.
     pub(crate) entries: BTreeSet<(CatalogId, EntryId)>,
 }
 
@@ -59,9 +59,9 @@ pub(crate) struct ModuleRun<'r> {
 
 /// How a run reaches the packages of its mirror.
 pub(super) enum PackageAccess<'r> {
-    /// Through its storage, to which it adds what is missing.
+    /// The run accesses the mirror's storage directly, and adds missing packages.
     Storage(Box<ModulePackages<'r>>, StoredVersions<'r>),
-    /// As `install --mirror` does, which also works for a web server.
+    /// The run only reads packages, as `install --mirror` does. This also works for a web server.
     Client(&'r CachedModuleLoader<'r>),
 }
 
@@ -74,7 +74,7 @@ pub(crate) enum OfferedVersions<'r> {
     OldEnough(&'r ReleaseRules),
 }
 
-/// The versions in a mirror.
+/// Supplies the module versions in a mirror, for selecting a version without a registry.
 #[derive(Clone, Copy)]
 pub(super) struct StoredVersions<'m> {
     mirror: &'m Mirror,
@@ -96,7 +96,8 @@ impl<'r> ModuleRun<'r> {
         Self { origins, options, access, results: MirroredModules::default() }
     }
 
-    /// A run that stores nothing, and gets from `loader` what the clients of a mirror get.
+    /// Creates a run that stores nothing, and reads packages through `loader` as a client of the
+    /// mirror would.
     pub(crate) fn for_client(
         loader: &'r CachedModuleLoader<'r>,
         options: &'r ModuleOptions,
@@ -109,7 +110,8 @@ impl<'r> ModuleRun<'r> {
         self.origins
     }
 
-    /// Finds the required packages of `roots`, and stores the modules among them. `verb` is for errors.
+    /// Finds the required packages of `roots`, and stores the modules among them. `verb` is for
+    /// errors.
     pub(crate) async fn add_roots(
         &self,
         roots: &[NamedRoot],
@@ -123,7 +125,8 @@ impl<'r> ModuleRun<'r> {
         Box::pin(find_required_packages(roots, reading)).await
     }
 
-    /// Finds the required packages of `roots` without storing their modules, which may also be installed ones.
+    /// Finds the required packages of `roots` without storing their modules, which may also be
+    /// installed ones.
     pub(crate) async fn read_roots(
         &self,
         roots: &[NamedRoot],
@@ -157,7 +160,7 @@ impl<'r> ModuleRun<'r> {
         Box::pin(AddressWalk::new(self).add(modules, offline)).await;
     }
 
-    /// Lists what the run has stored.
+    /// Adds the stored packages to their catalogs, and returns the results of the run.
     pub(crate) async fn finish(mut self) -> MirroredModules {
         let mut results = self.results;
         results.failures.extend(self.access.flush().await);
@@ -183,7 +186,7 @@ impl PackageAccess<'_> {
         }
     }
 
-    /// Lists the packages that are stored so far. Returns the failures.
+    /// Adds the packages stored so far to their catalogs and index files. Returns the failures.
     pub(super) async fn flush(&mut self) -> Vec<Diagnostic> {
         match self {
             Self::Storage(packages, _) => packages.flush().await,
@@ -206,7 +209,7 @@ impl PackageAccess<'_> {
 /// Supplies the packages of root modules from the mirror, after storing those that it lacks.
 struct MirroringModuleLoader<'s, 'r> {
     run: &'s ModuleRun<'r>,
-    /// The root modules as catalogs name them.
+    /// The name of each root module, as catalogs record it in `required_by`.
     names: Vec<String>,
 }
 

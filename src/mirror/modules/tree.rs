@@ -44,7 +44,8 @@ impl MirroredModuleTree {
         version: ModuleVersion,
         tool: Tool,
     ) -> Self {
-        // A limit covers all packages of a root module, but not the dependencies of a named module.
+        // A version limit extends to providers only for the modules of a root module, not for a
+        // module that was requested by address.
         let provider_limit =
             if module.required_by.is_some() { module.limit } else { VersionLimit::Default };
 
@@ -64,7 +65,8 @@ impl MirroredModuleTree {
         tree
     }
 
-    /// How to leave out the version, if it is optional or a pattern has matched it.
+    /// A hint that shows how to deny this version; `None` unless it is optional or comes from a
+    /// pattern.
     pub(super) fn deny_hint(&self) -> Option<String> {
         (self.is_optional || self.is_matched).then(|| deny_hint(&self.addr, &self.version))
     }

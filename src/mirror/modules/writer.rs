@@ -53,7 +53,8 @@ pub(crate) struct StoredPackage {
     /// The module's directory in the package, according to the registry.
     pub(crate) prefix: PackageDir,
     pub(crate) action: Action,
-    /// Several for a repository with submodules, and none for a local directory.
+    /// The package's catalog entries: several for a repository with submodules, and none for a
+    /// local directory.
     pub(crate) entries: Vec<(CatalogId, EntryId)>,
 }
 
@@ -81,8 +82,8 @@ impl<'w> MirrorModuleWriter<'w> {
         }
     }
 
-    /// Adds a package if the mirror lacks it, unless it differs from the `expected` one. `None` if a
-    /// dry run would have to fetch it.
+    /// Adds a package if the mirror lacks it, unless it differs from the `expected` one. `None` if
+    /// a dry run would have to fetch it.
     pub(crate) async fn add(
         &self,
         package: &ModulePackage,
@@ -241,7 +242,8 @@ impl<'w> MirrorModuleWriter<'w> {
         Ok(Some(StoredPackage { files, prefix, action, entries }))
     }
 
-    /// Reads a package on this machine's disk. Only what it calls and requires is mirrored.
+    /// Reads a package on this machine's disk. The package is not mirrored, but the modules and
+    /// providers that it needs are.
     async fn read_local(
         &self,
         module: &SpecifiedModule,
@@ -280,7 +282,8 @@ impl<'w> MirrorModuleWriter<'w> {
         }
     }
 
-    /// Writes the new packages and the requests to their catalogs, once for each. Returns the failures.
+    /// Writes the new packages and the requests to their catalogs, once for each. Returns the
+    /// failures.
     pub(crate) async fn flush(&mut self) -> Vec<Diagnostic> {
         self.snapshots = SingleFlightCache::default();
         let pending = mem::take(self.pending.get_mut());
@@ -313,7 +316,8 @@ impl<'w> MirrorModuleWriter<'w> {
         };
         self.mirror.update(&mut snapshot, update).await?;
 
-        // The name of an archive's file is its digest, so `--replace` leaves the old one.
+        // The name of an archive's file is its digest, so `--replace` does not overwrite the old
+        // file. Delete that file now.
         let current =
             stored_package(&snapshot.catalog, &EntryId::Source).map(|(package, _)| package.sha256);
         match replaced.filter(|file| Some(file.sha256) != current) {
@@ -323,7 +327,8 @@ impl<'w> MirrorModuleWriter<'w> {
     }
 }
 
-/// Adds one version of a registry module without what it calls, and records a request for it.
+/// Adds one version of a registry module without the modules that it calls, and records a request
+/// for it.
 ///
 /// Fails if the version cannot be downloaded, contradicts its catalog, or cannot be stored.
 pub async fn mirror_release(

@@ -1,5 +1,5 @@
-//! Adds stored packages to the catalog of their provider. Writing a catalog takes time in proportion
-//! to its size, so the batches grow with it.
+//! Adds stored packages to the catalog of their provider. Writing a catalog takes time in
+//! proportion to its size, so the batches grow with it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -72,7 +72,8 @@ pub(super) struct CatalogBatch {
 }
 
 impl PendingPackage {
-    /// Fails if the package contradicts what `catalog` has of its version (promise 3).
+    /// Fails if the package contradicts the digests that `catalog` has for its version. Otherwise
+    /// an origin could replace a mirrored release unnoticed (promise 3).
     pub(super) fn check(&self, catalog: &Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {
         let mut trial = catalog.only(&EntryId::Provider(self.id.version.clone()));
         self.apply(&mut trial, overwrite)
@@ -190,7 +191,8 @@ impl CatalogBatch {
             check_consistency(catalog, repaired, context.trust)?;
 
             record_requests(catalog, requests);
-            // Requested versions were checked against the rules, but stray archives were not.
+            // Requested versions were checked against the rules, but archives that were only found
+            // in the mirror were not.
             if !unrequested.is_empty() && source.policy().rules.can_change_mirror() {
                 apply_rules(catalog, &source.policy().rules);
             }
@@ -219,7 +221,8 @@ impl CatalogBatch {
     }
 }
 
-/// A batch doubles the packages of a catalog, so all writes together cost twice as much as the last.
+/// A batch doubles the packages of a catalog, so all writes together cost twice as much as the
+/// last.
 fn batch_len(catalog: &Catalog) -> usize {
     let packages: usize = catalog.entries().map(|entry| entry.files(&catalog.id).len()).sum();
     packages.max(MIN_BATCH_LEN)

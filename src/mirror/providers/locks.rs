@@ -21,7 +21,8 @@ pub(super) struct HashesByVersion<'a> {
     locked: BTreeMap<(&'a ProviderAddr, &'a Version), Vec<&'a [PackageHash]>>,
     /// The hashes of the mirrored packages of these versions.
     mirrored: Mutex<BTreeMap<PackageId, Vec<PackageHash>>>,
-    /// Finds the owners of `h1:` hashes among other platforms; `None` if nothing may be downloaded.
+    /// Downloads other platforms' packages to find out which platform a locked `h1:` hash belongs
+    /// to; `None` in a dry run.
     hasher: Option<PackageHasher<'a>>,
 }
 
@@ -105,7 +106,9 @@ impl<'a> HashesByVersion<'a> {
         errors
     }
 
-    /// Downloads other platforms only if the checksums and the mirrored packages do not tell.
+    /// Whether the `locked` hashes show that the release was replaced, and not just that this
+    /// platform is not locked. Downloads other platforms only if the checksums and the mirrored
+    /// packages do not decide that.
     async fn is_replaced(
         &self,
         source: CachedProviderFetcher<'_>,

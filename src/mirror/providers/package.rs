@@ -61,7 +61,8 @@ impl ProviderRun<'_> {
         let (mirrored, released) = tokio::join!(store, self.release_date(meta));
         let (outcome, addition) = mirrored?;
 
-        // Another mirror cannot confirm a key.
+        // Record the signer only if a registry has supplied the package, because another mirror is
+        // no evidence that a key is the publisher's.
         if let (Some(signer), PackageLocation::Url(_)) = (signer, &meta.location) {
             self.signers.lock().add(&job.id.addr, [signer.fingerprint.clone()], &today());
         }
@@ -77,7 +78,7 @@ impl ProviderRun<'_> {
     }
 
     /// Compares the digest of an adopted archive with its registry, so that it is not read again.
-    /// `None` if that does not settle it.
+    /// `None` if the archive still has to be verified or downloaded.
     fn compare_unauthenticated(
         &self,
         job: &PackageJob,
@@ -128,8 +129,8 @@ impl ProviderRun<'_> {
         })
     }
 
-    /// Handles a package whose source has failed with `error`. Keeps the mirror's copy if there is a
-    /// usable one, even if the registry has withdrawn the package. Otherwise skips it or fails.
+    /// Handles a package whose source has failed with `error`. Keeps the mirror's copy if there is
+    /// a usable one, even if the registry has withdrawn the package. Otherwise skips it or fails.
     pub(super) async fn without_source(
         &self,
         job: &PackageJob,
@@ -203,7 +204,8 @@ impl ProviderRun<'_> {
             return Ok(None);
         }
 
-        // Backends that have stray archives find them by their paths.
+        // A placeholder digest is enough, because directories and buckets find an archive by its
+        // path.
         let unknown = Sha256Digest::compute(b"");
         let Some((fetched, _copy)) = self.read_stored(job, unknown).await? else {
             return Ok(None);
@@ -250,7 +252,7 @@ impl ProviderRun<'_> {
         let addition = match self.inspect(job, meta, package).await {
             Ok(addition) => addition,
             Err(error) => {
-                // A later run could not use it either.
+                // Do not keep the download for resuming, because a later run would reject it too.
                 content.discard();
                 return Err(error);
             }
@@ -316,8 +318,8 @@ impl ProviderRun<'_> {
         Ok(addition)
     }
 
-    /// Whether the version has an adopted archive for a platform that its publisher does not offer. An
-    /// entry's SHA256SUMS lists all its packages, so the version stays unsigned, if it may.
+    /// Whether the version has an adopted archive for a platform that its publisher does not offer.
+    /// An entry's SHA256SUMS lists all its packages, so the version stays unsigned, if it may.
     fn has_own_build(&self, job: &PackageJob, meta: &PackageMeta) -> bool {
         let ProviderMirror { downloader, options, trust, .. } = self.context;
         let entry = job.provider.catalog.get(&EntryId::Provider(job.id.version.clone()));
@@ -339,7 +341,8 @@ impl ProviderRun<'_> {
             && release.packages.iter().any(is_own_build)
     }
 
-    /// The `h1:` that `tofu` would take from the registry, so that the package need not be unpacked.
+    /// The `h1:` that `tofu` would take from the registry, so that the package need not be
+    /// unpacked.
     fn reported_h1<'m>(&self, meta: &'m PackageMeta) -> Option<&'m PackageHash> {
         if self.context.downloader.enforcement == GpgEnforcement::Lenient
             && meta.is_from_registry()

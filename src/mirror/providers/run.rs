@@ -47,7 +47,7 @@ const MAX_SIZE_REQUESTS: usize = 100;
 /// How closely to check the packages that a mirror already has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ExistingPackageCheck {
-    /// The file has the size in its catalog.
+    /// Check only that the file has the size that its catalog records.
     Size,
     /// The file is hashed, and compared with its origin (`mirror verify --fix`).
     Bytes,
@@ -82,6 +82,10 @@ impl Default for ProviderOptions {
 }
 
 /// Mirrors provider packages from one source into one mirror.
+///
+/// `provender mirror`, `mirror verify --fix` and the pull-through server each assemble one from
+/// their own package source and trust policy. Every download is verified before it is stored, and
+/// stored before its catalog lists it. A package that fails does not stop the others.
 pub struct ProviderMirror<'a> {
     pub mirror: &'a Mirror,
     pub source: &'a dyn PackageSource,
@@ -90,11 +94,12 @@ pub struct ProviderMirror<'a> {
     pub options: ProviderOptions,
 }
 
-/// What a run has selected, and what it did.
+/// The provider packages that a run has selected, and the outcome for each.
 pub(crate) struct MirroredProviders {
     pub(crate) summary: Summary,
     pub(crate) selected: BTreeSet<PackageId>,
-    /// What the selection has passed over, apart from the releases that the rules block.
+    /// The providers and releases that version selection has skipped, apart from the releases that
+    /// the rules block.
     pub(crate) omitted: OmittedPackages,
     /// The required releases that the rules or the mirror refuse. `summary` lacks their errors.
     pub(crate) refused: Vec<BlockedRelease>,
@@ -104,12 +109,13 @@ pub(crate) struct MirroredProviders {
 pub(super) struct ProviderRun<'a> {
     pub(crate) context: &'a ProviderMirror<'a>,
     pub(crate) locked: &'a HashesByVersion<'a>,
-    /// `None` if the packages have to end up in the catalog.
+    /// The mirror's unindexed packages, which may satisfy a requirement that the source cannot.
+    /// `None` if every package has to end up in the catalog.
     pub(super) unindexed: Option<&'a UnindexedPackages<'a>>,
     /// The keys with which registries have signed the packages that were accepted.
     pub(crate) signers: Mutex<KnownSigners>,
     matched: MatchedReleases,
-    /// `false` if every package is required, whether or not it is published.
+    /// Whether to skip a platform for which the publisher has built no package, instead of failing.
     skips_unpublished: bool,
     /// The unpublished packages, which are reported last.
     skipped: Mutex<Vec<PackageOutcome>>,
@@ -131,11 +137,12 @@ pub(super) struct PackageJob {
     pub(crate) provider: Arc<ProviderState>,
     pub(crate) id: PackageId,
     pub(crate) state: FileState,
-    /// `false` for a stray archive that nobody requested. It is reported only if it is refused.
+    /// Whether the run requires the package. `false` for an uncataloged archive that was only found
+    /// in the mirror, which is reported only if verification refuses it.
     pub(crate) is_requested: bool,
 }
 
-/// What the mirror has of a package.
+/// Whether a package's file exists in the mirror, and whether the catalog records it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FileState {
     /// No file, or one with the wrong size.
@@ -194,7 +201,8 @@ impl ProviderMirror<'_> {
         (MirroredProviders { summary, selected, omitted, refused }, run.signers.into_inner())
     }
 
-    /// Makes open selections pass over the versions that the mirror does not take, as its clients do.
+    /// Makes version selection skip the versions that are denied or deleted in the mirror, as the
+    /// mirror's clients do. Exact versions are not affected.
     async fn skip_refused_versions(&self, requirements: &[ProviderRequirement]) {
         let open = requirements
             .iter()
@@ -312,7 +320,8 @@ impl<'a> ProviderRun<'a> {
         let jobs = self.jobs(&provider, addr, ids, &plan);
         provider.open_jobs.store(jobs.len(), Ordering::Relaxed);
 
-        // A mirror that needs no changes may be read-only.
+        // Write the catalog only if it has changes, so that the run succeeds on a read-only mirror
+        // that is up to date.
         if jobs.is_empty() && needs_update && options.mode == WriteMode::Write {
             self.finish_provider(&provider).await;
         }
@@ -332,8 +341,8 @@ impl<'a> ProviderRun<'a> {
 
     /// Restores requested versions that were pruned, and indexes the changes of a killed run.
     ///
-    /// Returns the remaining plan, and the entries that contradict their signatures. If there are such
-    /// entries, no index is written, because the index files may have the only intact copy.
+    /// Returns the remaining plan, and the entries that contradict their signatures. If there are
+    /// such entries, no index is written, because the index files may have the only intact copy.
     async fn observe(
         &self,
         snapshot: &mut CatalogSnapshot,
@@ -382,8 +391,8 @@ impl<'a> ProviderRun<'a> {
         Ok((plan, damaged))
     }
 
-    /// Adopts what another program has listed, and updates `plan`. A dry run takes these packages for
-    /// strays, which need no download either.
+    /// Adopts the packages that another program has listed, and updates `plan`. A dry run treats
+    /// these packages as uncataloged archives, which need no download either.
     async fn adopt(
         &self,
         snapshot: &mut CatalogSnapshot,
@@ -490,7 +499,8 @@ impl<'a> ProviderRun<'a> {
         is_trusted && self.context.downloader.accepts(&package.verdict)
     }
 
-    /// The outcome for a package whose file stays. A dry run names it if clients do not get it yet.
+    /// The outcome for a package that is already stored. A dry run reports it as a change if its
+    /// version is currently unlisted.
     pub(super) fn kept(&self, provider: &ProviderState, id: PackageId) -> PackageOutcome {
         let package = find_package(&provider.catalog, &id).map(|(_, package)| package);
         if let Some(package) = package {
@@ -541,7 +551,8 @@ impl<'a> ProviderRun<'a> {
         let (outcome, addition) =
             result.unwrap_or_else(|error| (PackageOutcome::failed("mirror", id, error), None));
 
-        // The `deny` block for a broken release must end its failures.
+        // Do not fail for an unrequested archive that is denied, so that a `deny` block can silence
+        // a broken release.
         let rules = &self.context.source.policy().rules;
         let is_denied = rules.check_provider(&outcome.id.addr, &outcome.id.version).is_err();
 
@@ -592,14 +603,17 @@ impl<'a> ProviderRun<'a> {
             let outcome = if job.state == FileState::Stray || self.is_intact(&job).await {
                 self.kept(&job.provider, job.id)
             } else if unlisted.contains(&job.id) {
-                // Only the response tells an unpublished package from one that a mirror lacks.
+                // The version list lacks this platform. Only a request shows whether it was never
+                // published, or is just missing from a source mirror.
                 self.preview_download(job).await
             } else {
                 let take = |left: usize| left.checked_sub(1);
                 let may_ask = sizes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
                 if may_ask.is_ok() {
                     let outcome = self.preview_download(job).await;
-                    // Otherwise `--check` would fail for ever with many unpublished packages.
+                    // A package that needs no download does not use up a request. Otherwise
+                    // unpublished packages beyond the limit would count as missing, and `--check`
+                    // could never pass.
                     if matches!(outcome.action, Action::Skipped | Action::Kept) {
                         sizes_left.fetch_add(1, Ordering::Relaxed);
                     }
@@ -641,8 +655,8 @@ impl<'a> ProviderRun<'a> {
         PackageOutcome::new(id, Action::WouldFetch, None, size)
     }
 
-    /// The outcome for a package that its publisher has not built. A skipped package keeps its error
-    /// until [`Self::report_unpublished`] has seen the other platforms.
+    /// The outcome for a package that its publisher has not built. A skipped package keeps its
+    /// error until [`Self::report_unpublished`] has seen the other platforms.
     pub(super) fn unpublished(&self, id: PackageId, error: SourceError) -> PackageOutcome {
         let action = if self.skips_unpublished { Action::Skipped } else { Action::Failed };
         PackageOutcome { action, ..PackageOutcome::failed("mirror", id, error) }
@@ -694,7 +708,8 @@ pub(crate) async fn mirrored_platforms(mirror: &Mirror) -> Result<BTreeSet<Platf
     Ok(platforms)
 }
 
-/// The releases that neither tool can run, and the matches that are left out as a whole.
+/// The releases that neither tool can run, and the providers that a pattern has matched but of
+/// which no version is mirrored.
 fn passed_over(resolution: &Resolution) -> OmittedPackages {
     let mut omitted = OmittedPackages::default();
 
@@ -732,8 +747,8 @@ fn group_by_provider(
     providers
 }
 
-/// Numbers the published packages of each provider, so that the lowest numbers are spread evenly
-/// over its versions. Their sizes stand for the others.
+/// Ranks the packages of each provider for a dry run, which requests only the sizes of the lowest
+/// ranks and estimates the rest. The lowest ranks are spread evenly over the versions.
 fn sample_ranks<'i>(
     ids: impl Iterator<Item = &'i PackageId>,
     unlisted: &BTreeSet<PackageId>,
@@ -771,7 +786,8 @@ fn archive_at(addr: &ProviderAddr, path: &MirrorPath) -> Option<PackageId> {
     (provider_archive(&id) == *path).then_some(id)
 }
 
-/// Each warning is printed once, so this one names the host, not the provider.
+/// Warns that a host with a port cannot be used through a network mirror. The text names no
+/// provider, so that it is printed once for each host.
 fn warn_about_port(addr: &ProviderAddr) {
     let host = addr.hostname();
     if host.port().is_some() {

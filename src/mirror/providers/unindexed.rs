@@ -1,5 +1,5 @@
-//! Lets a package that no index lists meet a requirement that its source cannot meet, as for an
-//! unpacked in-house provider without a registry.
+//! Satisfies a requirement with an unindexed package in the mirror when the package source cannot,
+//! as for an unpacked in-house provider without a registry.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -35,7 +35,8 @@ impl<'a> UnindexedPackages<'a> {
 }
 
 impl ProviderRun<'_> {
-    /// `None` if the mirror has no such package, or its provider needs a signature.
+    /// Accepts an unindexed package in the mirror in place of a download. `None` if the mirror has
+    /// no such package, or its provider needs a signature.
     pub(super) async fn keep_unindexed(
         &self,
         job: &PackageJob,

@@ -1,7 +1,8 @@
 //! `mirror prune`: removes the entries that nothing needs, of every kind.
 //!
-//! An entry first becomes [`Status::Pruned`], which hides it from clients. Its files are deleted after
-//! a grace period. Until then, a run of `mirror` that needs it lists it again without a download.
+//! An entry first becomes [`Status::Pruned`], which hides it from clients. Its files are deleted
+//! after a grace period. Until then, a run of `mirror` that needs it lists it again without a
+//! download.
 
 mod needed;
 mod retention;
@@ -34,9 +35,10 @@ const DEFAULT_UNUSED_FOR: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 
 /// Which mirror `mirror prune` cleans up, and what it must keep.
 pub struct PruneRequest<'a> {
-    /// `None` for the configured mirror.
+    /// The location of the mirror; `None` to use the configured mirror.
     pub mirror: Option<&'a str>,
-    /// What to keep besides what the project file needs.
+    /// The targets whose packages are kept, in addition to the packages that the project file
+    /// needs.
     pub keep: MirrorTargets<'a>,
     /// How long an entry stays after it was last mirrored or served. `None` means 90 days, and
     /// requires targets.
@@ -45,7 +47,7 @@ pub struct PruneRequest<'a> {
     pub grace: Duration,
     /// Whether the mirror may become empty.
     pub allow_empty: bool,
-    /// Whether to remove what another program has added.
+    /// Whether to remove unused versions that another program has added.
     pub include_adopted: bool,
     pub mode: UpdateMode,
     pub confirmation: Confirmation<'a>,
@@ -66,8 +68,8 @@ pub enum Confirmation<'a> {
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub struct PruneReport {
     pub dry_run: bool,
-    /// The entries that clients lose, and those pruned earlier whose files are deleted. Each has its
-    /// status from before the run.
+    /// The entries that clients lose, and those pruned earlier whose files are deleted. Each has
+    /// its status from before the run.
     #[serde(flatten)]
     pub listing: Listing,
     /// Whether no listed entry remains.
@@ -81,7 +83,7 @@ pub struct PruneReport {
     /// Whether the confirmation prompt has already shown the entries.
     #[serde(skip)]
     pub was_shown: bool,
-    /// The error of `--check`.
+    /// The error with which `--check` fails if there are versions to prune.
     #[serde(skip)]
     pub difference: Option<Diagnostic>,
 }
@@ -91,7 +93,8 @@ struct PrunePlan {
     report: PruneReport,
     /// The entries that change.
     entries: BTreeSet<(CatalogId, EntryId)>,
-    /// All catalogs, because an interrupted run may have left any of them unindexed.
+    /// All catalogs, because an interrupted run may have left any of them with outdated index
+    /// files.
     catalogs: Vec<CatalogId>,
 }
 
@@ -194,7 +197,8 @@ async fn apply(
         retention.confirmed = Some(entries);
     }
 
-    // This only shows the progress. Changing a catalog adopts as well, and reports the failures.
+    // Adopt in advance only to show progress. Failures can be ignored, because each catalog update
+    // adopts again and reports them.
     Box::pin(mirror.adopt_all(context, WriteMode::Write)).await;
 
     if let Err(error) = prune_catalogs(mirror, &catalogs, &retention).await {
@@ -256,8 +260,9 @@ async fn prune_catalogs(
     Ok(())
 }
 
-/// Writing a catalog needs space, so this starts with the files that the run would delete last. If
-/// it is interrupted, entries that nothing needs lack their files until the next run (promise 10).
+/// Prunes on a full disk. Writing a catalog needs space, so this deletes the files first. An
+/// interruption loses no needed package: only unused entries lack their files until the next run
+/// (promise 10).
 async fn prune_full_disk(
     mirror: &Mirror,
     ids: &[CatalogId],
@@ -289,9 +294,9 @@ async fn prune_full_disk(
     }
 }
 
-/// Decides again on the latest catalog. Files are deleted before their entries, so an interrupted run
-/// leaves no file that the catalog does not explain (promise 10). [`Mirror::update`] never lists the
-/// deleted ones again.
+/// Prunes one catalog, according to its latest state. Files are deleted before their entries, so an
+/// interrupted run leaves no file that the catalog does not explain (promise 10).
+/// [`Mirror::update`] never lists the deleted packages again.
 async fn prune_catalog(
     mirror: &Mirror,
     id: &CatalogId,

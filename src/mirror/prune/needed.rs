@@ -1,4 +1,5 @@
-//! Finds the packages in a mirror that are [`MirrorRequirements`].
+//! Finds the packages that `mirror prune` must keep, from the [`MirrorRequirements`] of its
+//! targets.
 
 use std::collections::BTreeSet;
 use std::mem;
@@ -22,9 +23,10 @@ const VERB: &str = "read";
 
 #[derive(Debug, Default)]
 pub(super) struct PackagesToKeep {
-    /// Each with the policy of its project files, since it does not select a denied version.
+    /// The required providers, each with the policy of its project files, which excludes denied
+    /// versions from the selection.
     pub(super) providers: Vec<(ProviderRequirement, Arc<ReleasePolicy>)>,
-    /// The modules, repositories and archives.
+    /// The catalog entries of the required modules, repositories and archives.
     modules: BTreeSet<(CatalogId, EntryId)>,
     /// Whether all modules count as needed, for `--providers-only` or because calls are unknown.
     has_all_modules: bool,
@@ -33,9 +35,9 @@ pub(super) struct PackagesToKeep {
 }
 
 impl PackagesToKeep {
-    /// What `targets` and the project need. Makes no requests to registries.
+    /// Finds the packages that `targets` and the project need. Makes no requests to registries.
     ///
-    /// Fails if any needs are unknown, because the run could remove what they select.
+    /// Fails if a requirement is unresolved, because pruning could then remove a needed package.
     pub(super) async fn find(
         context: &MirrorContext<'_>,
         location: &MirrorLocation,
@@ -65,7 +67,7 @@ impl PackagesToKeep {
             require_complete(&requirements, targets)?;
             needed.add_unknown_calls(&requirements);
 
-            // With a minimum age, calls select older versions, which have their own needs.
+            // With a minimum age, calls select older versions, which have their own dependencies.
             let rules = &group.context.policy().rules;
             if rules.can_block() {
                 let older =
@@ -84,7 +86,8 @@ impl PackagesToKeep {
         is_module && (self.has_all_modules || self.modules.contains(key))
     }
 
-    /// Adds what a group wants if its calls select among the `offered` versions in the mirror.
+    /// Adds the packages that `group` requires if its module calls select among the `offered`
+    /// versions in the mirror.
     async fn add<'g>(
         &mut self,
         group: &'g TargetGroup<'_>,
@@ -122,7 +125,8 @@ impl PackagesToKeep {
     }
 }
 
-/// A mirror need not have all named packages, but a pattern without a match may have a typo.
+/// Expands the addresses and patterns of `group` against the mirror. Warns about a pattern without
+/// a match, which may have a typo.
 async fn named_packages(
     group: &TargetGroup<'_>,
     stored: &StoredNames<'_>,
@@ -136,7 +140,8 @@ async fn named_packages(
     Ok(named)
 }
 
-/// Fails with the first reason for which more may be required.
+/// Fails if a requirement is unresolved or a module is unreadable, because the list of packages to
+/// keep may then be incomplete.
 fn require_complete(
     requirements: &MirrorRequirements<'_>,
     targets: MirrorTargets<'_>,
@@ -151,7 +156,8 @@ fn require_complete(
     errors.into_iter().next().map_or(Ok(()), Err)
 }
 
-/// A mirror need not have all modules. But one that it has and cannot read may need anything.
+/// The errors for modules that the mirror has but cannot read, whose dependencies are therefore
+/// unknown. A missing module is no error for pruning.
 fn unreadable_modules(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
     let mut errors = module_errors(requirements);
     errors.retain(|error| error.kind() != ErrorKind::NotFound);
@@ -173,7 +179,7 @@ fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {
     let mut origins = ModuleResolver::offline(context.tool);
     origins.getter.git.temp_dir = context.temp_dir();
 
-    // Clients can select what the mirror lists, whatever its age.
+    // Clients can select any version that the mirror lists, whatever its age.
     origins.policy = Arc::new(ReleasePolicy::new(context.policy().rules.without_age_limits()));
     origins.policy.hide_warnings();
     origins

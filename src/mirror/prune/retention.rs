@@ -13,7 +13,7 @@ use crate::policy::{is_old_enough, is_too_new};
 use crate::prune::needed::PackagesToKeep;
 use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
 
-/// What to keep in a mirror.
+/// The rules by which `mirror prune` decides which catalog entries to keep.
 #[derive(Debug)]
 pub(super) struct Retention {
     pub(crate) needed: PackagesToKeep,
@@ -28,14 +28,14 @@ pub(super) struct Retention {
     pub(crate) confirmed: Option<BTreeSet<(CatalogId, EntryId)>>,
 }
 
-/// What happens to an entry.
+/// The decision of `mirror prune` about one catalog entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum PruneAction {
     Keep,
-    /// It stays only because it is adopted.
+    /// The entry is unused, but stays because it is adopted.
     KeepAdopted,
     Hide,
-    /// Its files are deleted, then the entry.
+    /// The entry's files are deleted, and then the entry itself.
     Delete,
 }
 
@@ -52,7 +52,8 @@ impl Retention {
         catalog: &'c Catalog,
     ) -> impl Iterator<Item = (&'c Entry, PruneAction)> {
         let selected = self.selected_versions(catalog);
-        // No upstream is asked for an own name (promise 9), so all its versions may be the only copies.
+        // Keep all versions of an address that has published releases. A server never asks an
+        // upstream for such an address (promise 9), so a pruned version could not be fetched again.
         let is_origin = catalog.has_own_releases();
 
         catalog.entries().map(move |entry| {
@@ -104,7 +105,8 @@ impl Retention {
             let matching =
                 matching.filter(|version| policy.rules.check_provider(addr, version).is_ok());
 
-            // A client may or may not apply the age rules.
+            // Keep the versions selected both with and without the minimum age, because clients may
+            // or may not apply it.
             let matching: Vec<_> = matching.collect();
             let old_enough = matching.iter().copied().filter(|&version| {
                 let entry = catalog.get(&EntryId::Provider(version.clone()));

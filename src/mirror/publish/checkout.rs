@@ -1,4 +1,4 @@
-//! What git says about the directory that is published.
+//! Asks git for the tracked files, the commit and the remote of the directory that is published.
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,8 @@ pub(super) struct IndexedFiles {
 }
 
 impl PublishedRepository {
-    /// `None` if the canonical path `dir` is outside a repository.
+    /// Finds the git repository that contains `dir`; `None` if the canonical path `dir` is outside
+    /// a repository.
     pub(super) fn find(context: &RunContext<'_>, dir: &Path) -> Option<Self> {
         let root = find_repository_root(dir, home_dir(context.environment).as_deref())?;
         Some(Self { git: context.local_git(), root })
@@ -78,8 +79,8 @@ impl PublishedRepository {
         Ok(tracked)
     }
 
-    /// The repository and the commit, as far as git can tell. `has_changes` is about the files of
-    /// a package; with `None`, all files count.
+    /// The repository and the commit, as far as git can tell. `has_changes` says whether the
+    /// package has uncommitted changes; with `None`, the whole repository is checked.
     pub(super) async fn source(&self, has_changes: Option<bool>) -> ReleaseSource {
         self.read_source(has_changes).await.unwrap_or_else(|error| {
             tracing::warn!("cannot record the commit: {}", with_causes(&error));
@@ -109,7 +110,8 @@ impl PublishedRepository {
     }
 }
 
-/// A repository that cannot be compared, such as one with missing objects, can still be published.
+/// Lists the files below `dir` with uncommitted changes. Only warns if git fails, so that a
+/// repository with missing objects can still be published.
 async fn changed_files(work_tree: &WorkTree, dir: &Path) -> Vec<PathBuf> {
     work_tree.changed_files(dir).await.unwrap_or_else(|error| {
         tracing::warn!("cannot look for uncommitted changes: {error}");

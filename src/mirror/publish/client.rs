@@ -56,7 +56,7 @@ pub(super) async fn upload(
     let url = upload_url(&*discovery.services(id.host()).await?, id)?;
     let token = discovery.token(id.host()).await;
 
-    // A redirect must not take private code elsewhere.
+    // Follow no redirects, which could send private code to another host.
     let request = DocumentRequest {
         bearer: token.as_ref(),
         max_redirects: 0,
@@ -115,7 +115,8 @@ fn request_body(release: &CheckedRelease, sent: Arc<AtomicU64>) -> RequestBody {
     RequestBody::Monitored { head: line.into(), files, sent }
 }
 
-/// Shows the progress. Returns only if the server stops reading, or never responds (promise 8).
+/// Shows the upload's progress. Returns an error if the server stops reading or never responds, so
+/// that the command cannot hang forever (promise 8).
 async fn report_until_stalled(context: &RunContext<'_>, sent: &AtomicU64, size: u64) -> Diagnostic {
     let reporter = context.reporter();
     reporter.on_upload_start(size);
@@ -181,7 +182,8 @@ fn parse_response<T: DeserializeOwned>(
     })
 }
 
-/// A plain `login` may sign in with a browser, and that token only reads.
+/// The hint for a missing or refused token. It does not suggest a plain `login`, because a token
+/// from a browser sign-in cannot publish.
 fn token_hint(host: &Hostname, discovery: &DiscoveryClient) -> Hint {
     let store =
         hint!("store a token that may publish with ", Suggestion::StoreToken(host.to_string()));

@@ -24,15 +24,16 @@ use crate::trust::NewKeyPolicy;
 
 /// Which files `publish` releases, under which address, and where to.
 pub struct PublishRequest<'a> {
-    /// `ADDRESS@VERSION`.
+    /// The release to publish, as `ADDRESS@VERSION`.
     pub release: &'a str,
-    /// `None` for `.` with a module, and `dist` with a provider.
+    /// The directory with the release's files. The default is `.` for a module, and `dist` for a
+    /// provider.
     pub dir: Option<&'a str>,
     /// Untracked files and directories of a module, relative to the published directory.
     pub include: &'a [PathBuf],
     /// The file with the public key of a provider.
     pub key: Option<&'a Path>,
-    /// `None` to upload to the host of the address.
+    /// The mirror to store the release in; `None` to upload to the host of the address.
     pub mirror: Option<&'a str>,
     pub new_keys: NewKeyPolicy,
     pub mode: WriteMode,
@@ -44,7 +45,7 @@ pub struct PublishReport {
     pub address: String,
     pub version: String,
     pub action: PublishAction,
-    /// Relative to the published directory.
+    /// The files of the release, relative to the published directory.
     pub files: Vec<String>,
     /// The files that the package lacks. The name of a directory ends with `/`.
     pub left_out: BTreeMap<String, ExclusionReason>,
@@ -55,9 +56,9 @@ pub struct PublishReport {
 /// Checks a release, and uploads it to a server or stores it in a mirror. A dry run only reads the
 /// directory.
 ///
-/// Fails with kind `Verification` if the release is invalid or its version has other content, and with `Authentication`
-/// if the server refuses the token. Also fails if the address is invalid, or the files or the
-/// destination cannot be accessed.
+/// Fails with kind `Verification` if the release is invalid or its version has other content, and
+/// with `Authentication` if the server refuses the token. Also fails if the address is invalid, or
+/// the files or the destination cannot be accessed.
 pub async fn publish(
     context: &MirrorContext<'_>,
     request: &PublishRequest<'_>,

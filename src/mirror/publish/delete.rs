@@ -29,7 +29,7 @@ use crate::{
 pub struct DeleteRequest<'a> {
     /// `ADDRESS@VERSION`, or a repository or an archive as `mirror list` names it.
     pub release: &'a str,
-    /// `None` for the configured mirror.
+    /// The location of the mirror; `None` to use the configured mirror.
     pub mirror: Option<&'a str>,
     pub mode: WriteMode,
     pub confirmation: Confirmation<'a>,
@@ -40,14 +40,14 @@ pub struct DeleteRequest<'a> {
 pub struct DeleteReport {
     pub dry_run: bool,
     pub address: String,
-    /// `None` for a repository or an archive.
+    /// The deleted version; `None` for a repository or an archive.
     pub version: Option<String>,
-    /// Whether it stays in the catalog as denied.
+    /// Whether the version stays in the catalog as denied.
     pub denied: bool,
 }
 
 /// Deletes the files of a published version or a denied package. A second run finishes an
-/// interrupted one (promise 10).
+/// interrupted run, so a crash leaves no files behind for good (promise 10).
 ///
 /// Fails if the address is invalid, the package is neither published nor denied, the user does not
 /// confirm, or the mirror is a web server or cannot be updated.
@@ -98,8 +98,8 @@ pub async fn delete(
     })
 }
 
-/// The entries that `text` can mean. As in a `deny` block, an address without a host stands for both
-/// public registries.
+/// The entries that `text` can mean. As in a `deny` block, an address without a host stands for
+/// both public registries.
 async fn find_candidates(
     mirror: &Mirror,
     text: &str,
@@ -151,7 +151,8 @@ fn not_deletable(release: &str, location: &MirrorLocation) -> Diagnostic {
         .hint("to delete a mirrored package, first add a `deny` block to the project file")
 }
 
-/// The catalog hides the files before they are deleted, and describes them until then (promise 10).
+/// Unlists an entry, deletes its files, and only then drops its packages from the catalog. In
+/// another order, a crash would leave files that the next run cannot find (promise 10).
 async fn delete_entry(
     mirror: &Mirror,
     snapshot: &mut CatalogSnapshot,

@@ -41,7 +41,8 @@ struct RegistryMetadata {
 }
 
 impl DistDirectory {
-    /// Fails if an archive, SHA256SUMS, its signature or the key is missing. Blocks.
+    /// Collects the files of the release. Fails if an archive, SHA256SUMS, its signature or the key
+    /// is missing. Blocks.
     pub(super) fn read(&self) -> Result<LocalFiles, Diagnostic> {
         let present = self.present_archives()?;
 
@@ -76,8 +77,8 @@ impl DistDirectory {
         format!("terraform-provider-{}_{}", self.addr.ty(), self.version)
     }
 
-    /// The name of the SHA256SUMS file: the first common name that has a signature file, or else the
-    /// name in the official provider template.
+    /// The name of the SHA256SUMS file: the first common name that has a signature file, or else
+    /// the name in the official provider template.
     fn shasums_name(&self) -> String {
         let usual = format!("{}_SHA256SUMS", self.prefix());
         let names =

@@ -9,19 +9,22 @@ use provender_packages::context::RunContext;
 /// How many names a message has. JSON output has all of them.
 const MAX_NAMES: usize = 40;
 
-/// Why a file is not in a package. State and the data of the tools need no reason.
+/// Why `publish` leaves a file out of a module package. State files and the tools' local data are
+/// left out without being reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ExclusionReason {
-    /// Git does not track it.
+    /// Git does not track the file.
     Untracked,
-    /// The file's name suggests that it holds secrets (promise 5).
+    /// The file's name suggests that it holds secrets, which every client could read once it is
+    /// published (promise 5).
     MayHaveSecrets,
-    /// `.terraformignore` matches it.
+    /// `.terraformignore` matches the file.
     Ignored,
 }
 
-/// Names the files before anything is stored. The name of a directory ends with `/`.
+/// Tells the user which files the package leaves out, and why, before anything is stored. The name
+/// of a directory ends with `/`.
 pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String, ExclusionReason>) {
     let mut by_reason: BTreeMap<ExclusionReason, Vec<&str>> = BTreeMap::new();
     for (name, reason) in files {

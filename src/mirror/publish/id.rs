@@ -1,4 +1,4 @@
-//! [`ReleaseId`]: the address and version under which something is published.
+//! [`ReleaseId`]: the address and version under which a module or provider is published.
 
 use std::fmt;
 use std::str::FromStr;

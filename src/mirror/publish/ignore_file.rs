@@ -32,7 +32,7 @@ impl IgnoreFile {
         })
     }
 
-    /// Fails with the number of an invalid line.
+    /// Parses the text of a `.terraformignore`. Fails with the number of an invalid line.
     fn parse(text: &str) -> Result<Self, usize> {
         let text: String = text.trim_start_matches('\u{feff}').nfc().collect();
 

@@ -1,4 +1,4 @@
-//! Keeps the symlinks of a checkout from choosing files outside it.
+//! Prevents a symlink in a repository from making `publish` read files outside that repository.
 
 use std::path::{Path, PathBuf};
 

@@ -2,7 +2,8 @@
 //!
 //! **files → [`Release`] → [`CheckedRelease`] → mirror**
 //!
-//! - `module_files` packs a module, by `checkout` and `ignore_file`, and names what is `exclusion`.
+//! - `module_files` packs a module, whose files `checkout` and `ignore_file` select. `exclusion`
+//!   reports the other files.
 //! - `dist` finds the files of a provider, and `migrate` downloads those of another registry.
 //! - `release` checks them, with `module_check` and `provider_check`. A server repeats this.
 //! - `target` chooses between `store`, which adds the result to a mirror, and `client`, which sends

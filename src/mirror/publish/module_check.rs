@@ -30,7 +30,8 @@ pub(super) const PARENT_HINT: &str =
     "to pack a parent directory, name the module in it after `//`, as in `modules//vpc`";
 pub(super) const SELECTION_HINT: &str = "in a repository, only the files that git tracks and those of `--include` are published; check `git status` and `.terraformignore`";
 
-/// How files start that only stand in for their content, what they are, and the remedy.
+/// The kinds of files that git leaves in place of real content: their first bytes, a description,
+/// and a hint.
 const PLACEHOLDERS: [(&[u8], &str, &str); 3] = [
     (LFS_POINTER_START, "a git-lfs pointer", "run `git lfs install` and `git lfs pull`"),
     (b"/annex/objects/", "a git-annex pointer", "run `git annex get`"),
@@ -89,7 +90,8 @@ pub(super) fn check_module(
     }))
 }
 
-/// The directory becomes a part of a URL in a header, without escaping.
+/// Parses the module's directory in its package. Allows only plain characters, because the
+/// directory goes unescaped into a URL in an HTTP header.
 pub(super) fn parse_subdir(text: &str) -> Result<PackageDir, Diagnostic> {
     let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_./+".contains(c));
 
@@ -139,7 +141,8 @@ fn check_contents(root: &Path) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Follows the local calls of everything that the package offers. Examples and tests are not read.
+/// Checks that all local module calls of the module and its submodules stay inside the package.
+/// Examples and tests are not read.
 fn check_calls(root: &Path, subdir: &PackageDir) -> Result<(), Diagnostic> {
     let mut pending = offered_modules(root, subdir)?;
     if pending.is_empty() {
@@ -187,7 +190,8 @@ fn offered_modules(root: &Path, subdir: &PackageDir) -> Result<Vec<PackageDir>, 
 
 fn call_sources(root: &Path, dir: &PackageDir) -> Result<Option<BTreeSet<String>>, Diagnostic> {
     literal_call_sources(&dir.to_path(root)).map_err(|mut error| {
-        // The publisher knows a file by its name in the package.
+        // Show paths relative to the package, because the temporary directory means nothing to the
+        // publisher.
         error.map_paths(|path| path.strip_prefix(root).unwrap_or(path).to_owned());
 
         match error.problems().first() {

@@ -46,7 +46,7 @@ pub(super) struct ModuleSelection {
     mirror: Option<PathBuf>,
 }
 
-/// What happens to a file or a directory.
+/// Whether a file or directory goes into the module package.
 enum FileDecision {
     Publish,
     LeaveOut(ExclusionReason),
@@ -116,7 +116,8 @@ impl ModuleSelection {
             return Err(refuse("it is not below the published directory").hint(path_hint));
         };
 
-        // A link among its parents could choose another untracked file (promise 5).
+        // Refuse symlinks in the path. They could make `--include` publish another untracked file,
+        // such as a secret (promise 5).
         let full = relative.to_path(&self.root);
         let real = canonicalize(&full).map_err(|_| refuse("it does not exist").hint(path_hint))?;
         if real != full {
@@ -136,8 +137,8 @@ impl ModuleSelection {
         Ok(())
     }
 
-    /// Writes the archive into the directory `scratch`. Says first what it leaves out, and what is
-    /// not committed.
+    /// Writes the archive into the directory `scratch`. First tells the user about excluded files
+    /// and uncommitted changes.
     pub(super) async fn pack(
         mut self,
         context: &RunContext<'_>,
@@ -218,8 +219,8 @@ impl ModuleSelection {
         Ok(())
     }
 
-    /// Checks a directory that has only submodules. It may be a valid package, but also the root of a
-    /// monorepo, so the user has to name it explicitly.
+    /// Checks a directory that has only submodules. It may be a valid package, but also the root of
+    /// a monorepo, so the user has to name it explicitly.
     fn check_top_level(&self, names: &[String]) -> Result<(), Diagnostic> {
         const PROBLEM: &str = "the directory has no configuration at its top, only in `modules`";
 
@@ -282,7 +283,8 @@ impl ModuleSelection {
     }
 }
 
-/// Whether a file with this name is published only if git tracks it, or the user names it (promise 5).
+/// Whether the name suggests secrets, like `.env` or `*.tfvars`. To avoid leaking them, such a file
+/// is published only if git tracks it or the user names it (promise 5).
 fn may_have_secrets(name: &str) -> bool {
     let name = normalize_file_name(name);
     name.starts_with(".env") || [".tfvars", ".tfvars.json"].iter().any(|end| name.ends_with(end))

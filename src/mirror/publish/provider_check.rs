@@ -85,7 +85,8 @@ pub(super) fn listed_archives(
     archives
 }
 
-/// Requires one of `archives` for each signed package that is not declared as absent. Blocks.
+/// Verifies the signature and the archives of a provider release. Requires one of `archives` for
+/// each signed package that is not declared as absent. Blocks.
 pub(super) fn check_provider(
     addr: &ProviderAddr,
     version: &Version,
@@ -132,7 +133,7 @@ pub(super) fn check_provider(
 fn check_documents(manifest: &ProviderManifest) -> Result<(), Diagnostic> {
     let ProviderManifest { shasums, signature, key, protocols, absent: _ } = manifest;
 
-    // Every client gets the whole text, also the parts that no parser reads (promise 5).
+    // Every client gets the whole key file, so a private key anywhere in it would leak (promise 5).
     if key.contains("PRIVATE KEY") {
         return Err(invalid("the key file contains a private key").hint(EXPORT_HINT));
     }
@@ -150,7 +151,8 @@ fn check_documents(manifest: &ProviderManifest) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Rewords signature errors for the publisher, since the usual ones address the users of a registry.
+/// Rewords signature errors for the publisher, since the usual ones address the users of a
+/// registry.
 fn verify_signature(manifest: &ProviderManifest) -> Result<Signer, Diagnostic> {
     let keys = [SigningKey { ascii_armor: manifest.key.clone() }];
     let result = verify_detached(&manifest.shasums, &manifest.signature, &keys, SystemTime::now());

@@ -21,7 +21,7 @@ use crate::publish::exclusion::ExclusionReason;
 use crate::publish::module_check::{ModuleManifest, check_module};
 use crate::publish::provider_check::{ProviderManifest, check_provider};
 
-/// What a publisher says about its archives.
+/// The unverified metadata that a publisher sends with the archives of a release.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ReleaseManifest {
@@ -69,7 +69,7 @@ pub struct Release {
     /// A module has one archive. A provider's archives are sorted by platform.
     pub archives: Vec<PathBuf>,
     pub source: ReleaseSource,
-    /// The name of the token that has uploaded it; `None` without a server.
+    /// The name of the token that has uploaded the release; `None` without a server.
     pub token: Option<String>,
     /// A private directory for the checks, which may also hold the archives.
     pub scratch: TempDir,
@@ -80,15 +80,15 @@ pub struct CheckedRelease {
     pub(super) files: Release,
     /// The catalog entry for the release. Its packages are in the order of the archives.
     pub(super) entry: Entry,
-    /// `None` for a module.
+    /// The signer and public key of a provider; `None` for a module.
     pub(super) signer: Option<(Signer, PinnedKey)>,
 }
 
 impl Release {
     /// Makes all checks that need no mirror.
     ///
-    /// Fails with kind `Verification` if the release is invalid, and with another kind if the local disk
-    /// fails.
+    /// Fails with kind `Verification` if the release is invalid, and with another kind if the local
+    /// disk fails.
     pub async fn check(self) -> Result<CheckedRelease, Diagnostic> {
         run_cpu_bound(move || self.check_blocking()).await
     }

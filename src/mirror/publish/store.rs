@@ -14,12 +14,12 @@ use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, Mirror, Overwrite, PackageFile, StagedFile, today,
 };
 
-/// What publishing did.
+/// The outcome of publishing one release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PublishAction {
     Published,
-    /// The mirror had the same content.
+    /// The mirror already had this version with the same content.
     Kept,
     /// The same content has replaced files that were lost or damaged.
     Restored,
@@ -41,8 +41,8 @@ impl From<Diagnostic> for StoreError {
 
 impl CheckedRelease {
     /// Stores the release in `mirror`, and lists it. Of several writers with different content,
-    /// exactly one succeeds. After an interruption, storing the same content finishes the job
-    /// (promise 10).
+    /// exactly one succeeds. After an interruption, storing the same content finishes the job, so a
+    /// crash does not waste the version number (promise 10).
     ///
     /// Fails with [`StoreError::Conflict`] if the release contradicts the mirror or `trust`, and
     /// with [`StoreError::Storage`] if the mirror cannot be read or written.
@@ -60,7 +60,8 @@ impl CheckedRelease {
 
         mirror.adopt(&mut snapshot).await?;
 
-        // Copying comes first, so that a full disk reserves nothing.
+        // Copy the archives before reserving the version, so that a full disk leaves no reservation
+        // behind.
         let planned = self.added_to(&snapshot.catalog, trust).map_err(StoreError::Conflict)?;
         let entry = planned.get(&id).unwrap_or(&self.entry);
         let staged = self.stage_missing(mirror, &snapshot.catalog, entry).await?;
@@ -109,7 +110,8 @@ impl CheckedRelease {
         Ok(changed)
     }
 
-    /// An own module is found in any case of letters, so it can have only one spelling.
+    /// Fails if the mirror has an address that differs only in case. Published modules are looked
+    /// up case-insensitively, so the two would be ambiguous.
     async fn check_spelling(&self, mirror: &Mirror) -> Result<(), StoreError> {
         let Some(known) = mirror.other_spellings(&self.files.id.catalog()).await?.pop() else {
             return Ok(());
@@ -137,7 +139,8 @@ impl CheckedRelease {
                     continue;
                 }
 
-                // The catalog may have been lost, and this may be the only copy.
+                // Do not overwrite a file that the catalog does not record as published. The
+                // catalog may have been lost, and the file may be the only copy.
                 if stored.immutable_entry(&file.entry).is_none() {
                     let error = invalid("the mirror has this version with other content");
                     return Err(StoreError::Conflict(error.hint("publish a new version")));
@@ -168,7 +171,8 @@ async fn update(
     updated.map_err(StoreError::Conflict)
 }
 
-/// A token alone cannot replace a pinned key (promise 3).
+/// Converts a trust error, with a hint on how the operator changes keys. An upload cannot add a
+/// second key, or a stolen token would suffice to sign releases (promise 3).
 fn untrusted(error: TrustError) -> Diagnostic {
     if !matches!(error, TrustError::NewKey { .. }) {
         return error.into();

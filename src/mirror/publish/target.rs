@@ -18,7 +18,8 @@ pub(super) enum PublishTarget {
 }
 
 impl PublishTarget {
-    /// `location` is `None` to upload. A dry run opens nothing.
+    /// Opens the mirror at `location`, or prepares an upload if it is `None`. A dry run opens
+    /// nothing.
     pub(super) async fn open(
         context: &MirrorContext<'_>,
         location: Option<&MirrorLocation>,
@@ -42,7 +43,7 @@ impl PublishTarget {
         Ok(Self::Mirror(mirror, Box::new(trust)))
     }
 
-    /// A server refuses a new key, whatever `new_keys` says.
+    /// Uploads or stores `release`. A server refuses a new key, whatever `new_keys` says.
     pub(super) async fn publish(
         &self,
         context: &RunContext<'_>,

@@ -10,7 +10,7 @@ use crate::catalog::ReleaseSource;
 use crate::publish::PublishAction;
 use crate::publish::release::ReleaseManifest;
 
-/// The last segment of the path.
+/// The last segment of the upload URL's path.
 pub const UPLOAD_SEGMENT: &str = "upload";
 /// The query parameter with the host of the address, which the URL of a service need not show.
 pub const HOST_PARAMETER: &str = "host";

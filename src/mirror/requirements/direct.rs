@@ -6,7 +6,8 @@ use provender_foundation::version::Version;
 use provender_packages::report::{Summary, pluralize};
 use provender_settings::ReleaseRules;
 
-/// Whether a mirror leaves out a provider of a root module. A denied version fails as usual.
+/// Whether the `direct` setting keeps a root module's provider out of the mirror. A denied version
+/// fails as usual.
 pub(super) fn is_direct(
     rules: &ReleaseRules,
     addr: &ProviderAddr,
@@ -16,7 +17,8 @@ pub(super) fn is_direct(
         && locked.is_none_or(|version| rules.check_provider(addr, version).is_ok())
 }
 
-/// The line in which `mirror` and `mirror verify` count what they have left out.
+/// The line in which `mirror` and `mirror verify` count the packages that the `direct` setting
+/// excludes.
 pub fn direct_summary(count: usize) -> String {
     format!("left out {} that `direct` matches", pluralize(count, "package"))
 }

@@ -33,7 +33,8 @@ pub(crate) struct PatternMatches {
     pub(crate) blocked: Vec<String>,
     /// Further matches, which are part of the tools.
     pub(crate) built_in: Vec<String>,
-    /// Why there are no matches, or may be more. A run takes the known ones, and then fails.
+    /// The errors for a pattern without matches or with an incomplete listing. A run processes the
+    /// known matches, and then fails.
     pub(crate) errors: Vec<Diagnostic>,
 }
 
@@ -77,7 +78,8 @@ impl PatternMatches {
         pattern: &PackagePattern,
         written: &PackagePattern,
     ) -> Self {
-        // The user has named this host, so it may be on a private network (promise 6).
+        // The user has named this host, so it may be on a private network. Hosts that a third party
+        // names may not, or private packages could leak into the mirror (promise 6).
         clients.modules.trust_hosts([pattern.host()]);
 
         let mut matches = Self::default();
@@ -104,7 +106,8 @@ impl PatternMatches {
             }
         }
 
-        // If the mirror has several spellings of a module, the pattern means its own.
+        // If the mirror has a module under addresses that differ only in case, prefer the pattern's
+        // spelling.
         let stored = &matches.modules;
         let modules = stored
             .iter()
@@ -131,7 +134,7 @@ impl PatternMatches {
             }
         }
 
-        // A failed discovery fails both kinds.
+        // A failed service discovery gives the same error for providers and for modules.
         self.errors.dedup();
 
         if listed.is_none() && self.errors.is_empty() {
@@ -147,7 +150,8 @@ impl PatternMatches {
         }
     }
 
-    /// `pattern` matches either providers or modules.
+    /// Adds the matches from one listing of the registry. `pattern` must match only providers or
+    /// only modules.
     async fn list_kind(
         &mut self,
         client: &ListingClient,
@@ -258,7 +262,8 @@ fn is_public(host: &Hostname) -> bool {
     Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
 }
 
-/// The public registries list the built-in provider under its former address (facts/listings 1.3).
+/// Whether `addr` is the built-in `terraform` provider, which the public registries list under its
+/// former address (facts/listings 1.3).
 fn is_built_in(addr: &ProviderAddr) -> bool {
     is_public(addr.hostname()) && addr.namespace() == "hashicorp" && addr.ty() == "terraform"
 }

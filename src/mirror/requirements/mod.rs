@@ -1,11 +1,12 @@
-//! What a mirror should have. `mirror` stores it, `mirror verify` requires it, and `mirror prune`
-//! keeps it. The commands differ only in where they read modules, and in which versions they can
-//! select.
+//! Finds the packages that a mirror should have. `mirror` stores them, `mirror verify` requires
+//! them, and `mirror prune` keeps them. The commands differ only in where they read modules, and in
+//! which versions they can select.
 //!
 //! - `targets` finds the root modules, lock files and project files, and splits them into groups.
 //! - `named` has the packages of a group that arguments and project files name.
 //! - `expand` finds the matches of their patterns, in a registry or in `stored_names`.
-//! - `roots` adds the required packages of its root modules and lock files, except those in `direct`.
+//! - `roots` adds the required packages of its root modules and lock files, except those in
+//!   `direct`.
 //! - `platforms` says for which platforms.
 
 mod direct;
@@ -37,10 +38,14 @@ use provender_protocols::http::SpecifiedBy;
 
 use crate::modules::{MirroredModules, ModuleMirrorRequirement, ModuleRun};
 
-/// The packages of one [`TargetGroup`], and why there may be more.
+/// The providers and modules that one [`TargetGroup`] requires.
+///
+/// `mirror`, `mirror verify` and `mirror prune` all get this from [`Self::find`], so they agree on
+/// the packages that a mirror needs. Finding them never fails as a whole. Callers must check
+/// `unresolved` and the errors of modules before they treat the lists as complete.
 #[derive(Default)]
 pub(crate) struct MirrorRequirements<'g> {
-    /// From all targets, and from the modules that these lead to.
+    /// The providers that the targets require, directly or through their modules.
     pub(crate) providers: Vec<ProviderRequirement>,
     /// The entries of each lock file that have hashes for `providers`.
     pub(crate) locks: Vec<ParsedLockFile>,
@@ -55,17 +60,18 @@ pub(crate) struct MirrorRequirements<'g> {
     pub(crate) unresolved: Vec<UnresolvedRequirement>,
 }
 
-/// Why more may be required than is known.
+/// An error that leaves the list of required packages incomplete.
 pub(crate) enum UnresolvedRequirement {
-    /// Something cannot be read or listed, and no lock file stands in for it.
+    /// A configuration, lock file or listing cannot be used, so any provider or module may be
+    /// missing.
     Packages(Diagnostic),
-    /// A source is unknown and not locked.
+    /// A module call's source cannot be evaluated, and no module lock records it.
     Modules(Diagnostic),
     /// A module is not available, and no lock file lists its providers.
     Providers(Diagnostic),
 }
 
-/// What a command adds to the required packages of its targets, and what it leaves out.
+/// The options with which a command widens or narrows the packages that its targets require.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct RequirementOptions {
     /// The verb in "cannot VERB the root module".
@@ -78,7 +84,7 @@ pub(crate) struct RequirementOptions {
 }
 
 impl RequirementOptions {
-    /// Exactly what the targets need.
+    /// The default options, which select exactly the packages that the targets need.
     pub(crate) fn new(verb: &'static str) -> Self {
         Self {
             verb,
@@ -91,8 +97,8 @@ impl RequirementOptions {
 }
 
 impl<'g> MirrorRequirements<'g> {
-    /// Combines the `named` packages with the required packages of the group. Modules require further packages,
-    /// so `run` has to supply them, and may store them as it does.
+    /// Combines the `named` packages with the required packages of the group. Modules require
+    /// further packages, so `run` has to supply them, and may store them as it does.
     pub(crate) async fn find(
         group: &'g TargetGroup<'_>,
         named: NamedPackages,
@@ -133,8 +139,9 @@ impl<'g> MirrorRequirements<'g> {
         requirements
     }
 
-    /// The unresolved requirements that fail a command which stores or requires the packages. If that includes
-    /// modules, it reports a missing one itself.
+    /// The errors for unresolved requirements that fail `mirror` or `mirror verify`. An unavailable
+    /// module counts only with `providers_only`, because the command otherwise reports that module
+    /// itself.
     pub(crate) fn unresolved_errors(
         &self,
         options: RequirementOptions,
@@ -151,7 +158,9 @@ impl<'g> MirrorRequirements<'g> {
     }
 }
 
-/// Modules may refer to the registries that the user has named, and to the public ones (promise 6).
+/// Lets modules refer to the public registries, and to the registries that the user has named.
+/// Trusting other hosts would let a third-party module pull private packages into the mirror
+/// (promise 6).
 fn trust_named_hosts(
     resolver: &ModuleResolver,
     providers: &[ProviderRequirement],

@@ -25,22 +25,24 @@ use crate::requirements::{
 };
 use crate::{CatalogId, EntryId};
 
-/// The named packages of one group. No address enters a [`Wanted`](super::MirrorRequirements) in another way.
+/// The providers and modules that the arguments and project files of one target group name, with
+/// all patterns expanded.
 #[derive(Default, Clone)]
 pub(crate) struct NamedPackages {
     pub(crate) providers: Vec<ProviderRequirement>,
     pub(crate) modules: Vec<ModuleMirrorRequirement>,
-    /// The modules and module patterns that do not count, because only providers are required.
+    /// The modules and module patterns that are left out, because only providers are required.
     pub(crate) filtered: Vec<String>,
-    /// Each pattern with its matches, also those for which another block decides.
+    /// Each pattern with its matches, including matches whose versions another block of the project
+    /// file selects.
     pub(crate) patterns: Vec<(PackagePattern, Vec<String>)>,
-    /// See [`PatternMatches::blocked`].
+    /// The matches of patterns that their registry has blocked.
     pub(crate) blocked: Vec<String>,
-    /// See [`PatternMatches::built_in`].
+    /// The matches of patterns that are built into the tools.
     pub(crate) built_in: Vec<String>,
-    /// The patterns of which [`NameSource::OwnMirror`] has nothing.
+    /// The patterns that match no version in the mirror that is verified or pruned.
     pub(crate) unmatched: Vec<PackagePattern>,
-    /// See [`PatternMatches::errors`].
+    /// The errors for patterns that have no match, or whose matches could not all be listed.
     pub(crate) errors: Vec<Diagnostic>,
 }
 
@@ -52,7 +54,7 @@ struct NamedPackageCollector<'a> {
     named: NamedPackages,
 }
 
-/// How many versions an argument or a block selects, and where it is.
+/// How many versions an argument or a block selects, and which project file has the block.
 #[derive(Clone, Copy)]
 struct VersionSelector<'a> {
     limit: VersionLimit,
@@ -84,7 +86,8 @@ impl NamedPackages {
 }
 
 impl NamedPackageCollector<'_> {
-    /// Each argument adds its versions. All are parsed before the first listing.
+    /// Adds the packages that the command-line arguments name. Parses all arguments before it lists
+    /// any registry, so that a typo fails early.
     async fn add_arguments(&mut self, arguments: &[String]) -> Result<(), Diagnostic> {
         let selection = VersionSelector { limit: self.options.limit, file: None };
 
@@ -110,7 +113,7 @@ impl NamedPackageCollector<'_> {
         Ok(())
     }
 
-    /// Narrows `**` if only providers are required.
+    /// Parses a pattern argument. With `providers_only`, narrows `**` to providers.
     fn parse_pattern(&mut self, text: &str) -> Result<PatternRequest, Diagnostic> {
         let mut request = PatternRequest::parse(text, self.context.tool)?;
 
@@ -137,7 +140,8 @@ impl NamedPackageCollector<'_> {
             .hint(format!("remove `--from` to get modules from their registries; {COPY_HINT}")))
     }
 
-    /// One block decides for each package: that with its address, or else the last matching one.
+    /// Adds the packages that a project file names. One block selects the versions of each package:
+    /// the block with its exact address, or else the last matching pattern.
     async fn add_project(&mut self, project: &LoadedProjectFile) {
         let mut decided = self.add_exact_blocks(project);
 
@@ -151,7 +155,8 @@ impl NamedPackageCollector<'_> {
         }
     }
 
-    /// Returns the folded names of the packages.
+    /// Adds the packages of the blocks that have an exact address. Returns their lower-case catalog
+    /// names.
     fn add_exact_blocks(&mut self, project: &LoadedProjectFile) -> BTreeSet<String> {
         let context = self.context;
         let mut names = BTreeSet::new();
@@ -184,7 +189,8 @@ impl NamedPackageCollector<'_> {
         names
     }
 
-    /// The limit of the options overrides that of the block.
+    /// Decides how many versions a block of the project file selects. A limit on the command line
+    /// overrides the block's `latest`.
     fn block_selection<'p>(
         &self,
         project: &'p LoadedProjectFile,
@@ -197,7 +203,8 @@ impl NamedPackageCollector<'_> {
         VersionSelector { limit, file: Some(&project.path) }
     }
 
-    /// Adds the matches whose folded names are not yet in `decided`.
+    /// Adds the matches of a pattern, except for packages whose lower-case catalog names an earlier
+    /// block has put in `decided`.
     async fn add_matches(
         &mut self,
         request: &PatternRequest,
@@ -274,7 +281,9 @@ impl NamedPackageCollector<'_> {
                 });
             }
             CatalogId::Module(addr) => {
-                // A listing must not choose the organisation that gets the user's logins (promise 6).
+                // Without a namespace in the pattern, the registry chooses the organisation. It
+                // must not get the user's logins, or private code could end up in the mirror
+                // (promise 6).
                 let specified_by = match request.pattern.namespace() {
                     Some(_) => SpecifiedBy::User,
                     None => SpecifiedBy::ThirdParty,

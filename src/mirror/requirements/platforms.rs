@@ -14,7 +14,8 @@ impl MirrorTargets<'_> {
             && all.groups.iter().any(|group| group.context.named_platforms().is_none())
     }
 
-    /// The named platforms, or else the `mirrored` ones, or else the current one.
+    /// The platforms to require for `group`: the configured platforms, or else the `mirrored`
+    /// platforms, or else this machine's.
     pub(crate) fn platforms(
         &self,
         group: &TargetGroup<'_>,
@@ -28,7 +29,8 @@ impl MirrorTargets<'_> {
             return PlatformChoice::Listed(named.clone());
         }
 
-        // The mirror gains the platforms of the other groups. A second run must not want more.
+        // Include the platforms that other groups are about to add to the mirror. Otherwise a
+        // second run would find them there and download more.
         let others = all.groups.iter().filter_map(|other| other.context.named_platforms());
         let mut platforms: BTreeSet<_> = others.flatten().chain(mirrored).cloned().collect();
         if mirrored.is_empty() {

@@ -1,4 +1,4 @@
-//! Adds the required packages of root modules and lock files to what is required.
+//! Adds the required packages of root modules and lock files to the requirements of a mirror.
 
 use std::sync::Arc;
 
@@ -23,10 +23,10 @@ use crate::modules::ModuleMirrorRequirement;
 use crate::requirements::direct::is_direct;
 use crate::requirements::{MirrorRequirements, RequirementOptions, UnresolvedRequirement};
 
-/// What the lock files of root modules mean to a run.
+/// How a run treats the lock files of root modules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LockFileRule {
-    /// A stale lock file adds to the newly selected versions, with a warning.
+    /// If a lock file is stale, warn, and take both the locked and the newly selected versions.
     Add,
     /// A stale lock file is an error, as for the tools' `providers mirror`.
     Require,
@@ -170,7 +170,8 @@ impl RequirementOptions {
             || self.lock_files == LockFileRule::Ignore
     }
 
-    /// The further versions of a registry module that has not failed.
+    /// The requirement for additional versions of a called module; `None` if the call has failed or
+    /// has no registry source.
     fn newer(self, module: &ResolvedCall, by: &str) -> Option<ModuleMirrorRequirement> {
         let ResolvedCall { call, version, package, .. } = module;
         let (ModuleSource::Registry(source), None) = (&call.source, package.error()) else {
@@ -212,7 +213,8 @@ fn unknown_provider_errors(
     required_packages.modules_with_unknown_providers().into_iter().map(error).collect()
 }
 
-/// Warns about the first module that has failed, if the lock file stands in for it.
+/// Warns about the first module that has failed, if the lock file supplies its provider
+/// requirements instead.
 fn warn_about_unresolved_modules(root: &NamedRoot, required_packages: &RequiredPackages) {
     if required_packages.modules_with_unknown_providers().is_empty()
         && let Some(error) =

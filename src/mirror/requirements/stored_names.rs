@@ -9,7 +9,8 @@ use crate::adopt::MirrorInventory;
 use crate::catalog::ReservationState;
 use crate::{CatalogId, Entry, EntryId, Mirror, MirrorContext};
 
-/// A mirror that is listed only if there is a pattern, since not every user may list it.
+/// The addresses and versions in a mirror, for expanding patterns. The mirror is listed on first
+/// use, because not every user has permission to list it.
 pub(crate) struct StoredNames<'a> {
     context: &'a MirrorContext<'a>,
     location: &'a MirrorLocation,
@@ -21,7 +22,7 @@ impl<'a> StoredNames<'a> {
         Self { context, location, listed: OnceCell::new() }
     }
 
-    /// Includes the providers that another program has added.
+    /// Lists all catalog ids, including providers that another program has added.
     ///
     /// Fails if any part of the mirror cannot be listed.
     pub(super) async fn ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {

@@ -1,4 +1,5 @@
-//! Finds what a command names, and splits it by tool, release policy and platforms.
+//! Finds the root modules, lock files and project files that a command targets, and groups them by
+//! tool, release policy and platforms.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,17 +15,18 @@ use provender_project::{
 };
 use provender_settings::{LoadedProjectFile, ProjectFiles, home_dir};
 
-/// The options that say what a mirror should have. Without an address, a root module or a lock
-/// file, the project file and all root modules count. Paths are relative to `--chdir`.
+/// The options that say which packages a mirror should have. Without an address, a root module or a
+/// lock file, the project file and all root modules are the targets. Paths are relative to
+/// `--chdir`.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct MirrorTargets<'a> {
     /// Providers and modules, as `ADDRESS[@CONSTRAINT]` or `PATTERN[@CONSTRAINT]`.
     pub addresses: &'a [String],
     pub roots: &'a [PathBuf],
-    /// Whether the project file and all root modules in `--chdir` and below count.
+    /// Whether the project file and all root modules in `--chdir` and below are targets.
     pub is_recursive: bool,
     pub lock_files: &'a [PathBuf],
-    /// Whether every published platform counts instead of those of the run.
+    /// Whether to require every published platform instead of the configured platforms.
     pub all_platforms: bool,
     /// Whether to leave out the modules of root modules and of the project file.
     pub providers_only: bool,
@@ -34,13 +36,13 @@ pub struct MirrorTargets<'a> {
 pub(crate) struct TargetGroup<'a> {
     pub(crate) context: RunContext<'a>,
     pub(super) addresses: &'a [String],
-    /// The project files whose packages count.
+    /// The project files whose packages are required.
     pub(super) projects: Vec<Arc<LoadedProjectFile>>,
     pub(crate) roots: Vec<NamedRoot>,
     pub(crate) lock_files: Vec<LockFileLocation>,
 }
 
-/// The targets of a run.
+/// All targets of a run, grouped by tool, release policy and platforms.
 #[derive(Default)]
 pub(crate) struct TargetGroups<'a> {
     pub(crate) groups: Vec<TargetGroup<'a>>,
@@ -59,7 +61,7 @@ impl<'a> MirrorTargets<'a> {
         self.is_recursive || !self.roots.is_empty()
     }
 
-    /// The targets to store or require.
+    /// Finds and groups the targets whose packages `mirror` stores and `mirror verify` requires.
     ///
     /// Fails if a search finds no root module, unless the project file names packages. If the
     /// command names no target, rules are enough, and all groups may be empty.
@@ -94,8 +96,8 @@ impl<'a> MirrorTargets<'a> {
     }
 
     /// The targets to keep in the mirror at `location`. Besides [`Self::groups`], these are all
-    /// that another run in the project may have stored: the packages of every project file, and the
-    /// root modules behind symlinks.
+    /// targets that another run in the project may have stored: the packages of every project file,
+    /// and the root modules behind symlinks.
     pub(crate) async fn groups_to_keep(
         self,
         context: &RunContext<'a>,
@@ -104,7 +106,8 @@ impl<'a> MirrorTargets<'a> {
         let mut all = TargetGroups::default();
         all.add_projects(context, context.project.files());
 
-        // The rest of the project uses the same mirror.
+        // Also keep the packages of the project's other directories, because they use the same
+        // mirror.
         if let Some(project) = context.project_of_mirror(location)? {
             let own_dir = resolve(&context.dir);
             let is_own = |dir: &Path| dir.starts_with(&own_dir);
@@ -237,8 +240,8 @@ impl<'a> TargetGroups<'a> {
         Ok(())
     }
 
-    /// Adds root modules and nested project files. A file counts with the tool of its directory
-    /// and with those of its root modules, since `mirror` may have run in any of them.
+    /// Adds root modules and nested project files. A project file is added for the tool of its
+    /// directory and for the tools of its root modules, since `mirror` may have run in any of them.
     fn keep(&mut self, context: &RunContext<'a>, found: FoundRoots) -> Result<(), Diagnostic> {
         for dir in &found.project_dirs {
             let nested = nested_context(context, dir)?;
@@ -299,7 +302,8 @@ fn resolve(dir: &Path) -> PathBuf {
 fn nested_context<'a>(context: &RunContext<'a>, dir: &Path) -> Result<RunContext<'a>, Diagnostic> {
     let mut nested = context.for_root(dir, context.tool_choice())?;
 
-    // This run reads no files outside of its repository, and none beside that of `--config`.
+    // Load the project file in `dir` explicitly if the run has skipped it, as it does outside its
+    // repository or with `--config`.
     if nested.project.path().and_then(Path::parent).map(resolve) != Some(resolve(dir)) {
         let home = home_dir(context.environment);
         nested.project = ProjectFiles::discover(dir, home.as_deref())?.for_run().clone();
@@ -309,7 +313,7 @@ fn nested_context<'a>(context: &RunContext<'a>, dir: &Path) -> Result<RunContext
     Ok(nested.with_tool(tool))
 }
 
-/// Names the nested project files whose packages do not count.
+/// Tells the user about nested project files whose packages this run skips.
 fn note_nested_packages(context: &RunContext<'_>, dirs: &[PathBuf]) {
     let mut names = Vec::new();
     for dir in dirs {

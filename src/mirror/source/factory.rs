@@ -37,7 +37,8 @@ impl MirrorSourceFactory for OpenMirrors {
 }
 
 impl OpenMirrors {
-    /// The modules of the mirror at `location`, even if it has no catalogs and so has none.
+    /// Creates a module source for the mirror at `location`. A mirror without catalogs offers no
+    /// modules.
     pub(crate) fn modules(
         &self,
         sources: &PackageSources,

@@ -1,5 +1,5 @@
 //! The providers of a mirror as a [`PackageSource`]. A package in a catalog has to match the
-//! publisher's signature there, so what `mirror verify` rejects is not installed.
+//! publisher's signature there, so a package that `mirror verify` rejects is not installed.
 
 use std::sync::Arc;
 
@@ -139,7 +139,8 @@ impl MirrorSource {
         })
     }
 
-    /// No `h1:` hash of a catalog verifies the package: nobody has signed it.
+    /// The checksums that a package from this mirror must match. No `h1:` hash in the catalog
+    /// verifies the package, because nobody has signed it.
     fn expected_checksums(
         &self,
         release: &ProviderRelease,
@@ -174,7 +175,8 @@ impl MirrorSource {
     }
 }
 
-/// The listed versions of a catalog, and the `others` that it does not hide.
+/// Merges the listed versions of a catalog with the uncataloged versions in `others`. A version
+/// that the catalog hides stays unavailable.
 fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> AvailableVersions {
     let releases = || catalog.entries().filter_map(|entry| Some((&entry.status, entry.release()?)));
     let cataloged = releases().flat_map(|(_, release)| {

@@ -37,7 +37,7 @@ pub(super) struct MirroredArchive {
 }
 
 impl MirrorReader {
-    /// `open` runs when the mirror is first needed.
+    /// Creates a reader that awaits `open` when the mirror is first needed.
     pub(crate) fn new(
         location: String,
         open: impl Future<Output = Result<ReadOnlyMirror, Diagnostic>> + Send + 'static,
@@ -100,8 +100,8 @@ impl MirrorReader {
         Ok(*self.dates.get_or_try_init(key, || client.release_date(&entry)).await?)
     }
 
-    /// Like [`Self::catalog`], but asks a pull-through server to add `target` if `is_listed` does not
-    /// find it in the catalog.
+    /// Like [`Self::catalog`], but asks a pull-through server to add `target` if `is_listed` does
+    /// not find it in the catalog.
     pub(super) async fn catalog_with(
         &self,
         id: &CatalogId,

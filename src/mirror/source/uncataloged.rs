@@ -46,7 +46,8 @@ impl UncatalogedLookup {
     }
 }
 
-/// The public form of a catalog does not say where an entry came from.
+/// Guesses from its packages whether a release was adopted, because the catalog that clients get
+/// does not record that.
 fn is_adopted(release: &ProviderRelease) -> bool {
     !release.external.is_empty()
         || release.packages.values().any(|package| package.verdict == Verdict::Unauthenticated)

@@ -94,9 +94,9 @@ impl Mirror {
         Ok(())
     }
 
-    /// Indexes what an interrupted writer has left unindexed (promise 10), and returns the
-    /// evicted packages that still exist. Index files that list packages which are not adopted yet
-    /// stay as they are.
+    /// Writes the index files that an interrupted writer has left outdated, so that clients get its
+    /// packages (promise 10), and returns the evicted packages that still exist. Index files that
+    /// list packages which are not adopted yet stay as they are.
     ///
     /// Fails if the storage cannot be read or written, or if an entry contradicts its signature. In
     /// the second case nothing is written, since the index files may have the only intact copy.
@@ -104,7 +104,8 @@ impl Mirror {
         &self,
         snapshot: &mut CatalogSnapshot,
     ) -> Result<Vec<PackageFile>, Diagnostic> {
-        // The newer version that has written the catalog may have other index files.
+        // Leave the index files alone if a newer `provender` has written the catalog, because it
+        // may generate other files.
         if snapshot.catalog.check_understood().is_err() {
             return Ok(Vec::new());
         }

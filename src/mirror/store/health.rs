@@ -26,7 +26,8 @@ impl Mirror {
     /// Fails if this process may not write to the directory or bucket.
     pub async fn check_writable(&self) -> Result<(), Diagnostic> {
         let Some(dir) = self.backend().local_dir() else {
-            // A bucket tests this with a write.
+            // For a bucket, the probe for conditional puts writes an object, and so tests write
+            // access.
             return self.backend().allows_concurrent_writers().await.map(drop);
         };
 

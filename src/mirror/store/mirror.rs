@@ -21,19 +21,23 @@ use crate::store::overwrite::Overwrite;
 use crate::store::pulled::{Quota, mark_pulled};
 use crate::store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 
-/// How often a change is tried while other writers come first.
+/// How often a catalog update is attempted when it keeps losing the race against other writers.
 const MAX_ATTEMPTS: u32 = 200;
 
 /// Without locks, a writer counts as gone if the files of its catalog do not change for this long.
 const WRITER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A directory, bucket or OCI mirror, which can also be listed and changed.
-/// Clones share the backend.
+/// An open mirror in a directory, a bucket or an OCI registry, which can be listed and changed.
+///
+/// Commands get one from [`crate::open_mirror`]. A writer stores packages first, and then calls
+/// [`Self::update`], which replaces the catalog and regenerates the index files. In that order,
+/// clients are never offered a package before it is stored. The methods for reading come from
+/// [`ReadOnlyMirror`]. Clones share the backend.
 #[derive(Debug, Clone)]
 pub struct Mirror {
     backend: Arc<dyn MirrorWrite>,
     read_only: ReadOnlyMirror,
-    /// Set only while a server pulls; see [`Self::for_pull`].
+    /// The size limit of a pull-through server; `None` for other writers. See [`Self::for_pull`].
     quota: Option<Arc<dyn Quota>>,
 }
 
@@ -60,8 +64,8 @@ impl Mirror {
         Self { backend, read_only, quota: None }
     }
 
-    /// The same mirror for the pull of a server: packages need room from `quota`, and new entries
-    /// are marked as pulled.
+    /// Returns a handle for a pull-through server: each package must reserve space from `quota`,
+    /// and new entries are marked as pulled.
     #[must_use]
     pub fn for_pull(&self, quota: Arc<dyn Quota>) -> Self {
         Self { quota: Some(quota), ..self.clone() }
@@ -125,7 +129,7 @@ impl Mirror {
         };
         let swapped = self.swap(snapshot, &mut change).await?;
 
-        // The index files of a newer version's catalog are left to that version, too.
+        // Leave the index files alone if a newer `provender` has written the catalog.
         if snapshot.catalog.check_understood().is_ok() {
             self.write_index(snapshot, swapped.changed).await?;
         }
@@ -167,14 +171,16 @@ impl Mirror {
         Err(self.contention_error(&snapshot.catalog))
     }
 
-    /// `mirror delete` and an interrupted `mirror prune` leave entries whose files are deleted. So an
-    /// entry that is no longer denied or pruned keeps only the packages that exist (promise 10).
+    /// `mirror delete` and an interrupted `mirror prune` leave entries whose files are deleted. So
+    /// an entry that is no longer denied or pruned keeps only the packages that exist, or clients
+    /// would be offered missing files (promise 10).
     async fn forget_deleted_packages(
         &self,
         catalog: &mut Catalog,
         earlier: &Catalog,
     ) -> Result<(), Diagnostic> {
-        // The denial of an archive is transferred without its file.
+        // A denied archive may also lack its file, because copies and imports transfer only the
+        // denial.
         let is_archive = matches!(earlier.id, CatalogId::Archive(_));
 
         for hidden in earlier.entries().filter(|entry| !entry.status.is_listed()) {
@@ -197,8 +203,8 @@ impl Mirror {
         Ok(())
     }
 
-    /// Reads a catalog and compares all its index files. Writers change the catalog first, so a
-    /// difference counts only if no writer is about to remove it.
+    /// Reads a catalog and compares all its index files with it. If they differ, waits for running
+    /// writers and compares again, so that an update in progress is not reported as damage.
     pub(crate) async fn observe(
         &self,
         id: &CatalogId,
@@ -267,7 +273,7 @@ impl Mirror {
         Err(self.contention_error(&snapshot.catalog))
     }
 
-    /// Stores a package from beside its staging path. The caller has verified `content`.
+    /// Stores a package from `content`, a verified temporary file beside its staging path.
     pub(crate) async fn put(
         &self,
         file: &PackageFile,

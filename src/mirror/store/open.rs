@@ -91,7 +91,7 @@ pub async fn existing_mirror(
     open_mirror(context, location).await
 }
 
-/// Each tool opens a mirror with its own logins.
+/// Identifies an open mirror. The tool is a part of the key, because each tool has its own logins.
 type MirrorKey = (Tool, MirrorLocation);
 
 /// The mirrors that a run has opened. Clones share them.

@@ -5,6 +5,6 @@
 pub enum Overwrite {
     /// Fail with kind `Verification`.
     Refuse,
-    /// Replace it, for a repair.
+    /// Replace the stored package, for a repair.
     Replace,
 }

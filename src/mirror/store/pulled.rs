@@ -17,8 +17,8 @@ pub trait Quota: fmt::Debug + Send + Sync {
     fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>>;
 }
 
-/// Sets [`EntryOrigin::Pulled`] after a pull has changed the `earlier` catalog. Marks the entries that got
-/// their first package, are listed again, or were already marked in `earlier`.
+/// Sets [`EntryOrigin::Pulled`] after a pull has changed the `earlier` catalog. Marks the entries
+/// that got their first package, are listed again, or were already marked in `earlier`.
 pub(crate) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
     let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
     let unmarked = catalog.entries().filter(|entry| {

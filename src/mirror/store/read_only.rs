@@ -15,7 +15,7 @@ use crate::layout::PackageFile;
 /// A catalog as it was read. One that does not exist is empty, and has no revision.
 #[derive(Debug, Clone)]
 pub struct CatalogSnapshot {
-    /// May be outdated, if another writer has stored a newer revision.
+    /// The catalog, which is outdated if another writer has stored a newer revision.
     pub catalog: Arc<Catalog>,
     pub revision: Option<Revision>,
 }
@@ -57,8 +57,8 @@ impl ReadOnlyMirror {
 
     /// Reads a catalog. One that does not exist is empty.
     ///
-    /// Fails if the storage cannot be read or the catalog has a newer format, and with kind `Verification`
-    /// if the catalog is damaged.
+    /// Fails if the storage cannot be read or the catalog has a newer format, and with kind
+    /// `Verification` if the catalog is damaged.
     pub async fn read(&self, id: &CatalogId) -> Result<CatalogSnapshot, Diagnostic> {
         let Some((bytes, revision)) = self.backend.read_catalog(id).await? else {
             return Ok(CatalogSnapshot {
@@ -96,16 +96,18 @@ impl ReadOnlyMirror {
         Ok(paths.iter().filter_map(CatalogId::from_path).filter(|other| other != id).collect())
     }
 
-    /// Like [`Self::read`], but finds an own module in any case of letters.
+    /// Like [`Self::read`], but finds a module from `provender publish` even if `id` differs in
+    /// case.
     pub(crate) async fn find(&self, id: &CatalogId) -> Result<CatalogSnapshot, Diagnostic> {
-        // Where the file system ignores case, the first attempt fails.
+        // Do not return an error yet. A case-insensitive file system yields the catalog of another
+        // spelling, which `read` rejects.
         let exact = self.read(id).await;
         let exists = exact.as_ref().is_ok_and(|snapshot| snapshot.revision.is_some());
         if exists || !matches!(id, CatalogId::Module(_)) || !id.may_have_own_releases() {
             return exact;
         }
 
-        // A reader may lack the right to list a bucket.
+        // Ignore a failed listing, because a reader may lack the right to list a bucket.
         for other in self.other_spellings(id).await.unwrap_or_default() {
             let snapshot = self.read(&other).await?;
             if snapshot.catalog.has_own_releases() {
@@ -124,7 +126,8 @@ impl ReadOnlyMirror {
                 .hint("restore it from a backup, or delete it and mirror its packages again");
         }
 
-        // It may be the only record of published and deleted versions (promise 9).
+        // Do not suggest deleting the catalog. Without its record of published and deleted
+        // versions, they could be published again with other content (promise 9).
         error.hint("restore it from a backup, or from a copy of the mirror").hint(
             "if nothing was published under this address, move it out of the mirror and mirror its packages again",
         )
@@ -165,8 +168,8 @@ impl ReadOnlyMirror {
 
     /// Makes a package available on this machine's disk, and verifies its digest.
     ///
-    /// Fails if the storage cannot be read, and with kind `Verification` if the package is missing or
-    /// differs from its catalog.
+    /// Fails if the storage cannot be read, and with kind `Verification` if the package is missing
+    /// or differs from its catalog.
     pub async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
         let path = self.backend.display_path(&file.path);
         let error = |problem: &str| {

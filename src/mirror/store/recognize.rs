@@ -14,7 +14,8 @@ use crate::Mirror;
 use crate::backend::has_writers_lock;
 use crate::layout::is_os_metadata;
 
-/// The destination that `paths` among the addresses of `mirror` name, or else `to`.
+/// Picks the destination of `provender mirror`: the one path among its positional arguments
+/// (`paths`), or else the value of `--to`.
 ///
 /// Fails if a path could mean something else: there are several, a mirror is named elsewhere, or it
 /// is neither new, nor empty, nor a mirror.
@@ -45,7 +46,8 @@ pub async fn destination_from_paths<'a>(
     Err(ErrorKind::Usage.error(format!("`{path}` is not an address, and {reason}")).hint(hint))
 }
 
-/// Catches a mirror that `verify` has got in place of a root module. `fix` is its `--fix`.
+/// Detects that the user has passed a mirror to `provender verify` in place of a root module. `fix`
+/// says whether `--fix` was given.
 ///
 /// Fails with a usage error that suggests `mirror verify` if there is one.
 pub async fn reject_mirrors_as_roots(
@@ -57,7 +59,7 @@ pub async fn reject_mirrors_as_roots(
         if settings.has_many_roots() { &settings.roots[..] } else { slice::from_ref(&context.dir) };
 
     for dir in dirs {
-        // `verify` reports a directory that cannot be read.
+        // Ignore errors here, because `verify` itself reports a directory that cannot be read.
         if matches!(is_mirror(dir).await, Ok(true)) {
             let dir = dir.user_display().to_string();
             let verify = Suggestion::VerifyMirror { mirror: dir.clone(), fix };
@@ -80,12 +82,14 @@ async fn is_mirror(dir: &Path) -> Result<bool, Diagnostic> {
     Ok(has_writers_lock(dir) || Mirror::in_directory(dir).has_packages().await?)
 }
 
-/// `missing/..` does not exist either, but leads to a directory that does.
+/// Whether `dir` does not exist yet. Also checks the normalized path, because `missing/..` names an
+/// existing directory.
 fn is_new(dir: &Path) -> bool {
     !dir.exists() && !fs::normalize_path(dir).exists()
 }
 
-/// Whether `dir` has no files, except the operating system's and the temporary ones of a failed run.
+/// Whether `dir` has no files, except the operating system's and the temporary ones of a failed
+/// run.
 fn is_empty(dir: &Path) -> bool {
     fs::walk_unsorted(dir, WalkLimits::default()).all(|entry| {
         entry.is_ok_and(|entry| {

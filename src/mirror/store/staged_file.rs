@@ -12,12 +12,13 @@ use crate::{CatalogId, Entry, Mirror, Overwrite};
 pub(crate) struct StagedFile {
     pub(crate) content: TempFile,
     pub(crate) sha256: Sha256Digest,
-    /// In bytes.
+    /// The size of the file, in bytes.
     pub(crate) size: u64,
 }
 
 impl StagedFile {
-    /// Copies the file at `path` for a package of `catalog`.
+    /// Copies the file at `path` to the staging location for the packages of `catalog`, and hashes
+    /// it.
     pub(crate) async fn copy(
         mirror: &Mirror,
         catalog: &CatalogId,
@@ -29,7 +30,7 @@ impl StagedFile {
         Ok(Self { content, sha256, size })
     }
 
-    /// Stores it as the only file of `entry`.
+    /// Stores this file in the mirror as the only file of `entry`.
     pub(crate) async fn put(
         self,
         mirror: &Mirror,

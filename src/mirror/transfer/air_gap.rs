@@ -1,6 +1,7 @@
 //! The three commands that cross an air gap: `mirror receipt`, `mirror export` and `mirror import`.
 //!
-//! In their requests, `mirror` is `None` for the configured one, and paths are relative to `--chdir`.
+//! In their requests, `mirror` is `None` for the configured one, and paths are relative to
+//! `--chdir`.
 
 use std::path::Path;
 
@@ -34,7 +35,7 @@ const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--
 #[derive(Debug)]
 pub struct ReceiptRequest<'a> {
     pub mirror: Option<&'a str>,
-    /// `None` to return the receipt in the report.
+    /// The file to write; `None` to return the receipt in the report.
     pub file: Option<&'a Path>,
 }
 
@@ -46,7 +47,7 @@ pub struct ReceiptReport {
     pub receipt: Option<Receipt>,
 }
 
-/// Describes what a mirror has. The mirror need not exist yet.
+/// Creates a receipt, which lists the packages in a mirror. The mirror need not exist yet.
 ///
 /// Fails if no mirror is named or configured, it cannot be read, or the file cannot be written.
 pub async fn receipt(
@@ -87,8 +88,8 @@ pub struct ExportReport {
 
 /// Writes the catalogs of a mirror, and the packages that the receipt lacks, into one file.
 ///
-/// Fails if the receipt or the mirror cannot be read or the file cannot be written, and with exit
-/// code 10 if a package to export is missing or damaged.
+/// Fails if the receipt or the mirror cannot be read or the file cannot be written, and with kind
+/// `Verification` if a package to export is missing or damaged.
 pub async fn export(
     context: &MirrorContext<'_>,
     request: &ExportRequest<'_>,
@@ -128,7 +129,8 @@ pub struct ImportRequest<'a> {
     pub mode: UpdateMode,
 }
 
-/// How an import learns that its file is unchanged (promise 7).
+/// How an import confirms the digest of its file. Without that check, anyone who carries the file
+/// could swap packages and keys (promise 7).
 #[derive(Clone, Copy)]
 pub enum DigestCheck<'a> {
     Expect(Sha256Digest),
@@ -151,7 +153,8 @@ pub async fn import(
     let file = open_export(context, request).await?;
     let mirror = open_mirror(context, &location).await?;
 
-    // The mirror that wrote the export has pinned its keys, and the digest protects them.
+    // Accept new keys: the exporting mirror has already pinned them, and the confirmed digest shows
+    // that nobody has changed them.
     let trust = TrustPolicy {
         new_keys: NewKeyPolicy::Accept,
         ..TrustPolicy::load(context, context.tool, &context.signer_files(None))?
@@ -189,7 +192,8 @@ pub async fn import(
     Ok(update.into_report(&mirror, request.mode).await)
 }
 
-/// Not an error, because the mirror may have pruned these packages.
+/// Warns about packages that the export leaves out because of a receipt, but that the mirror lacks.
+/// That is no error, because the mirror may have pruned them.
 fn warn_about_lacking(omitted: &OmittedPackages, receipt: &ReceiptLabel, location: &str) {
     let Some(lacking) = omitted.groups().find(|group| group.reason == OmissionReason::NotExported)
     else {

@@ -1,4 +1,4 @@
-//! `mirror copy`: adds everything that another mirror has.
+//! `mirror copy`: adds the packages of one mirror to another.
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{MirrorLocation, RunContext};
@@ -9,11 +9,11 @@ use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
 use crate::{Destination, MirrorContext, UpdateReport, existing_mirror};
 
-/// Where to copy the source mirror of the run.
+/// The arguments of `mirror copy`. The source mirror comes from the settings of the run.
 #[derive(Debug)]
 pub struct CopyRequest<'a> {
     pub destination: Destination<'a>,
-    /// Whether to take every platform instead of those of the run.
+    /// Whether to take every platform instead of the configured platforms.
     pub all_platforms: bool,
     pub providers_only: bool,
 }

@@ -1,4 +1,5 @@
-//! The end of a transfer: what the source serves, less what the destination serves now. No I/O.
+//! The last step of a copy or import: finds the packages that the source serves and the destination
+//! still does not. No I/O.
 
 use std::collections::BTreeSet;
 
@@ -11,10 +12,10 @@ use crate::{
 
 const DENIED_HINT: &str = "only an `allow` block for this mirror lifts a denial";
 
-/// One catalog on both sides of a transfer.
+/// Compares the source's and the destination's catalog for one address after a copy or import.
 pub(super) struct TransferDiff<'a> {
     pub(super) source: &'a Catalog,
-    /// As the transfer leaves it.
+    /// The destination's catalog after the transfer.
     pub(super) destination: &'a Catalog,
     /// The entries whose errors are already reported.
     pub(super) failed: &'a BTreeSet<EntryId>,

@@ -21,10 +21,10 @@ use crate::{Catalog, OmittedPackages, PackageFile};
 pub struct Export {
     /// The file's digest, as `sha256:HEX`.
     pub digest: String,
-    /// The packages of providers and modules.
+    /// The number of exported provider and module packages.
     pub(crate) packages: usize,
     pub provider_packages: usize,
-    /// The module versions, repositories and archives that have one of the packages.
+    /// The number of module versions, repositories and archives with a package in the export.
     pub modules: usize,
     /// The total size of the packages in the file. Identical packages are stored and counted once.
     pub bytes: u64,
@@ -35,7 +35,8 @@ pub struct Export {
 
 /// Writes all catalogs, and the packages that are not in the receipt `since`, to `target`.
 ///
-/// Fails with kind `Verification`, and writes nothing, if one of these packages is missing or damaged.
+/// Fails with kind `Verification`, and writes nothing, if one of these packages is missing or
+/// damaged.
 pub(super) async fn write_export(
     mirror: &SourceMirror,
     since: Option<&Receipt>,
@@ -90,7 +91,8 @@ async fn write(
     run_blocking(move || step(&mut writer).map(|()| writer)).await
 }
 
-/// The packages of an [`outgoing`] catalog that the receipt lacks, and all that no index lists.
+/// The packages of an [`outgoing`] catalog that the receipt lacks, and all packages that no index
+/// lists.
 fn packages_to_send(
     mirror: &SourceMirror,
     catalog: &Catalog,

@@ -1,9 +1,10 @@
 //! The format of an export: a tar file with `export.json`, `catalogs/NUMBER.json` and
 //! `packages/SHA256`. The catalogs describe the whole source. An export that is based on a receipt
-//! assumes that the other side has the packages that they list and the file lacks.
+//! assumes that the importing mirror has the packages that they list and the file lacks.
 //!
-//! The file is untrusted. Its names never become paths: packages are found by their computed digests.
-//! Whatever is read after the digest of the whole was computed is hashed again (promise 7).
+//! The file is untrusted. Its names never become paths: packages are found by their computed
+//! digests. Each member is hashed again when it is read, because the file could change after its
+//! digest was confirmed (promise 7).
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -34,7 +35,7 @@ struct ExportManifest {
     since: Option<ReceiptLabel>,
 }
 
-/// What the manifests of all formats have in common.
+/// The format number of a manifest, which can be read even if the rest has an unknown format.
 #[derive(Deserialize)]
 struct ManifestHeader {
     format: u32,
@@ -46,7 +47,7 @@ struct HashingStream<T> {
     hasher: Sha256Hasher,
 }
 
-/// Writes an export beside its target. Blocks.
+/// Writes an export to a temporary file, which becomes `target` when it is complete. Blocks.
 pub(super) struct ExportWriter {
     target: ConfinedPath,
     tar: tar::Builder<BufWriter<HashingStream<TempFile>>>,
@@ -124,8 +125,8 @@ impl ExportWriter {
 impl ExportFile {
     /// Reads the whole file. Blocks.
     ///
-    /// Fails with kind `Verification` if it does not have the `expected` digest, or is not a complete
-    /// export.
+    /// Fails with kind `Verification` if it does not have the `expected` digest, or is not a
+    /// complete export.
     pub(crate) fn open(path: &Path, expected: Option<Sha256Digest>) -> Result<Self, Diagnostic> {
         let file = open_file(path).map_err(DiskError::wrap("read", path))?;
         let mut reader = BufReader::with_capacity(BUFFER_LEN, HashingStream::new(file));
@@ -215,13 +216,15 @@ fn newer_format(path: &Path) -> Diagnostic {
 }
 
 impl ExportMembers {
-    /// `None` for an export of another format.
+    /// Locates and hashes the members of the tar file. `None` for an export of another format.
     fn scan(reader: impl Read) -> io::Result<Option<Self>> {
         let mut members = Self::default();
-        // Another format may have other members, so this error waits for the manifest.
+        // Report an invalid member only after reading the manifest, because it may be valid in a
+        // newer format.
         let mut invalid = None;
 
-        // Raw, because the names in extension headers would be read without a limit (promise 8).
+        // Read raw entries. Otherwise `tar` would load names from extension headers without a
+        // limit, and could exhaust memory (promise 8).
         for entry in tar::Archive::new(reader).entries()?.raw(true) {
             let mut entry = entry?;
             let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();

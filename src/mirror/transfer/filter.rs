@@ -1,4 +1,4 @@
-//! Which part of its source a transfer can take.
+//! Selects the packages of the source mirror that a copy or import transfers.
 
 use std::collections::BTreeSet;
 
@@ -9,10 +9,10 @@ use provender_foundation::address::Platform;
 use crate::transfer::rules::{outgoing, without_packages};
 use crate::{Catalog, CatalogId, Entry, PackageFile};
 
-/// Limits what is copied from another mirror.
+/// Limits `mirror copy` to some platforms, or to providers.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CopyFilter {
-    /// `None` for all platforms.
+    /// The platforms to copy; `None` for all platforms.
     pub(crate) platforms: Option<BTreeSet<Platform>>,
     pub(crate) providers_only: bool,
 }
@@ -30,8 +30,8 @@ impl CopyFilter {
         }
     }
 
-    /// The part of `catalog` that passes the filter, and whose packages are available. An own
-    /// release that is left out keeps its number reserved.
+    /// The part of `catalog` that passes the filter, and whose packages are available. A release
+    /// from `provender publish` that is left out keeps its version number reserved.
     pub(super) fn select(
         &self,
         catalog: &Catalog,

@@ -67,7 +67,8 @@ enum ImportPass<'p> {
 }
 
 impl ImportPass<'_> {
-    /// Whether the source assumes that the mirror has this package.
+    /// Whether the export leaves out this package, because a receipt says that the destination has
+    /// it.
     fn omits(self, file: &PackageFile) -> bool {
         match self {
             Self::Verify(export, _) | Self::Store(export) => export.omits(file),
@@ -76,18 +77,19 @@ impl ImportPass<'_> {
     }
 }
 
-/// The change of one catalog.
+/// The state of importing one catalog into the destination mirror.
 struct CatalogImport {
     snapshot: CatalogSnapshot,
     /// The entries that have not failed so far.
     incoming: Catalog,
-    /// The catalog as it came. Only its own storage has archives under its foreign names.
+    /// The source's catalog before filtering. It has the non-standard names under which the source
+    /// stores adopted archives.
     original: Catalog,
     /// The stored catalog after adding `incoming`.
     merged: Catalog,
     /// The packages that the mirror lacks.
     needed: Vec<PackageFile>,
-    /// What the mirror had before.
+    /// The packages that the destination had before the import.
     inventory: StoredPackages,
     failed: BTreeSet<EntryId>,
     summary: Summary,
@@ -180,7 +182,8 @@ impl Importer<'_> {
             return Ok(self.finish(pass, addition, Action::WouldFetch));
         }
 
-        // Until its catalog has it, a bundle looks like a leftover to `verify --fix`.
+        // Take the writers' lock. Otherwise `mirror verify --fix` could delete a new bundle that
+        // its catalog does not list yet.
         let mut _lock = None;
         let is_repository = matches!(addition.incoming.id, CatalogId::Repository(_));
         if is_repository && !addition.needed.is_empty() && !matches!(pass, ImportPass::Verify(..)) {
@@ -200,7 +203,8 @@ impl Importer<'_> {
         Ok((summary, omitted))
     }
 
-    /// Reports what has changed, and what the mirror does not serve although the source does.
+    /// Returns the changes to one catalog, and the packages that the source serves but the
+    /// destination does not.
     fn finish(
         &self,
         pass: ImportPass<'_>,
@@ -231,8 +235,8 @@ impl Importer<'_> {
         (addition.into_summary(pass, action), omitted)
     }
 
-    /// Names the accepted keys of a provider that the mirror knew without them
-    /// (promise 7).
+    /// Warns about each new key of a provider that the mirror already knew. An import accepts such
+    /// keys, so a change of signer would otherwise go unnoticed (promise 7).
     fn warn_about_new_keys(&self, addition: &CatalogImport) {
         let stored = &addition.snapshot.catalog;
         let CatalogId::Provider(addr) = &stored.id else { return };
@@ -250,7 +254,7 @@ impl Importer<'_> {
         }
     }
 
-    /// Names the versions that the source denies and the project file allows.
+    /// Warns about the versions that the source denies and the project file allows.
     fn warn_about_allow_blocks(&self, incoming: &Catalog) {
         for entry in incoming.entries().filter(|entry| entry.status.is_denied()) {
             let rule = find_rule(incoming, &entry.id(), self.rules);
@@ -272,14 +276,16 @@ impl Importer<'_> {
         }
         let inventory = StoredPackages::observe(self.mirror, &snapshot.catalog).await?;
 
-        // An import reports these while it stores the rest.
+        // Report conflicts with stored archives only in the storing pass, so that they do not abort
+        // the whole import.
         let mut summary = Summary::default();
         let conflicts = keep_archives(&mut original, &snapshot.catalog);
         if !matches!(pass, ImportPass::Verify(..)) {
             summary.failures = conflicts;
         }
 
-        // Another mirror does not choose the paths and addresses in this one (promise 2).
+        // Drop the source's file names and external URLs. A hostile source could otherwise choose
+        // which files are written here (promise 2).
         let incoming = &original.without_external().with_standard_names();
         let incoming =
             &self.filter.select(incoming, |file| !pass.omits(file) || inventory.has(file));
@@ -288,8 +294,8 @@ impl Importer<'_> {
         let mut failed = BTreeSet::new();
         let mut merged = Catalog::clone(&snapshot.catalog);
 
-        // Apply the rules twice: `allow` blocks must act before the entries are added, and `deny` blocks
-        // afterwards.
+        // Apply the rules twice: `allow` blocks must act before the entries are added, and `deny`
+        // blocks afterwards.
         apply_rules(&mut merged, self.rules);
         let incoming = outgoing(incoming, now, |entry| {
             let added = add_entry(&mut merged, incoming, entry, self.overwrite, now);
@@ -301,7 +307,8 @@ impl Importer<'_> {
         });
         apply_rules(&mut merged, self.rules);
 
-        // A version that the rules deny is recorded without its packages, unless it is an own release.
+        // A version that the rules deny is recorded without its packages, unless it came from
+        // `provender publish`.
         let incoming = outgoing(&incoming, now, |entry| {
             if let Some(planned) =
                 merged.get(&entry.id()).filter(|planned| planned.status.is_denied())
@@ -364,7 +371,7 @@ impl Importer<'_> {
             true
         });
 
-        // An import plans twice.
+        // An import plans once to verify and once to store. Warn only the second time.
         if !matches!(pass, ImportPass::Verify(..)) {
             let location = self.mirror.backend().location();
             for id in &kept {
@@ -390,8 +397,9 @@ impl Importer<'_> {
         Ok(false)
     }
 
-    /// Leaves out the unsigned versions of a provider whose key the mirror had pinned (promise 3).
-    /// An import reports them while it stores the rest.
+    /// Leaves out the unsigned versions of a provider whose key the mirror had pinned, since
+    /// stripping a signature would otherwise bypass the key (promise 3). An import reports them
+    /// while it stores the rest.
     fn reject_unsigned(&self, pass: ImportPass<'_>, addition: &mut CatalogImport) {
         let CatalogImport { snapshot, incoming, merged, .. } = &*addition;
         if self.unsigned == NewKeyPolicy::Accept || snapshot.catalog.keys.is_empty() {
@@ -411,7 +419,9 @@ impl Importer<'_> {
         addition.fail(rejected.into_iter().map(|id| (id, error.clone())).collect());
     }
 
-    /// Verifies the releases that change the mirror, or all if signatures are required (promise 3).
+    /// Verifies the signatures of new or changed releases, or of all releases if signatures are
+    /// required. Otherwise a tampered source could add packages that the publisher never signed
+    /// (promise 3).
     async fn verify_signatures(&self, addition: &mut CatalogImport) {
         let stored = Arc::clone(&addition.snapshot.catalog);
         let merged = addition.merged.clone();
@@ -427,7 +437,8 @@ impl Importer<'_> {
                 return None;
             }
 
-            // `reject_unsigned` has decided about the pinned keys.
+            // Pinned keys do not demand a signature here, because `reject_unsigned` has already
+            // applied that rule.
             let trust = if is_unsigned(entry) { &unpinned } else { &trust };
 
             let error = verify_incoming(incoming, release, &stored, trust, signatures).err()?;
@@ -449,7 +460,7 @@ impl Importer<'_> {
     ) {
         let planned = &*addition;
         let add = |file| async move {
-            // The semaphore is never closed.
+            // Acquiring cannot fail, because the semaphore is never closed.
             let _permit = permits.acquire().await;
             let error = self.add_package(pass, planned, file).await.err()?;
             Some((PackageFile::clone(file).entry, error))
@@ -483,7 +494,8 @@ impl Importer<'_> {
 
         let file = &addition.merged.stored_file(file);
 
-        // Replace a package that the catalog already has: it is damaged, or `merge` has accepted the change.
+        // Replace a package that the catalog already has: it is damaged, or `merge` has accepted
+        // the change.
         let stored =
             addition.snapshot.catalog.get(&file.entry).map(|entry| entry.files(&file.catalog));
         if stored.iter().flatten().any(|old| old.path == file.path || old.path == file.other_path())
@@ -555,8 +567,8 @@ impl CatalogImport {
         self.failed.insert(id.clone());
     }
 
-    /// Reports the new statuses, and the packages that came: with `action` if the mirror lacked them
-    /// or had pruned them, and otherwise as kept.
+    /// Reports the new statuses, and the transferred packages: with `action` if the mirror lacked
+    /// them or had pruned them, and otherwise as kept.
     fn into_summary(mut self, pass: ImportPass<'_>, action: Action) -> Summary {
         let needed: BTreeSet<_> = self.needed.iter().map(|file| &file.path).collect();
         let action = |file: &PackageFile| {
@@ -676,7 +688,8 @@ async fn extract(
     .await
 }
 
-/// Hashes the copy, because somebody else may change the original meanwhile.
+/// Copies a package from the source mirror to a temporary file. Verifies the copy, because somebody
+/// else may change the original meanwhile.
 async fn download(
     source: &SourceMirror,
     file: &PackageFile,

@@ -2,10 +2,10 @@
 //!
 //! - `copy` and `air_gap` have the commands.
 //! - `stored` finds the packages that a mirror has, and `receipt` lists them.
-//! - `export` writes what a receipt lacks to a file, whose format is in `export_file`.
+//! - `export` writes the packages that a receipt lacks to a file, whose format is in `export_file`.
 //! - `import` verifies such a file, or another mirror, and adds it.
 //! - `filter`, `rules` and `unpacked` decide which entries are transferred, and what they change.
-//! - `diff` names what the source serves and the destination does not.
+//! - `diff` finds the packages that the source serves and the destination does not.
 
 mod air_gap;
 mod copy;

@@ -35,16 +35,19 @@ pub(super) struct ReceiptLabel {
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct ReceiptEntry {
-    /// Relative to the mirror. An adopted archive has its standard name, as in every copy.
+    /// The package's path, relative to the mirror. An adopted archive has its standard name, as in
+    /// every copy.
     path: String,
     sha256: Sha256Digest,
 }
 
 impl Receipt {
-    /// The largest receipt that is read, in bytes (promise 8).
+    /// The largest receipt that is read, in bytes, so that a hostile file cannot exhaust memory
+    /// (promise 8).
     pub(crate) const MAX_LEN: u64 = 256 << 20;
 
-    /// Leaves out packages that are missing or have the wrong size. Reads no package.
+    /// Lists the packages in `mirror`. Leaves out packages that are missing or have the wrong size.
+    /// Reads no package.
     pub(crate) async fn from_mirror(mirror: &Mirror, jobs: usize) -> Result<Self, Diagnostic> {
         let lists = mirror.read_all().await?.map(|snapshot| async move {
             let catalog = snapshot?.catalog;
@@ -74,7 +77,7 @@ impl Receipt {
         Ok(receipt)
     }
 
-    /// One line of JSON.
+    /// Serializes the receipt as one line of JSON.
     #[expect(clippy::missing_panics_doc, reason = "every receipt can be written as JSON")]
     pub fn render(&self) -> String {
         serde_json::to_string(self).expect("texts and numbers make JSON") + "\n"
@@ -97,7 +100,8 @@ impl ReceiptEntry {
     }
 }
 
-/// Does not shorten a path, because a receipt is read in another working directory.
+/// The mirror's location. A directory keeps its full path, because a receipt is read in another
+/// working directory.
 fn full_location(mirror: &Mirror) -> String {
     let dir = mirror.backend().local_dir().map(|dir| dir.display().to_string());
     dir.unwrap_or_else(|| mirror.backend().location())

@@ -17,8 +17,9 @@ use crate::{
 /// entry, and returns whether to take it.
 ///
 /// A version that is denied or held back is transferred without its packages. A pruned version is
-/// left out, because each mirror prunes according to its own request dates. Own releases are
-/// transferred whatever their status, and so are reserved numbers (promise 9).
+/// left out, because each mirror prunes according to its own request dates. Releases from
+/// `provender publish` are transferred whatever their status, and so are reserved version numbers,
+/// which the destination could otherwise reuse for other content (promise 9).
 pub(super) fn outgoing(
     catalog: &Catalog,
     now: Timestamp,
@@ -139,9 +140,10 @@ fn add_packages(
         origin,
         provenance,
         deprecation,
-        // See `add_status`.
+        // `add_status` transfers the status.
         status: _,
-        // These describe the server of the other mirror.
+        // These fields are the observations of the source's server, and do not apply to the
+        // destination.
         used: _,
         upstream: _,
     } = entry;

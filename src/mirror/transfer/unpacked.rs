@@ -6,8 +6,9 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use crate::providers::find_package;
 use crate::{Catalog, Entry};
 
-/// Removes such packages from `incoming` if `stored` has an archive for them, or its publisher's
-/// checksums. Returns an error for each that has other files than the destination serves.
+/// Removes from `incoming` the packages that were made from unpacked directories, if `stored` has a
+/// real archive or the publisher's checksums for them. Returns an error for each package whose
+/// files differ from the stored release.
 pub(super) fn keep_archives(incoming: &mut Catalog, stored: &Catalog) -> Vec<Diagnostic> {
     let has_unpacked = |entry: &&Entry| {
         let mut packages =
@@ -35,7 +36,8 @@ pub(super) fn keep_archives(incoming: &mut Catalog, stored: &Catalog) -> Vec<Dia
     errors
 }
 
-/// `None` if the package `id` of `source` is transferred like any other.
+/// Decides whether a package made from an unpacked directory must yield to the `existing` release.
+/// Returns `None` to transfer it, `Ok` to skip it as identical, and an error if it conflicts.
 fn displaced(source: &Catalog, existing: &Entry, id: &PackageId) -> Option<Result<(), Diagnostic>> {
     let (_, new) = find_package(source, id).filter(|(_, package)| package.from_directory)?;
     let release = existing.release()?;

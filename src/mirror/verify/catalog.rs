@@ -37,9 +37,9 @@ const MAX_ATTEMPTS: usize = 3;
 pub(super) struct CheckedCatalog {
     pub(super) results: VerifyResults,
     pub(super) modules: Vec<ModuleOutcome>,
-    /// The versions that are denied or held back.
+    /// Messages about the versions that are denied or held back.
     pub(super) notes: Vec<String>,
-    /// `None` if there are no problems.
+    /// The repairs that `--fix` would make; `None` if the catalog has no problems.
     pub(super) repair: Option<(CatalogId, Repair)>,
 }
 
@@ -147,7 +147,8 @@ impl<'a> CatalogCheck<'a> {
     }
 
     fn report_plan(&mut self, mut plan: MirrorPlan) {
-        // A newer version may have other index files, which are not wrong.
+        // A newer `provender` may generate other index files for its catalog, so do not report the
+        // differences as findings.
         if let Err(error) = self.catalog.check_understood()
             && !(plan.is_index_current() && plan.strays.is_empty())
         {
@@ -329,7 +330,8 @@ fn files_to_read(catalog: &Catalog, plan: &MirrorPlan) -> Vec<PackageFile> {
     files
 }
 
-/// `None` if the package is not listed and does not exist, which is not a problem.
+/// Hashes a stored package. `None` if the package is not listed and does not exist, which is not a
+/// problem.
 async fn read_package(
     request: &VerifyMirrorRequest,
     catalog: &Catalog,

@@ -30,7 +30,7 @@ use crate::{
 /// Which mirror `mirror verify` checks, against what, and whether it repairs it.
 #[derive(Debug)]
 pub struct VerifyRequest<'a> {
-    /// `None` for the configured mirror.
+    /// The location of the mirror; `None` to use the configured mirror.
     pub mirror: Option<&'a str>,
     pub scope: VerifyScope<'a>,
     pub fix: bool,
@@ -41,7 +41,7 @@ pub struct VerifyRequest<'a> {
 pub enum VerifyScope<'a> {
     /// All files, against the catalogs and the signatures.
     Everything { signatures: SignaturePolicy, keys_file: Option<&'a Path> },
-    /// What `mirror` stores for these targets.
+    /// Only the packages that `provender mirror` would store for these targets.
     Wanted(MirrorTargets<'a>),
 }
 
@@ -88,7 +88,7 @@ struct Verifier<'a> {
 }
 
 impl<'a> Verifier<'a> {
-    /// Fails if `keys_file` does not exist.
+    /// Loads the trust policy. Fails if `keys_file` does not exist.
     fn new(
         context: &'a MirrorContext<'a>,
         keys_file: Option<&Path>,
@@ -159,7 +159,8 @@ impl<'a> Verifier<'a> {
                 let (after, _) = self.compare(&check, Some(mirror)).await?;
                 report = after.after_fix(&report);
 
-                // They only explain the problems that remain. Both steps report the same unresolved requirements.
+                // Add the errors of the repair only if problems remain, and skip errors that the
+                // verification has already reported.
                 if report.remaining().next().is_some() {
                     let mut failures: Vec<_> =
                         summary.errors().chain(omitted.errors()).cloned().collect();
@@ -180,8 +181,8 @@ impl<'a> Verifier<'a> {
         Ok(report)
     }
 
-    /// Compares what is required with the mirror. `mirror` is `None` for a web server. Also returns
-    /// how many packages `direct` leaves out.
+    /// Compares the required packages with the mirror. `mirror` is `None` for a web server. Also
+    /// returns how many packages `direct` leaves out.
     async fn compare(
         &self,
         requirements: &RequirementsCheck<'_>,
@@ -238,8 +239,9 @@ impl<'a> Verifier<'a> {
         request.add_groups(self.context, mirror, &requirements.all).await
     }
 
-    /// Returns the errors of the repairs that failed. A catalog may name any origin, so these are
-    /// requested as for a third party (promise 6).
+    /// Applies `repairs`, and returns their errors. A catalog may name any origin, so origins are
+    /// treated as a third party's. Otherwise a tampered catalog could pull private packages into
+    /// the mirror (promise 6).
     async fn repair(
         &self,
         mirror: &Mirror,
@@ -273,8 +275,8 @@ impl<'a> Verifier<'a> {
     }
 }
 
-/// The platforms that a mirror has after an adoption. `None` if it cannot be read as a whole, as
-/// for a user who may not list a bucket.
+/// The platforms in a mirror, including packages that are not adopted yet. `None` if it cannot be
+/// read as a whole, as for a user who may not list a bucket.
 async fn list_platforms(mirror: &Mirror) -> Option<BTreeSet<Platform>> {
     let listed = mirrored_platforms(mirror).await;
     let mut platforms =
@@ -285,7 +287,8 @@ async fn list_platforms(mirror: &Mirror) -> Option<BTreeSet<Platform>> {
     Some(platforms)
 }
 
-/// Even if all known matches are denied, the registry may have another one.
+/// Whether the mirror has no version for some version range or pattern. `--fix` then asks the
+/// registry, which may have a match even if all known matches are denied.
 fn lacks_open_selection(report: &VerifyReport) -> bool {
     report.remaining().any(|finding| {
         finding.kind == FindingKind::Missing && finding.subject.version_text().is_none()

@@ -1,8 +1,9 @@
 //! `verify --fix` for a mirror: fetches packages from their origins again, and applies the plan.
 //!
-//! A damaged package that its origin cannot supply now is deleted, so that the next receipt asks for
-//! it. If the origin or the signature contradicts the catalog, nothing is deleted (promise 10).
-//! A published version has no origin, and is left as it is.
+//! A damaged package that its origin cannot supply now is deleted, so that the next receipt asks
+//! for it. If the origin or the signature contradicts the catalog, nothing is deleted, because the
+//! file may be the only correct copy (promise 10). A published version has no origin, and is left
+//! as it is.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -48,7 +49,7 @@ impl Repair {
     }
 }
 
-/// A mirror with the origins of its packages.
+/// Repairs a mirror for `mirror verify --fix`, by fetching packages from their origins again.
 pub(crate) struct MirrorRepairer<'a> {
     pub(crate) mirror: &'a Mirror,
     pub(crate) trust: &'a TrustPolicy,
@@ -59,7 +60,8 @@ pub(crate) struct MirrorRepairer<'a> {
 }
 
 impl MirrorRepairer<'_> {
-    /// Returns the errors. Only another verification shows what is fixed.
+    /// Applies `repairs`, and returns their errors. The caller must verify again to learn which
+    /// problems are fixed.
     pub(crate) async fn apply(&self, repairs: Repairs) -> Vec<Diagnostic> {
         let mut failures = Vec::new();
         failures.extend(self.delete_leftovers(&repairs).await.err());
@@ -71,8 +73,8 @@ impl MirrorRepairer<'_> {
         failures
     }
 
-    /// A running writer stores a bundle before its catalog has it. So leftovers are only deleted while
-    /// writers are excluded, and if the latest catalogs do not explain them.
+    /// A running writer stores a bundle before its catalog has it. So leftovers are only deleted
+    /// while writers are excluded, and if the latest catalogs do not explain them.
     async fn delete_leftovers(&self, repairs: &Repairs) -> Result<(), Diagnostic> {
         let cataloged = repairs.catalogs.iter().filter(|(_, repair)| !repair.leftovers.is_empty());
         let cataloged: Vec<_> = cataloged.collect();
@@ -131,7 +133,8 @@ impl MirrorRepairer<'_> {
         mirror.refresh(&mut snapshot).await?;
         let catalog = snapshot.catalog.clone();
         let trust = self.trust.with_pinned_keys(&snapshot.catalog);
-        // Stop if a signature is still invalid, because the index files may have its only intact copy.
+        // Stop if a signature is still invalid, because the index files may have its only intact
+        // copy.
         if run_blocking(move || signers(&catalog, &trust).iter().any(|(_, signer)| signer.is_err()))
             .await
         {
@@ -198,7 +201,8 @@ impl MirrorRepairer<'_> {
     }
 }
 
-/// `None` if the catalog no longer has the package.
+/// Corrects the `h1:` hash of a package in the catalog. `None` if the catalog no longer has the
+/// package.
 fn set_h1(catalog: &mut Catalog, file: &PackageFile, h1: &PackageHash) -> Option<()> {
     let release = catalog.get_mut(&file.entry)?.release_mut()?;
     let package = release.packages.get_mut(file.platform.as_ref()?)?;

@@ -14,7 +14,7 @@ use crate::catalog::{Catalog, CatalogId, EntryContents, EntryId};
 use crate::store::mirror::Mirror;
 use crate::trust::{TrustPolicy, verify_release};
 
-/// Returns the locked hashes that are not published.
+/// Returns a finding for each locked `zh:` hash that the publisher's signed SHA256SUMS lacks.
 pub(super) async fn compare_with_catalogs(
     mirror: &Mirror,
     trust: &TrustPolicy,
@@ -50,7 +50,7 @@ fn signed_hashes(
     let entry = catalog.get(&EntryId::Provider(lock.version.clone()))?;
     let EntryContents::Provider(release) = &entry.contents else { return None };
 
-    // The check of the packages reports an invalid signature.
+    // Ignore an invalid signature here, because the check of the packages reports it.
     let checksums = verify_release(catalog, release, trust).ok()??;
     checksums.verified.signer().and(checksums.parsed.package_hashes())
 }

@@ -40,10 +40,10 @@ use crate::{CatalogSnapshot, Mirror};
 
 /// The mirror that lock files are compared with.
 pub(crate) struct LockCheck<'a> {
-    /// Reads its packages.
+    /// Reads the mirror's packages.
     pub(crate) source: &'a dyn PackageSource,
     pub(crate) downloader: &'a ProviderDownloader<'a>,
-    /// Reads its catalogs; `None` for a network mirror.
+    /// Reads the mirror's catalogs; `None` for a network mirror.
     pub(crate) mirror: Option<&'a Mirror>,
     pub(crate) trust: &'a TrustPolicy,
     /// The directory for downloads.
@@ -52,8 +52,8 @@ pub(crate) struct LockCheck<'a> {
     pub(crate) jobs: usize,
 }
 
-/// Checks that a mirror serves `packages`. Each has to match its ranges of `files`, as far as these
-/// lock its version.
+/// Checks that a mirror serves `packages`. Each package comes with index ranges into `files.locks`,
+/// and must match every lock file there that locks its version.
 pub(crate) async fn verify_mirrored(
     check: &LockCheck<'_>,
     files: LockFileSet,
@@ -342,7 +342,8 @@ impl LockCheckRun<'_> {
     }
 }
 
-/// A problem of a package, once for each lock file that has it, or once if none has.
+/// Repeats a package's finding for each lock file that has the package. Without a lock file,
+/// returns the finding once.
 fn for_each_lock(finding: Finding, locks: &PackageLocks<'_>) -> Vec<Finding> {
     if locks.is_empty() {
         return vec![finding];
@@ -361,7 +362,8 @@ fn size_on_disk(location: &PackageLocation) -> u64 {
     path.metadata().map_or(0, |metadata| metadata.len())
 }
 
-/// An invalid package is a result. A package that could not be obtained is an error.
+/// Turns a verification failure into [`CheckResult::Invalid`]. Any other failure, such as a failed
+/// download, stays an error.
 fn invalid_or_error(failure: PackageError) -> Result<CheckResult, PackageError> {
     if failure.kind() != ErrorKind::Verification {
         return Err(failure);

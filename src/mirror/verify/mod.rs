@@ -4,10 +4,10 @@
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `fix` applies the `repairs` that `run` has collected.
-//! - `roots` requires what is required, and `selection` finds the provider packages among that.
-//!   `unusable` has the exceptions.
-//! - `lock_files` compares lock files with what a mirror serves, and `lock_catalogs` with its
-//!   catalogs.
+//! - `roots` checks the requirements of targets, and `selection` finds the provider packages among
+//!   them. `unusable` finds the packages that may be absent.
+//! - `lock_files` compares lock files with the packages that a mirror serves, and `lock_catalogs`
+//!   with its catalogs.
 
 mod catalog;
 pub(super) mod command;

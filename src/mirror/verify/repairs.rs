@@ -8,7 +8,7 @@ use provender_foundation::hash::PackageHash;
 use crate::catalog::{CatalogId, EntryId};
 use crate::layout::{MirrorPath, PackageFile};
 
-/// What `--fix` does about the problems of a mirror.
+/// The problems in a mirror that `mirror verify --fix` will try to repair.
 #[derive(Debug, Default)]
 pub struct Repairs {
     pub(super) catalogs: BTreeMap<CatalogId, Repair>,

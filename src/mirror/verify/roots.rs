@@ -1,4 +1,4 @@
-//! `mirror verify` with targets: the mirror must have what is [`MirrorRequirements`].
+//! `mirror verify` with targets: the mirror must have all packages in their [`MirrorRequirements`].
 //!
 //! Modules are read as `install --mirror` reads them. `selection` finds the packages of providers,
 //! and `lock_files` checks them.
@@ -37,13 +37,15 @@ pub(super) struct RequirementsCheck<'a> {
     pub(super) mirrored: Option<BTreeSet<Platform>>,
 }
 
-/// The required provider packages, and the results for everything else.
+/// The provider packages that still have to be checked, and the results of checking modules and
+/// selecting versions.
 #[derive(Default)]
 pub(super) struct CheckedRequirements {
     pub(super) locks: Vec<ParsedLockFile>,
-    /// Each with the part of `locks` of every group that wants it.
+    /// The required provider packages, each with the index ranges of the `locks` that it must
+    /// match.
     pub(super) packages: BTreeMap<PackageId, Vec<Range<usize>>>,
-    /// Those of `packages` that `--fix` cannot add.
+    /// The required packages that are denied, so that `--fix` cannot add them.
     pub(super) denied: BTreeSet<PackageId>,
     /// The addresses and sources that are not checked because `direct` matches them.
     pub(super) direct: BTreeSet<String>,
@@ -52,7 +54,7 @@ pub(super) struct CheckedRequirements {
 }
 
 impl CheckedRequirements {
-    /// Finds what is required, and checks the modules among it. Asks no registry.
+    /// Finds the required packages, and checks the modules among them. Asks no registry.
     pub(super) async fn find(
         context: &MirrorContext<'_>,
         check: &RequirementsCheck<'_>,
@@ -179,10 +181,10 @@ impl CheckedRequirements {
 
         match &module.package {
             CallPackage::Hashed(_) | CallPackage::Installed if is_on_local_disk(module) => {
-                let place =
+                let in_root =
                     root.name.as_ref().map(|name| format!(" in `{name}`")).unwrap_or_default();
                 tracing::warn!(
-                    "module `{key}` from `{source}`{place} is on a local disk and is not mirrored; clients need it at the same path"
+                    "module `{key}` from `{source}`{in_root} is on a local disk and is not mirrored; clients need it at the same path"
                 );
                 outcome.action = Action::Skipped;
             }

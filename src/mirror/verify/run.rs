@@ -1,4 +1,5 @@
-//! `mirror verify`: verifies a few catalogs at a time, so that memory does not grow with the mirror.
+//! `mirror verify`: verifies a few catalogs at a time, so that memory does not grow with the
+//! mirror.
 
 use std::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
 //! Selects the required provider packages without a registry.
 //!
-//! A locked or exact version is required whatever the mirror has. For an open selection, the newest
+//! A locked or exact version is required whatever the mirror has. For a version range, the newest
 //! stored match is enough. The publisher's checksums say which platforms a release has.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +24,7 @@ use crate::verify::roots::RequirementsCheck;
 use crate::verify::unusable::{CandidateEntries, note_unusable};
 use crate::{Catalog, CatalogId};
 
-/// The providers of a mirror, as one group sees them.
+/// Selects, from the providers in a mirror, the packages that one target group requires.
 pub(super) struct StoredProviders<'a> {
     pub(super) check: &'a RequirementsCheck<'a>,
     pub(super) group: &'a TargetGroup<'a>,
@@ -35,7 +35,7 @@ pub(super) struct StoredProviders<'a> {
 #[derive(Default)]
 pub(super) struct SelectedPackages {
     pub(super) packages: BTreeSet<PackageId>,
-    /// The open selections without a stored match.
+    /// A finding for each version constraint that no stored version meets.
     pub(super) findings: Vec<Finding>,
     pub(super) failures: Vec<Diagnostic>,
 }
@@ -58,7 +58,8 @@ impl StoredProviders<'_> {
         selected
     }
 
-    /// Says for each release whether only patterns select it.
+    /// Selects a release for each requirement. The map's value says whether only patterns require
+    /// that release.
     async fn select_versions<'r>(
         &self,
         requirements: &'r [ProviderRequirement],
@@ -96,7 +97,8 @@ impl StoredProviders<'_> {
         releases
     }
 
-    /// `None` if the mirror may lack the provider.
+    /// Selects the version that the mirror must have. `None` if the provider is optional, and all
+    /// its matching versions are denied, held back or deleted.
     async fn select_version(
         &self,
         required: &ProviderRequirement,
@@ -128,7 +130,8 @@ impl StoredProviders<'_> {
             .await
     }
 
-    /// If the mirror cannot be listed, only the required providers show which platforms it has.
+    /// Chooses the platforms to verify. If none are configured and the mirror cannot be listed,
+    /// takes them from the catalogs of the required providers.
     async fn required_platforms(&self, requirements: &[ProviderRequirement]) -> PlatformChoice {
         let RequirementsCheck { targets, all, mirrored, .. } = self.check;
         let context = &self.group.context;
@@ -187,7 +190,8 @@ impl StoredProviders<'_> {
         }
     }
 
-    /// Empty if it cannot be read, which the check of the packages reports if it matters.
+    /// Reads a provider's catalog. Returns an empty catalog on an error, which the later check of
+    /// the packages reports.
     async fn catalog(&self, addr: &ProviderAddr) -> Arc<Catalog> {
         let id = CatalogId::Provider(addr.clone());
         self.reader.catalog(&id).await.unwrap_or_else(|error| {

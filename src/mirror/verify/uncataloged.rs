@@ -25,7 +25,7 @@ use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
 use crate::{Catalog, CatalogId, MirrorPath};
 
-/// Adds what the scan finds to the results for the catalogs.
+/// Verifies the files that no catalog records, and adds the findings to `results`.
 pub(super) struct UncatalogedCheck<'a> {
     request: &'a VerifyMirrorRequest,
     inventory: &'a MirrorInventory,
@@ -44,7 +44,8 @@ pub(super) fn is_leftover(path: &Path) -> bool {
         || path.extension().is_some_and(|extension| extension == "bundle")
 }
 
-/// The directories below `root` that the catalogs explain.
+/// The directories below `root` that belong to the catalogs `ids`, and the directory of the
+/// catalogs themselves.
 pub(super) fn cataloged_dirs<'i>(
     root: &Path,
     ids: impl IntoIterator<Item = &'i CatalogId>,
@@ -70,7 +71,8 @@ impl<'a> UncatalogedCheck<'a> {
         self.results.failures.extend(inventory.unreadable.values().cloned());
 
         for (id, dirs) in &inventory.provider_dirs {
-            // The plan of a catalog has already seen all files in its own directories.
+            // Skip a provider whose catalog has passed verification, which has covered all files in
+            // its directories.
             let is_covered = inventory.catalogs.contains(id)
                 && !self.repairs.catalogs.contains_key(id)
                 && dirs.iter().all(|dir| id.dirs().contains(dir));
@@ -91,7 +93,8 @@ impl<'a> UncatalogedCheck<'a> {
         let scan = mirror.scan_fully(self.inventory, mirror.read(id).await?).await?;
         let Some(scan) = scan else { return Ok(()) };
 
-        // With a catalog, the index files of another program are wrong until they are adopted.
+        // Check another program's index only if there is no catalog. Otherwise the catalog's check
+        // has already reported these files.
         if scan.snapshot.revision.is_none() {
             self.check_index(&scan);
             self.check_archives(&scan).await;
@@ -143,7 +146,7 @@ impl<'a> UncatalogedCheck<'a> {
             }
         }
 
-        // Its errors are among the findings below.
+        // Ignore the errors of `add`, because `check_hashes` reports them as findings.
         let mut catalog = Catalog::clone(&scan.snapshot.catalog);
         mirror.add(scan, &archives, &mut catalog);
 
@@ -225,7 +228,8 @@ impl<'a> UncatalogedCheck<'a> {
         let backend = self.request.mirror.backend();
         let Some(root) = backend.local_dir() else { return Ok(()) };
 
-        // The packages of a later kind may be anywhere, and must not pass for leftovers.
+        // If a newer `provender` has written unknown kinds of catalogs, their packages may be
+        // anywhere, and must not be reported as leftovers.
         if !self.inventory.later_kinds.is_empty() {
             return Ok(());
         }
@@ -262,7 +266,8 @@ impl<'a> UncatalogedCheck<'a> {
         self.repairs.leftovers.extend(is_leftover.then_some(path));
     }
 
-    /// The plan of a catalog takes the files of unindexed packages for strays or leftovers.
+    /// Withdraws the findings and deletions for files that the catalog checks took for unexpected,
+    /// but that the scan has recognized. Adds the scan's own findings instead.
     fn explain_strays(self) {
         let Self { request, results, repairs, explained, unexpected, .. } = self;
 
@@ -308,7 +313,8 @@ fn files_outside(root: &Path, known: &BTreeSet<PathBuf>) -> Vec<Result<PathBuf, 
     files
 }
 
-/// Our temporary files, and hidden names in the root, such as `.git` and `.well-known`.
+/// Whether verification skips `path`. It skips our temporary files, and hidden names in the root,
+/// such as `.git` and `.well-known`.
 fn is_ignored(root: &Path, path: &Path) -> bool {
     let is_hidden = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     is_hidden && (path.parent() == Some(root) || is_temp_file(path))

@@ -28,7 +28,8 @@ use crate::{
     Catalog, CatalogId, Entry, EntryId, OmissionReason, OmittedPackages, PackageName, Status,
 };
 
-/// The entries of which a block, a requirement or a call needs one.
+/// The catalog entries that could satisfy a provider requirement, a module call or a block of a
+/// project file.
 pub(super) enum CandidateEntries<'a> {
     Exact(CatalogId, EntryId),
     Providers(&'a ProviderAddr, &'a VersionConstraints),
@@ -56,7 +57,8 @@ impl<'a> CandidateEntries<'a> {
         }
     }
 
-    /// `None` if no mirror stores the source.
+    /// The entries that could satisfy a module call; `None` for a source that mirrors do not store,
+    /// such as a local path.
     pub(super) fn for_call(
         call: &'a UnresolvedCall,
         selected: Option<&ModuleVersion>,
@@ -83,7 +85,7 @@ impl<'a> CandidateEntries<'a> {
         Self::Exact(CatalogId::Module(addr.clone()), EntryId::Module(version.normalized()))
     }
 
-    /// Whether each known one is denied, held back or deleted.
+    /// Whether each known candidate is denied, held back or deleted.
     pub(super) async fn are_unusable(
         &self,
         context: &RunContext<'_>,
@@ -92,7 +94,8 @@ impl<'a> CandidateEntries<'a> {
         self.are_denied_or(context, reader, is_held_back_or_deleted).await
     }
 
-    /// Whether each known one is denied, so that `--fix` cannot add it. Says so if they are.
+    /// Whether every known candidate is denied, so that `--fix` cannot add any. If so, prints
+    /// advice for the user.
     pub(super) async fn report_denial(
         &self,
         context: &RunContext<'_>,
@@ -140,7 +143,8 @@ impl<'a> CandidateEntries<'a> {
         }
     }
 
-    /// An exact version is known even if `catalog` lacks it.
+    /// The candidates that `catalog` records, including deleted versions. An exact version is
+    /// returned even if `catalog` lacks it.
     fn known_entries(&self, catalog: &Catalog) -> Vec<EntryId> {
         if let Self::Exact(_, id) = self {
             return vec![id.clone()];
@@ -188,7 +192,7 @@ fn is_held_back_or_deleted(catalog: &Catalog, id: &EntryId) -> bool {
     catalog.is_deleted(id) || catalog.get(id).is_some_and(is_held_back)
 }
 
-/// The version that constraints name, which is missing if the mirror has no match.
+/// The single version that `constraints` pin; `None` if they are absent or allow a range.
 pub(super) fn exact_version(constraints: Option<&ModuleConstraints>) -> Option<ModuleVersion> {
     let exact = constraints.filter(|constraints| constraints.is_exact())?;
     exact.to_string().trim_start_matches(['=', ' ']).parse().ok()
@@ -233,7 +237,8 @@ fn lacks_release(
     *kind == FindingKind::Missing && has_address && has_version
 }
 
-/// Says that a package is not required.
+/// Tells the user that a package is not checked, because all its matching versions are denied, held
+/// back or deleted.
 pub(super) fn note_unusable(context: &RunContext<'_>, name: &str) {
     context.note(&format!(
         "note: skipped `{name}`, whose known matching versions are denied, held back or deleted"

@@ -6,8 +6,8 @@ use provender_protocols::oci::OciMirrorLocation;
 
 use crate::catalog::CatalogId;
 
-/// An address that registries do not allow as a name, such as one with upper-case letters, gets a
-/// digest instead.
+/// The OCI repository for the packages of a catalog. If the address is not a valid repository name,
+/// for example because of upper-case letters, its digest is used instead.
 pub(super) fn package_repository(
     location: &OciMirrorLocation,
     id: &CatalogId,

@@ -42,14 +42,15 @@ pub(crate) struct OciBackend {
     client: OciClient,
     scratch: TransferDir,
     with_config: Mutex<BTreeSet<OciRepository>>,
-    /// The path of each catalog by its tag. A tag is the digest of a name, so its path never changes.
+    /// The path of each catalog by its tag. A tag is the digest of a name, so its path never
+    /// changes.
     paths_by_tag: Mutex<BTreeMap<String, MirrorPath>>,
-    /// Orders the writers of one process.
+    /// Serializes this process's catalog writes, because registries have no conditional writes.
     swap_guard: Mutex<()>,
 }
 
 impl OciBackend {
-    /// Makes no request.
+    /// Creates the backend and its temporary directory, without making a request.
     pub(crate) fn new(
         location: OciMirrorLocation,
         client: OciClient,

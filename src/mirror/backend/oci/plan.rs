@@ -138,8 +138,8 @@ impl TagPlanner<'_> {
         Ok(())
     }
 
-    /// Reads the `published` tag. If it is missing or invalid, the result is empty, so that all tags
-    /// are written again.
+    /// Reads the `published` tag. If it is missing or invalid, the result is empty, so that all
+    /// tags are written again.
     async fn read_pushed(&self) -> Result<PushedTags, Diagnostic> {
         if !self.tags.contains(PUSHED_TAG) {
             return Ok(PushedTags::new());

@@ -10,7 +10,8 @@ use crate::catalog::{Catalog, CatalogId, Entry, EntryId};
 use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 use crate::plan::MirrorPlan;
 
-/// The tag of a package starts with this, so that it is not a version.
+/// The prefix of the tags of package files, which keeps clients from mistaking these tags for
+/// versions.
 pub(super) const PACKAGE_PREFIX: &str = "file_";
 pub(super) const CATALOG_PREFIX: &str = "catalog_";
 /// The tag of the [`PushedTags`].
@@ -22,7 +23,7 @@ const LATEST: &str = "latest";
 /// after the tags, so a run can finish the work of a killed run without reading each tag.
 pub(super) type PushedTags = BTreeMap<String, Sha256Digest>;
 
-/// A tag that clients read.
+/// A version tag or `latest`, with the manifest that OpenTofu gets for it.
 pub(super) struct ManifestTag {
     pub(super) entry: EntryId,
     pub(super) manifest: OciManifest,
@@ -61,8 +62,8 @@ pub(super) fn version_tag(entry: &Entry) -> Option<String> {
     version_to_tag(&entry.id().version()?).ok()
 }
 
-/// The tags of the listed versions. A registry refuses references to missing blobs, so the manifests
-/// leave out the packages that `plan` reports as missing or damaged.
+/// The tags of the listed versions. A registry refuses references to missing blobs, so the
+/// manifests leave out the packages that `plan` reports as missing or damaged.
 pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<String, ManifestTag> {
     let damaged = plan.damaged.iter().map(|(file, _)| file);
     let unusable: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|file| &file.path).collect();
@@ -89,7 +90,7 @@ pub(super) fn pushed_tags(tags: &BTreeMap<String, ManifestTag>) -> PushedTags {
     tags.iter().map(|(name, tag)| (name.clone(), tag.digest)).collect()
 }
 
-/// Prefers releases to pre-releases.
+/// The module version that gets the `latest` tag. Stable releases rank above pre-releases.
 fn newest_module(tags: &BTreeMap<String, ManifestTag>) -> Option<&EntryId> {
     let versions = tags.values().filter_map(|tag| match &tag.entry {
         EntryId::Module(version) => Some((version, &tag.entry)),

@@ -1,4 +1,4 @@
-//! Moves all matches of a pattern.
+//! `publish --from` with a pattern: migrates every matching provider and module.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -22,7 +22,8 @@ use crate::{MatchCount, MirrorContext, OmissionReason, OmittedPackages};
 /// A token may still publish to other namespaces.
 const MAX_TARGET_FAILURES: usize = 5;
 
-/// What `publish --from` has moved of the matches of a pattern, or would move.
+/// The report of `publish --from` for a pattern: the providers and modules that were migrated, or
+/// would be.
 #[derive(Debug, Default, Serialize)]
 pub struct MigratedMatches {
     /// The pattern of the new addresses.
@@ -31,18 +32,19 @@ pub struct MigratedMatches {
     pub from: String,
     pub dry_run: bool,
     pub matches: MatchCount,
-    /// The matches of which a version was tried.
+    /// The results for each matching provider or module of which at least one version was
+    /// attempted.
     pub packages: Vec<MigratedPackage>,
     /// The new addresses of the matches that have not moved completely.
     pub failed: Vec<String>,
-    /// What was skipped, by its former address.
+    /// The packages that were skipped, by their addresses in the former registry.
     #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
     pub omitted: OmittedPackages,
     #[serde(skip)]
     pub errors: Vec<Diagnostic>,
 }
 
-/// The results of a run so far.
+/// Collects the results while the matches of a pattern are migrated.
 #[derive(Default)]
 struct MigrationProgress {
     report: RefCell<MigratedMatches>,
@@ -125,7 +127,8 @@ fn parse_patterns(
     Ok((to, from))
 }
 
-/// The new address has the literal parts of the new pattern, and the others of `former`.
+/// Plans the migration of one match. Its new address is the new pattern, with each wildcard part
+/// taken from `former`.
 fn plan_move<'a>(
     run: &'a MigrationRun<'a>,
     request: &MigrationRequest<'_>,
@@ -147,7 +150,8 @@ fn plan_move<'a>(
 }
 
 impl MigrationProgress {
-    /// Asks once for the keys of all providers, before anything is published.
+    /// Migrates the providers among `moves`. Asks the user once to confirm all their signing keys,
+    /// before anything is published.
     async fn move_providers(
         &self,
         moves: &[Migration<'_>],
@@ -169,7 +173,8 @@ impl MigrationProgress {
         Ok(())
     }
 
-    /// `None` for a module, and for a provider that has failed.
+    /// Reads a provider's versions and keys from the former registry. `None` for a module, and for
+    /// a provider that has failed.
     async fn read_provider<'m, 'a>(
         &self,
         package: &'m Migration<'a>,

@@ -1,4 +1,4 @@
-//! `publish --from`: publishes the versions of another registry as own releases.
+//! `publish --from`: publishes the versions of another registry under a new address.
 //!
 //! `modules` and `providers` download them. Each then passes the checks of any other release.
 //! `matches` repeats this for the matches of a pattern.
@@ -37,7 +37,7 @@ use crate::publish::{PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
 use crate::{MirrorContext, OmissionReason, OmittedPackages, PackageName};
 
-/// Each version of a module waits on disk until it is stored.
+/// The most versions that are migrated at once. Each takes disk space until it is stored.
 const MAX_JOBS: usize = 8;
 
 /// Which releases `publish --from` takes from a former registry, and their new address.
@@ -46,7 +46,7 @@ pub struct MigrationRequest<'a> {
     pub address: &'a str,
     /// The host of the former registry, or the whole address or pattern there.
     pub from: &'a str,
-    /// `None` to upload to the host of the new address.
+    /// The mirror to store the releases in; `None` to upload to the host of the new address.
     pub mirror: Option<&'a str>,
     pub keys: KeyConfirmation<'a>,
     pub mode: WriteMode,
@@ -65,11 +65,11 @@ pub enum KeyConfirmation<'a> {
 /// A key that has signed releases in the former registry.
 #[derive(Debug, Clone, Serialize)]
 pub struct SourceRegistryKey {
-    /// In upper-case hex digits.
+    /// The key's fingerprint, in upper-case hex digits.
     pub fingerprint: String,
-    /// Newest first.
+    /// The versions that the key has signed, newest first.
     pub versions: Vec<String>,
-    /// Takes the place of `versions` if the key stands for all matches of a pattern.
+    /// The providers that the key has signed. Set instead of `versions` when a pattern is migrated.
     #[serde(skip)]
     pub providers: Vec<String>,
 }
@@ -110,11 +110,11 @@ pub struct MigratedPackage {
     /// The address in the former registry.
     pub from: String,
     pub dry_run: bool,
-    /// Empty for a module.
+    /// The keys that have signed a provider's releases; empty for a module.
     pub keys: Vec<SourceRegistryKey>,
-    /// The versions that are own releases now, newest first.
+    /// The versions that are now published under the new address, newest first.
     pub versions: Vec<MigratedVersion>,
-    /// The versions that are not, also if they were not tried.
+    /// The versions that were not published, because they failed or the run stopped before them.
     pub failed: Vec<String>,
     #[serde(skip)]
     pub errors: Vec<Diagnostic>,
@@ -134,7 +134,7 @@ pub struct MigratedVersion {
     pub action: PublishAction,
 }
 
-/// What the packages of a run share.
+/// The clients, destination and limits that all migrations of one `publish --from` share.
 struct MigrationRun<'a> {
     context: &'a RunContext<'a>,
     clients: Clients,
@@ -142,9 +142,10 @@ struct MigrationRun<'a> {
     jobs: usize,
     /// Limits the versions that are processed at once to `jobs`, for all packages together.
     permits: Semaphore,
-    /// [`Migration::storing`] by folded name, so that two spellings cannot both be stored.
+    /// The [`Migration::storing`] locks by lower-case address, so that two addresses that differ
+    /// only in case cannot both be stored.
     locks: RefCell<BTreeMap<String, Rc<Mutex<()>>>>,
-    /// What is skipped of the matches of a pattern.
+    /// The packages that a pattern has matched, but that were skipped.
     omitted: RefCell<OmittedPackages>,
 }
 
@@ -155,14 +156,15 @@ struct MigrationAddresses {
     only: Option<String>,
 }
 
-/// The move of one module or provider.
+/// The migration of one module or provider from its former registry to its new address.
 struct Migration<'a> {
     run: &'a MigrationRun<'a>,
     from: ReleaseAddress,
     to: ReleaseAddress,
     /// The only version to publish, in its normal form.
     only: Option<String>,
-    /// Whether a pattern has matched it, so that what is dead or denied is skipped.
+    /// Whether the address comes from a pattern. If so, unavailable or denied versions are skipped
+    /// without an error.
     is_matched: bool,
     /// Stores one release at a time, since all change the same catalog.
     storing: Rc<Mutex<()>>,
@@ -173,8 +175,8 @@ struct Migration<'a> {
 /// Publishes the releases of a former registry under a new address. A version that cannot be
 /// published does not stop the others, and has its error in the report.
 ///
-/// Fails if an address is invalid, the destination cannot be opened, the versions of a named package
-/// cannot be listed, or a key is not accepted.
+/// Fails if an address is invalid, the destination cannot be opened, the versions of a named
+/// package cannot be listed, or a key is not accepted.
 pub async fn migrate(
     context: &MirrorContext<'_>,
     request: &MigrationRequest<'_>,
@@ -228,7 +230,8 @@ impl<'a> MigrationRun<'a> {
         request: &MigrationRequest<'_>,
         former_host: &Hostname,
     ) -> Result<Self, Diagnostic> {
-        // The settings of the new server would lead to itself.
+        // Ignore the client settings that came from a server. They would send the requests for the
+        // former registry to the new server.
         let clients = context.clients(FetchRules {
             ignored_settings: IgnoredSettings::FromServers,
             ..FetchRules::MIRROR
@@ -296,7 +299,8 @@ impl<'a> Migration<'a> {
         Self { run, from, to, only, is_matched: false, storing, is_stopped: Cell::new(false) }
     }
 
-    /// Leaves out a match, or one `version` of it, if there is a `reason`. Returns whether it does.
+    /// Records this package, or one `version` of it, as omitted if it comes from a pattern and
+    /// there is a `reason`. Returns whether it was omitted.
     fn skip(&self, version: Option<&String>, reason: Option<OmissionReason>) -> bool {
         let Some(reason) = reason else { return false };
 
@@ -310,10 +314,10 @@ impl<'a> Migration<'a> {
         self.is_matched
     }
 
-    /// Keeps the `versions`, each with its name, that the user asks for. Of a match, it skips those
-    /// that have a `reason`.
+    /// Filters `versions` down to the requested versions. If the package comes from a pattern, also
+    /// skips each version for which `reason` returns a reason.
     ///
-    /// Fails if a named package has none.
+    /// Fails if a package that the user has named has no requested version.
     fn select<V>(
         &self,
         mut versions: Vec<(String, V)>,
@@ -332,7 +336,8 @@ impl<'a> Migration<'a> {
             .hint("check the address, and your token for that host"))
     }
 
-    /// Runs `publish` for each version, `jobs` at a time. It returns `None` if the run has stopped.
+    /// Runs `publish` for each version, `jobs` at a time. `publish` returns `None` if the run has
+    /// stopped.
     async fn publish_all<V>(
         &self,
         versions: &[(String, V)],
@@ -415,7 +420,8 @@ impl<'a> Migration<'a> {
         let source = ReleaseSource { moved_from: Some(self.from.to_string()), ..source };
         let release = Release { id, manifest, archives, source, token: None, scratch };
 
-        // The hints of the checks are for somebody who can still change the files.
+        // Replace the hints of the checks, which assume that the user can still edit the release's
+        // files.
         let release = release.check().await.map_err(|error| {
             if error.kind() == ErrorKind::Verification {
                 unfit(&with_causes(&error))
@@ -439,7 +445,7 @@ impl<'a> Migration<'a> {
     }
 }
 
-/// The error for a former release that no own release may be like.
+/// The error for a release in the former registry that fails the checks of `publish`.
 fn unfit(problem: &str) -> Diagnostic {
     invalid(problem)
         .hint("if somebody needs this version, repair its files and publish them from a directory")

@@ -37,12 +37,13 @@ struct SignedRelease {
 
 type SignedReleaseResult = Result<SignedRelease, Diagnostic>;
 
-/// A provider whose keys are known. Nothing of it is downloaded yet.
+/// The releases and signing keys of a provider in the former registry, before any package is
+/// downloaded.
 pub(super) struct SourceRegistryProvider {
-    /// Newest first, because a server pins the first key that it gets.
+    /// The releases by version, newest first, because a server pins the first key that it gets.
     releases: Vec<(String, SignedReleaseResult)>,
     unparsable: Vec<String>,
-    /// What the target has of it.
+    /// The provider's catalog at the destination; empty unless the destination is a mirror.
     catalog: Arc<Catalog>,
 }
 
@@ -109,7 +110,7 @@ impl Migration<'_> {
         keys
     }
 
-    /// The user must have confirmed its keys.
+    /// Publishes all releases of `former`. The user must already have confirmed their signing keys.
     pub(super) async fn move_provider(&self, former: SourceRegistryProvider) -> MigratedPackage {
         let SourceRegistryProvider { releases, unparsable, catalog } = former;
 
@@ -123,7 +124,7 @@ impl Migration<'_> {
         MigratedPackage { keys: former_keys(&releases), ..report }
     }
 
-    /// Empty unless the target is a mirror.
+    /// Reads the destination's catalog for the new address. It is empty for an upload or a dry run.
     async fn stored_catalog(&self) -> Result<Arc<Catalog>, Diagnostic> {
         match &self.run.target {
             PublishTarget::Mirror(mirror, _) => Ok(mirror.read(&self.to.catalog()).await?.catalog),
@@ -276,7 +277,8 @@ fn former_keys(releases: &[(String, SignedReleaseResult)]) -> Vec<SourceRegistry
     keys
 }
 
-/// Every key that the catalog gets may also sign later versions, so each needs consent (promise 3).
+/// Gets the user's consent to the `new` keys. A pinned key may also sign later versions, so an
+/// unchecked key could let an attacker release them (promise 3).
 pub(super) async fn confirm_keys(
     new: &[SourceRegistryKey],
     confirmation: KeyConfirmation<'_>,
