@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use provender_foundation::address::{Hostname, HostnameError, Tool};
+use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::Position;
 use provender_foundation::secret::Secret;
 
@@ -12,15 +12,14 @@ use crate::cli_config::decode::{
     type_mismatch_message,
 };
 use crate::cli_config::installation::ProviderInstallation;
-use crate::cli_config::installation_reader::{InstallationReader, Syntax};
-use crate::cli_config::oci_reader::{OciBlock, OciReader};
+use crate::cli_config::oci_reader::OciBlock;
 use crate::cli_config::setting::{
     CredentialsEntry, HelperSetting, HostServices, ServiceValue, SettingLocation, TofuSetting,
     UnsupportedSetting,
 };
 use crate::cli_config::warning::{CliConfigProblem, CliConfigWarning};
 use crate::environment::Environment;
-use crate::hcl1::{Body, Item, Value, ValueKind};
+use crate::hcl1::{Body, Dialect, Item, Value, ValueKind};
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct FileSettings {
@@ -39,7 +38,7 @@ pub(super) fn decode_settings(
     file: &Path,
     tool: Tool,
     environment: &Environment,
-    syntax: Syntax,
+    syntax: Dialect,
     body: &Body,
 ) -> Result<FileSettings, TypeError> {
     let mut reader = Reader { file, tool, environment, syntax, settings: FileSettings::default() };
@@ -58,12 +57,14 @@ const IGNORED_SETTINGS: [&str; 5] = [
     "registry_protocols",
 ];
 
-struct Reader<'f> {
-    file: &'f Path,
-    tool: Tool,
-    environment: &'f Environment,
-    syntax: Syntax,
-    settings: FileSettings,
+/// Collects the settings of one file. Its methods for `provider_installation` are in
+/// `installation_reader`, and its methods for the OCI blocks are in `oci_reader`.
+pub(super) struct Reader<'f> {
+    pub(super) file: &'f Path,
+    pub(super) tool: Tool,
+    pub(super) environment: &'f Environment,
+    pub(super) syntax: Dialect,
+    pub(super) settings: FileSettings,
 }
 
 impl Reader<'_> {
@@ -76,16 +77,17 @@ impl Reader<'_> {
             ("credentials_helper", _) => self.read_helpers(item),
             // Unlike all other names, these are case-sensitive in the tools.
             ("provider_installation", _) if item.keys[0].text == name => {
-                self.read_installations(item);
+                let blocks = self.read_installations(item);
+                self.settings.provider_installations.extend(blocks);
                 Ok(())
             }
             // Users of `terraform` get packages from OCI registries through this program.
             ("oci_credentials", _) if item.keys[0].text == name => {
-                self.read_oci(|reader| reader.read_credentials(item));
+                self.read_oci_credentials(item);
                 Ok(())
             }
             ("oci_default_credentials", _) if item.keys[0].text == name => {
-                self.read_oci(|reader| reader.read_defaults(item));
+                self.read_oci_defaults(item);
                 Ok(())
             }
             ("plugin_cache_dir", _) => self.read_plugin_cache_dir(item),
@@ -118,43 +120,19 @@ impl Reader<'_> {
             return;
         }
 
+        let name = item.keys[0].text.clone();
+        self.warn(item.position(), CliConfigProblem::UnknownSetting { name });
+    }
+
+    pub(super) fn warn(&mut self, position: Position, problem: impl Into<CliConfigProblem>) {
         self.settings.warnings.push(CliConfigWarning {
             file: self.file.to_owned(),
-            position: Some(item.position()),
-            problem: CliConfigProblem::UnknownSetting { name: item.keys[0].text.clone() },
+            position: Some(position),
+            problem: problem.into(),
         });
     }
 
-    fn read_installations(&mut self, item: &Item) {
-        let mut reader = InstallationReader {
-            file: self.file,
-            tool: self.tool,
-            environment: self.environment,
-            syntax: self.syntax,
-            warnings: Vec::new(),
-            unsupported: Vec::new(),
-        };
-        let blocks = reader.read_blocks(item);
-
-        self.settings.warnings.extend(reader.warnings);
-        self.settings.unsupported.extend(reader.unsupported);
-        self.settings.provider_installations.extend(blocks);
-    }
-
-    fn read_oci(&mut self, read: impl FnOnce(&mut OciReader<'_>)) {
-        let mut reader = OciReader {
-            file: self.file,
-            syntax: self.syntax,
-            blocks: Vec::new(),
-            warnings: Vec::new(),
-        };
-        read(&mut reader);
-
-        self.settings.warnings.extend(reader.warnings);
-        self.settings.oci.extend(reader.blocks);
-    }
-
-    fn location(&self, position: Position) -> SettingLocation {
+    pub(super) fn location(&self, position: Position) -> SettingLocation {
         SettingLocation { file: self.file.to_owned(), position }
     }
 
@@ -224,19 +202,15 @@ impl Reader<'_> {
         block_name: &'static str,
         block: &LabelledBlock<'_>,
     ) -> Option<Hostname> {
-        match block.label.parse() {
+        match block.label.parse::<Hostname>() {
             Ok(host) => Some(host),
             Err(error) => {
-                let error: HostnameError = error;
-                self.settings.warnings.push(CliConfigWarning {
-                    file: self.file.to_owned(),
-                    position: Some(block.position),
-                    problem: CliConfigProblem::InvalidHostname {
-                        block: block_name,
-                        label: block.label.to_owned(),
-                        reason: error.to_string(),
-                    },
-                });
+                let problem = CliConfigProblem::InvalidHostname {
+                    block: block_name,
+                    label: block.label.to_owned(),
+                    reason: error.to_string(),
+                };
+                self.warn(block.position, problem);
                 None
             }
         }

@@ -10,9 +10,7 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
-use provender_foundation::address::{
-    ProviderAddr, ProviderAddrError, ProviderPattern, ProviderSource, RepositoryTemplate, Tool,
-};
+use provender_foundation::address::{ProviderAddr, ProviderPattern, RepositoryTemplate, Tool};
 use provender_foundation::diagnostic::Position;
 use provender_foundation::fs::normalize_path;
 use provender_foundation::secret::RedactedUrl;
@@ -20,37 +18,19 @@ use provender_foundation::secret::RedactedUrl;
 use crate::cli_config::arguments::{BlockArguments, IgnoredSetting};
 use crate::cli_config::decode::{as_string, type_mismatch_message};
 use crate::cli_config::env_expansion::expand_strictly;
+use crate::cli_config::file_settings::Reader;
 use crate::cli_config::installation::{
     InstallationMethod, InstallationMethodKind, ProviderInstallation,
 };
 use crate::cli_config::installation_problem::InstallationProblem;
-use crate::cli_config::setting::{SettingLocation, TofuSetting, UnsupportedSetting};
-use crate::cli_config::warning::{CliConfigProblem, CliConfigWarning};
-use crate::environment::Environment;
-use crate::hcl1::{Body, Item, Value};
+use crate::cli_config::setting::{TofuSetting, UnsupportedSetting};
+use crate::hcl1::{Body, Dialect, Item, Value};
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Syntax {
-    /// Blocks and `=`.
-    Native,
-    Json,
-}
-
-/// Reads the `provider_installation` blocks of one file.
-pub(super) struct InstallationReader<'f> {
-    pub(super) file: &'f Path,
-    pub(super) tool: Tool,
-    pub(super) environment: &'f Environment,
-    pub(super) syntax: Syntax,
-    pub(super) warnings: Vec<CliConfigWarning>,
-    pub(super) unsupported: Vec<UnsupportedSetting>,
-}
-
-impl InstallationReader<'_> {
+impl Reader<'_> {
     /// The blocks in an item: one, or one for each object in a JSON list.
-    pub(super) fn read_blocks(&mut self, item: &Item) -> Vec<ProviderInstallation> {
+    pub(super) fn read_installations(&mut self, item: &Item) -> Vec<ProviderInstallation> {
         let name = "provider_installation";
-        if self.syntax == Syntax::Native {
+        if self.syntax == Dialect::Native {
             if item.assigned {
                 self.warn(item.position(), InstallationProblem::NotABlock(name.into()));
                 return Vec::new();
@@ -65,10 +45,10 @@ impl InstallationReader<'_> {
             return Vec::new();
         };
 
-        bodies.into_iter().map(|body| self.read_block(item.position(), body)).collect()
+        bodies.into_iter().map(|body| self.read_installation(item.position(), body)).collect()
     }
 
-    fn read_block(&mut self, position: Position, body: &Body) -> ProviderInstallation {
+    fn read_installation(&mut self, position: Position, body: &Body) -> ProviderInstallation {
         let mut block = ProviderInstallation {
             methods: Vec::new(),
             dev_overrides: BTreeMap::new(),
@@ -77,23 +57,23 @@ impl InstallationReader<'_> {
 
         let is_object = |item: &Item| item.value.kind.as_object().is_some();
         let has_items = !body.items.is_empty();
-        if self.syntax == Syntax::Json && has_items && body.items.iter().all(is_object) {
+        if self.syntax == Dialect::Json && has_items && body.items.iter().all(is_object) {
             self.warn(position, InstallationProblem::JsonMethodsNotLists);
             return block;
         }
 
         for item in &body.items {
-            self.read_item(item, &mut block);
+            self.read_installation_item(item, &mut block);
         }
         block
     }
 
-    fn read_item(&mut self, item: &Item, block: &mut ProviderInstallation) {
+    fn read_installation_item(&mut self, item: &Item, block: &mut ProviderInstallation) {
         let name = item.keys[0].text.as_str();
         let bodies = match self.syntax {
-            Syntax::Native if item.assigned => None,
-            Syntax::Native => item.value.kind.as_object().map(|body| vec![body]),
-            Syntax::Json => bodies(&item.value),
+            Dialect::Native if item.assigned => None,
+            Dialect::Native => item.value.kind.as_object().map(|body| vec![body]),
+            Dialect::Json => bodies(&item.value),
         };
         let Some(bodies) = bodies else {
             self.warn(item.position(), InstallationProblem::NotABlock(name.into()));
@@ -179,7 +159,7 @@ impl InstallationReader<'_> {
             if is_tofu_only && is_known && self.tool == Tool::Tofu {
                 let location = self.location(item.position());
                 let setting = TofuSetting::DownloadRetryCount;
-                self.unsupported.push(UnsupportedSetting { setting, location });
+                self.settings.unsupported.push(UnsupportedSetting { setting, location });
             } else if !matches!(name.as_str(), "include" | "exclude")
                 && (!is_known || (is_tofu_only && self.tool == Tool::Terraform))
             {
@@ -233,7 +213,7 @@ impl InstallationReader<'_> {
         if let Some(item) = body.items.iter().find(is_not_string) {
             let reason = type_mismatch_message(&item.keys[0].text, "a string", &item.value);
             let problem = IgnoredSetting { name: "dev_overrides".to_owned(), reason };
-            return self.warn(item.position(), problem.into());
+            return self.warn(item.position(), InstallationProblem::Type(problem));
         }
 
         for item in &body.items {
@@ -252,20 +232,8 @@ impl InstallationReader<'_> {
         address: &str,
         path: &str,
     ) -> Result<(ProviderAddr, PathBuf), InstallationProblem> {
-        let source = ProviderSource::parse(address, self.tool);
-        let addr = match source.map_err(InstallationProblem::InvalidOverrideAddress)? {
-            ProviderSource::Installable(addr) => addr,
-            ProviderSource::BuiltIn(address) => {
-                return Err(InstallationProblem::InvalidOverrideAddress(
-                    ProviderAddrError::BuiltIn(address),
-                ));
-            }
-            ProviderSource::Legacy(address) => {
-                return Err(InstallationProblem::InvalidOverrideAddress(
-                    ProviderAddrError::Legacy(address),
-                ));
-            }
-        };
+        let addr = ProviderAddr::parse(address, self.tool)
+            .map_err(InstallationProblem::InvalidOverrideAddress)?;
 
         let expanded = expand_strictly(path, self.environment);
         let expanded = expanded.map_err(|variable| InstallationProblem::UnsetVariable {
@@ -273,18 +241,6 @@ impl InstallationReader<'_> {
             variable,
         })?;
         Ok((addr, normalize_path(Path::new(&expanded))))
-    }
-
-    fn location(&self, position: Position) -> SettingLocation {
-        SettingLocation { file: self.file.to_owned(), position }
-    }
-
-    fn warn(&mut self, position: Position, problem: InstallationProblem) {
-        self.warnings.push(CliConfigWarning {
-            file: self.file.to_owned(),
-            position: Some(position),
-            problem: CliConfigProblem::Installation(problem),
-        });
     }
 }
 

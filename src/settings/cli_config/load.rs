@@ -11,7 +11,6 @@ use provender_foundation::fs;
 use crate::cli_config::env_expansion::expand;
 use crate::cli_config::file_settings::{FileSettings, decode_settings};
 use crate::cli_config::installation::ProviderInstallation;
-use crate::cli_config::installation_reader::Syntax;
 use crate::cli_config::oci_settings::OciSettings;
 use crate::cli_config::paths::{CliConfigSearch, OsFamily, list_tfrc_files};
 use crate::cli_config::setting::{
@@ -20,6 +19,7 @@ use crate::cli_config::setting::{
 use crate::cli_config::tool_dirs::credentials_file;
 use crate::cli_config::warning::{CliConfigProblem, CliConfigWarning};
 use crate::environment::Environment;
+use crate::hcl1::Dialect;
 use crate::{environment, hcl1};
 
 /// The CLI configuration of one tool, merged from all files and variables.
@@ -164,8 +164,11 @@ impl<'e> Loader<'e> {
         };
 
         // The parser uses the same rule.
-        let syntax =
-            if bytes.trim_ascii_start().starts_with(b"{") { Syntax::Json } else { Syntax::Native };
+        let syntax = if bytes.trim_ascii_start().starts_with(b"{") {
+            Dialect::Json
+        } else {
+            Dialect::Native
+        };
         match decode_settings(path, self.tool, self.environment, syntax, &body) {
             Ok(settings) => self.merge(path, settings),
             Err(error) => {

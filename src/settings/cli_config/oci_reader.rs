@@ -12,13 +12,13 @@ use provender_foundation::secret::Secret;
 
 use crate::cli_config::arguments::{BlockArguments, IgnoredSetting};
 use crate::cli_config::decode::{LabelledBlock, labelled_blocks, objects};
-use crate::cli_config::installation_reader::Syntax;
+use crate::cli_config::file_settings::Reader;
 use crate::cli_config::oci_settings::{
     OciAuthMethod, OciCredentials, OciDefaults, OciSettings, is_safe_helper_name,
 };
 use crate::cli_config::setting::SettingLocation;
 use crate::cli_config::warning::CliConfigWarning;
-use crate::hcl1::Item;
+use crate::hcl1::{Dialect, Item};
 
 const CREDENTIALS: &str = "oci_credentials";
 const DEFAULTS: &str = "oci_default_credentials";
@@ -55,41 +55,33 @@ impl OciBlock {
     }
 }
 
-/// Reads the blocks of one file.
-pub(super) struct OciReader<'f> {
-    pub(super) file: &'f Path,
-    pub(super) syntax: Syntax,
-    pub(super) blocks: Vec<OciBlock>,
-    pub(super) warnings: Vec<CliConfigWarning>,
-}
-
-impl OciReader<'_> {
+impl Reader<'_> {
     /// Reads one `oci_credentials` block, or in JSON several.
-    pub(super) fn read_credentials(&mut self, item: &Item) {
-        if self.syntax == Syntax::Native && (item.assigned || item.keys.len() != 2) {
+    pub(super) fn read_oci_credentials(&mut self, item: &Item) {
+        if self.syntax == Dialect::Native && (item.assigned || item.keys.len() != 2) {
             let reason = "expected a block with one label, e.g. `registry.example.com`";
             return self.warn(item.position(), ignored(CREDENTIALS, reason));
         }
 
         match labelled_blocks(CREDENTIALS, item) {
-            Ok(blocks) => blocks.iter().for_each(|block| self.read_credentials_block(block)),
+            Ok(blocks) => blocks.iter().for_each(|block| self.read_oci_credentials_block(block)),
             Err(error) => self.warn(error.position, ignored(CREDENTIALS, error.message)),
         }
     }
 
-    fn read_credentials_block(&mut self, block: &LabelledBlock<'_>) {
+    fn read_oci_credentials_block(&mut self, block: &LabelledBlock<'_>) {
         let arguments = BlockArguments { block: CREDENTIALS, body: block.body };
         match read_auth(block.label, &arguments) {
             Ok(auth) => {
                 let credentials = OciCredentials { auth, location: self.location(block.position) };
-                self.blocks.push(OciBlock::Credentials(block.label.to_owned(), credentials));
+                self.settings.oci.push(OciBlock::Credentials(block.label.to_owned(), credentials));
             }
             Err(problem) => self.warn(block.position, problem),
         }
     }
 
-    pub(super) fn read_defaults(&mut self, item: &Item) {
-        if self.syntax == Syntax::Native && (item.assigned || item.keys.len() != 1) {
+    pub(super) fn read_oci_defaults(&mut self, item: &Item) {
+        if self.syntax == Dialect::Native && (item.assigned || item.keys.len() != 1) {
             let reason = "expected a block without a label";
             return self.warn(item.position(), ignored(DEFAULTS, reason));
         }
@@ -101,15 +93,15 @@ impl OciReader<'_> {
 
         for body in bodies {
             let arguments = BlockArguments { block: DEFAULTS, body };
-            match self.read_defaults_block(item.position(), &arguments) {
-                Ok(defaults) => self.blocks.push(OciBlock::Defaults(defaults)),
+            match self.read_oci_defaults_block(item.position(), &arguments) {
+                Ok(defaults) => self.settings.oci.push(OciBlock::Defaults(defaults)),
                 Err(problem) => self.warn(item.position(), problem),
             }
         }
     }
 
     /// Reads where to look for ambient credentials.
-    fn read_defaults_block(
+    fn read_oci_defaults_block(
         &mut self,
         position: Position,
         arguments: &BlockArguments<'_>,
@@ -138,14 +130,6 @@ impl OciReader<'_> {
             helper: helper.filter(|name| is_safe_helper_name(name)),
             location: self.location(position),
         })
-    }
-
-    fn location(&self, position: Position) -> SettingLocation {
-        SettingLocation { file: self.file.to_owned(), position }
-    }
-
-    fn warn(&mut self, position: Position, problem: IgnoredSetting) {
-        self.warnings.push(warning(self.location(position), problem));
     }
 }
 

@@ -1,23 +1,19 @@
 //! Escapes in quoted strings: Go's in the native syntax, JSON's in the other.
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum EscapeStyle {
-    Go,
-    Json,
-}
+use crate::hcl1::lexer::Dialect;
 
 /// Replaces the escapes in `raw`, the text between the quotes. In native syntax, `${…}` is copied
 /// unchanged.
-pub(super) fn unescape(raw: &str, style: EscapeStyle) -> Result<String, String> {
+pub(super) fn unescape(raw: &str, dialect: Dialect) -> Result<String, String> {
     let mut text = String::with_capacity(raw.len());
     let mut rest = raw;
     while let Some(first) = rest.chars().next() {
-        if style == EscapeStyle::Go && rest.starts_with("${") {
+        if dialect == Dialect::Native && rest.starts_with("${") {
             let end = interpolation_end(rest);
             text.push_str(&rest[..end]);
             rest = &rest[end..];
         } else if first == '\\' {
-            let (character, after) = parse_escape(&rest[1..], style)?;
+            let (character, after) = parse_escape(&rest[1..], dialect)?;
             text.push(character);
             rest = after;
         } else {
@@ -43,7 +39,7 @@ fn interpolation_end(text: &str) -> usize {
     text.len()
 }
 
-fn parse_escape(after: &str, style: EscapeStyle) -> Result<(char, &str), String> {
+fn parse_escape(after: &str, dialect: Dialect) -> Result<(char, &str), String> {
     let unknown = || Err("the string has an unknown escape".to_owned());
     let Some(kind) = after.chars().next() else {
         return unknown();
@@ -51,18 +47,18 @@ fn parse_escape(after: &str, style: EscapeStyle) -> Result<(char, &str), String>
 
     let rest = &after[kind.len_utf8()..];
     let plain = |character| Ok((character, rest));
-    match (kind, style) {
+    match (kind, dialect) {
         ('"' | '\\', _) => plain(kind),
         ('b', _) => plain('\u{8}'),
         ('f', _) => plain('\u{c}'),
         ('n', _) => plain('\n'),
         ('r', _) => plain('\r'),
         ('t', _) => plain('\t'),
-        ('u', EscapeStyle::Json) => parse_utf16_escape(rest),
-        ('a', EscapeStyle::Go) => plain('\u{7}'),
-        ('v', EscapeStyle::Go) => plain('\u{b}'),
-        ('u', EscapeStyle::Go) => parse_hex_escape(rest, 4),
-        ('U', EscapeStyle::Go) => parse_hex_escape(rest, 8),
+        ('u', Dialect::Json) => parse_utf16_escape(rest),
+        ('a', Dialect::Native) => plain('\u{7}'),
+        ('v', Dialect::Native) => plain('\u{b}'),
+        ('u', Dialect::Native) => parse_hex_escape(rest, 4),
+        ('U', Dialect::Native) => parse_hex_escape(rest, 8),
         // The tools refuse `\/` although it is valid JSON (facts/login 4.3).
         _ => unknown(),
     }
@@ -121,7 +117,7 @@ mod tests {
             (r"\101", None),
             ("\\", None),
         ] {
-            assert_eq!(unescape(raw, EscapeStyle::Go).ok().as_deref(), expected, "{raw}");
+            assert_eq!(unescape(raw, Dialect::Native).ok().as_deref(), expected, "{raw}");
         }
     }
 
@@ -136,7 +132,7 @@ mod tests {
             (r"\x41", None),
             (r"a${b\n", Some("a${b\n")),
         ] {
-            assert_eq!(unescape(raw, EscapeStyle::Json).ok().as_deref(), expected, "{raw}");
+            assert_eq!(unescape(raw, Dialect::Json).ok().as_deref(), expected, "{raw}");
         }
     }
 }

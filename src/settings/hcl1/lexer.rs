@@ -2,7 +2,7 @@
 
 use provender_foundation::diagnostic::{Position, SourceText};
 
-use crate::hcl1::escape::{EscapeStyle, unescape};
+use crate::hcl1::escape::unescape;
 use crate::hcl1::syntax_error::SyntaxError;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -46,7 +46,7 @@ impl Token {
 
 /// The syntax of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Dialect {
+pub(crate) enum Dialect {
     Native,
     Json,
 }
@@ -184,11 +184,7 @@ impl<'t> Lexer<'t> {
         };
 
         let raw = self.take(length);
-        let escapes = match self.dialect {
-            Dialect::Native => EscapeStyle::Go,
-            Dialect::Json => EscapeStyle::Json,
-        };
-        unescape(&raw[1..length - 1], escapes)
+        unescape(&raw[1..length - 1], self.dialect)
             .map(Token::String)
             .map_err(|message| SyntaxError::new(start, message))
     }

@@ -24,11 +24,11 @@ mod syntax_error;
 mod tests;
 mod tree;
 
+pub(crate) use lexer::Dialect;
 pub use tree::{Body, Item, Key, Value, ValueKind};
 
 use provender_foundation::diagnostic::{Position, SourceText};
 
-use crate::hcl1::lexer::Dialect;
 use crate::hcl1::parser::Parser;
 use crate::hcl1::syntax_error::SyntaxError;
 
