@@ -14,8 +14,8 @@ use provender_protocols::credentials::Credentials;
 use provender_protocols::registry::mirror_host;
 use provender_settings::InstallationMethodKind;
 
-use crate::resolve::resolve_for_display;
-use crate::roots::{DependencyScope, SearchMode, SelectedRoots};
+use crate::resolve::{ModuleFiles, resolve_for_display};
+use crate::roots::{SearchMode, SelectedRoots};
 
 /// The result of `explain`.
 #[derive(Debug, Serialize)]
@@ -92,7 +92,8 @@ async fn root_version(context: &RunContext<'_>, request: &ProviderRequest) -> Op
         .ok()?;
     let roots = found.with_sources(context).await;
 
-    let resolved = resolve_for_display(context, &roots, DependencyScope::All).await.pop()?;
+    let resolved =
+        resolve_for_display(context, &roots, ModuleFiles::PackagesOrInstalled).await.pop()?;
     resolved.inspect_err(log).ok()?.provider_version(&request.addr).cloned()
 }
 

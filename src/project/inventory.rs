@@ -10,10 +10,8 @@ use provender_foundation::version::Version;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::pluralize;
 
-use crate::resolve::{
-    LockDiff, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
-};
-use crate::roots::{ConfiguredRoot, DependencyScope, SearchMode, SelectedRoots};
+use crate::resolve::{LockDiff, ModuleFiles, ResolvedRoot, UnusedEntries, resolve_for_display};
+use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots};
 
 /// The packages of one root module.
 #[derive(Debug)]
@@ -54,19 +52,7 @@ pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diag
     let found = SelectedRoots::find(context, SearchMode::Strict, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context).await;
 
-    let reporter = context.reporter();
-    let cache = context.writable_cache();
-    let temp_dir = context.temp_dir();
-    let options = ResolveOptions {
-        verb: "read",
-        scope: DependencyScope::All,
-        files: ModuleFiles::Packages,
-        cache: cache.as_ref(),
-        reporter: &*reporter,
-        jobs: context.settings.jobs,
-        temp_dir: &temp_dir,
-    };
-    let results = Box::pin(Resolver::new(&roots, options).resolve_locked(&roots)).await;
+    let results = resolve_for_display(context, &roots, ModuleFiles::Packages).await;
 
     let mut inventories = Vec::new();
     let mut failures = Vec::new();

@@ -18,8 +18,7 @@ use provender_packages::provider::{AcceptedLayouts, FilesystemMirrorSource, Prov
 use provender_packages::report::compared_revisions;
 
 use crate::roots::{
-    SearchMode, add_named_roots, list_directories, locate_lock_files, read_locks,
-    select_root_modules,
+    SearchMode, add_root_dirs, list_directories, locate_lock_files, read_locks, select_root_modules,
 };
 
 /// What the root modules of a run have locked and installed.
@@ -81,7 +80,7 @@ impl ListedDirectory {
 pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     let (roots, directories) = if context.settings.is_recursive {
         let found = list_directories(context).await?;
-        (add_named_roots(context, found.roots)?, found.directories)
+        (add_root_dirs(context, found.roots, &context.settings.roots)?, found.directories)
     } else {
         (select_root_modules(context, SearchMode::Lenient).await?, Vec::new())
     };

@@ -11,7 +11,6 @@
 
 use std::cell::{RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -74,10 +73,7 @@ pub(crate) async fn hash_packages(
 ) {
     let run = LockRun {
         downloader,
-        temp_dir: &options.temp_dir,
-        write_mode: options.write_mode,
-        is_check: options.is_check,
-        requires_all_platforms: options.requires_all_platforms,
+        options,
         unpublished: RefCell::default(),
         releases: RefCell::default(),
     };
@@ -143,10 +139,7 @@ async fn kept_platforms(
 /// The state that all package tasks share.
 struct LockRun<'a, 'r> {
     downloader: &'r ProviderDownloader<'r>,
-    temp_dir: &'r Path,
-    write_mode: WriteMode,
-    is_check: bool,
-    requires_all_platforms: bool,
+    options: &'r LockOptions,
     unpublished: RefCell<BTreeMap<(SourceId, PackageId), UnpublishedPackage<'a>>>,
     releases: RefCell<BTreeMap<(SourceId, ProviderAddr, Version), HashedRelease<'a>>>,
 }
@@ -186,7 +179,7 @@ impl<'a> LockRun<'a, '_> {
         let locked: Vec<PackageHash> = locked.cloned().collect();
         let first = states[0];
         let downloader = first.root.downloader(self.downloader);
-        let hasher = PackageHasher::new(first.root.source, &downloader, self.temp_dir);
+        let hasher = PackageHasher::new(first.root.source, &downloader, &self.options.temp_dir);
 
         let hashed = match hasher.lookup(first.tool(), &id, &locked).await {
             Ok(HashLookup::Unknown(meta)) => {
@@ -206,8 +199,9 @@ impl<'a> LockRun<'a, '_> {
         let root = states[0].root;
         let downloader = root.downloader(self.downloader);
 
-        let hashed =
-            PackageHasher::new(root.source, &downloader, self.temp_dir).hash(meta, &slot).await;
+        let hashed = PackageHasher::new(root.source, &downloader, &self.options.temp_dir)
+            .hash(meta, &slot)
+            .await;
         if let Ok(hashed) = &hashed {
             let hashes = hashed.hashes().cloned().collect();
             self.release(states[0], &id).owners.add_package(&id.platform, hashes);
@@ -258,7 +252,7 @@ impl<'a> LockRun<'a, '_> {
                 }
             }
             Err(failure) => {
-                let may_skip = !self.requires_all_platforms
+                let may_skip = !self.options.requires_all_platforms
                     && matches!(&failure, PackageError::Source(cause) if cause.is_unpublished(&id.platform));
                 let warning = may_skip.then(|| failure.to_string());
 
@@ -312,7 +306,7 @@ impl<'a> LockRun<'a, '_> {
         let has_all = !(hashed.published.signed.is_empty() && hashed.published.trusted.is_empty());
         let is_new = states.iter().any(|state| state.existing_hashes(id).is_empty());
 
-        if self.write_mode == WriteMode::Write && !has_all && is_new {
+        if self.options.write_mode == WriteMode::Write && !has_all && is_new {
             self.downloader.reporter.note(
                 "note: if a provider comes from a mirror, only the requested platforms are locked; if a registry has it, `provender lock --no-mirror` adds the others",
             );
@@ -332,7 +326,7 @@ impl<'a> LockRun<'a, '_> {
             return self.record_hashes(state, id, hashed, &hashed.published);
         };
 
-        if self.is_check {
+        if self.options.is_check {
             state.fail(error);
         } else {
             tracing::warn!("{error}");
@@ -349,7 +343,7 @@ impl<'a> LockRun<'a, '_> {
         id: &PackageId,
         hashed: &HashedPackage,
     ) {
-        if self.write_mode == WriteMode::DryRun {
+        if self.options.write_mode == WriteMode::DryRun {
             return;
         }
 
@@ -376,7 +370,7 @@ impl<'a> LockRun<'a, '_> {
 
         for (state, id, locked) in unattributed {
             let downloader = state.root.downloader(self.downloader);
-            let hasher = PackageHasher::new(state.root.source, &downloader, self.temp_dir);
+            let hasher = PackageHasher::new(state.root.source, &downloader, &self.options.temp_dir);
             let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, slot).await;
             let is_done = |owners: &HashOwners| {
                 owners.unowned(&locked).is_empty() || owners.source_failure().is_some()
@@ -395,7 +389,7 @@ impl<'a> LockRun<'a, '_> {
 
         for (state, id, hashed) in unmatched.drain(..) {
             let downloader = state.root.downloader(self.downloader);
-            let hasher = PackageHasher::new(state.root.source, &downloader, self.temp_dir);
+            let hasher = PackageHasher::new(state.root.source, &downloader, &self.options.temp_dir);
             let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, slot).await;
 
             let hashes: Vec<_> = hashed.hashes().cloned().collect();
@@ -428,7 +422,8 @@ impl<'a> LockRun<'a, '_> {
         let HashedPackage { h1, archive, .. } = hashed;
         let new = hashes_after_install(state.tool(), &[], h1.clone(), published, archive);
         let previous = state.existing_hashes(id);
-        let action = match (new.iter().all(|hash| previous.contains(hash)), self.write_mode) {
+        let action = match (new.iter().all(|hash| previous.contains(hash)), self.options.write_mode)
+        {
             (true, _) => Action::Kept,
             (false, WriteMode::Write) => Action::Locked,
             (false, WriteMode::DryRun) => Action::WouldLock,
@@ -437,7 +432,7 @@ impl<'a> LockRun<'a, '_> {
         // A check accepts stale constraints, because `init` does not update them. A line that the
         // tools reject still differs from its canonical form.
         let mut lock = state.new_lock(id, new);
-        if self.is_check
+        if self.options.is_check
             && let Some(existing) = state.existing_lock(id)
         {
             Arc::make_mut(&mut lock).constraints.clone_from(&existing.constraints);

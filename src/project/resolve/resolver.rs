@@ -147,15 +147,15 @@ fn read_installed(root: &RootModule, locks: LoadedLocks) -> Result<ResolvedRoot,
 pub(crate) async fn resolve_for_display(
     context: &RunContext<'_>,
     roots: &[ConfiguredRoot<'_>],
-    scope: DependencyScope,
+    files: ModuleFiles,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let reporter = context.reporter();
     let cache = context.writable_cache();
     let temp_dir = context.temp_dir();
     let options = ResolveOptions {
         verb: "read",
-        scope,
-        files: ModuleFiles::PackagesOrInstalled,
+        scope: DependencyScope::All,
+        files,
         cache: cache.as_ref(),
         reporter: &*reporter,
         jobs: context.settings.jobs,

@@ -54,8 +54,7 @@ pub(crate) use requirements::{
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
 pub(crate) use selection::{
-    SearchMode, SelectedRoots, add_named_roots, check_generating_stacks, list_directories,
-    select_root_modules,
+    SearchMode, SelectedRoots, check_generating_stacks, list_directories, select_root_modules,
 };
 pub use selection::{add_root_dirs, directory_hint, reject_directories};
 pub(crate) use sources::SourcePool;

@@ -3,14 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use provender_configuration::{
-    RootModule, RootModuleSearch, RootModuleSearchError, data_dir, find_root_modules,
-};
+use provender_configuration::{RootModule, RootModuleSearchError, find_root_modules};
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
 use crate::candidates::{UnselectedRoot, UnselectedRoots};
 use crate::roots::configured_root::ConfiguredRoot;
+use crate::roots::search::new_search;
 
 /// The root modules in the repository of `roots`, besides these. Blocks.
 pub(crate) fn find_other_roots(
@@ -29,16 +28,7 @@ pub(crate) fn find_other_roots(
     let mut repositories = roots.iter().map(|root| root.module.repository.dir());
     let top = repositories.find(|top| dir.starts_with(top)).unwrap_or(&dir);
 
-    let search = RootModuleSearch {
-        top: top.to_owned(),
-        tool: settings.default_tool,
-        data_dir: data_dir(context.environment),
-        excluded: Vec::new(),
-        environment: context.environment.clone(),
-        unit_environment: settings.unit_environment.clone(),
-        project_files: settings.project_files.clone(),
-    };
-    let found = match find_root_modules(&search) {
+    let found = match find_root_modules(&new_search(context, top, &[])) {
         Ok(found) => found,
         Err(
             RootModuleSearchError::NotFound { rest, .. }

@@ -136,14 +136,7 @@ async fn search_target(
     let patterns = settings.excluded.iter().cloned();
     let excluded: Vec<_> = patterns.filter_map(|pattern| pattern.for_search_in(link)).collect();
 
-    let search = discover_root_modules(
-        target,
-        settings.default_tool,
-        context.environment,
-        &excluded,
-        &settings.unit_environment,
-        &settings.project_files,
-    );
+    let search = discover_root_modules(context, target, &excluded);
     allow_empty(search.await).map_err(|error| {
         let link = to_slash_string(link);
         error

@@ -182,14 +182,6 @@ async fn select(
     Ok(found)
 }
 
-/// Adds the root modules of `--root` that are not among `roots`.
-pub(crate) fn add_named_roots(
-    context: &RunContext<'_>,
-    roots: Vec<DiscoveredRootModule>,
-) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
-    add_root_dirs(context, roots, &context.settings.roots)
-}
-
 /// Adds the root modules in `dirs`, which are relative to `--chdir`, unless they are among `roots`.
 ///
 /// Fails if one is not a directory, or its project file is invalid.
@@ -367,15 +359,8 @@ pub(crate) async fn list_directories(
 pub(super) async fn discover_directories(
     context: &RunContext<'_>,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
-    let discovered = discover_root_modules(
-        &context.dir,
-        context.settings.default_tool,
-        context.environment,
-        &context.settings.excluded,
-        &context.settings.unit_environment,
-        &context.settings.project_files,
-    )
-    .await?;
+    let discovered =
+        discover_root_modules(context, &context.dir, &context.settings.excluded).await?;
 
     // The patterns of a project file also apply to runs in directories that they do not match.
     for pattern in &context.settings.exclude_option {

@@ -5,7 +5,7 @@
 //! no installed package, and a package cache there only supplies bytes that match a signed digest.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::Path;
 
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
@@ -33,17 +33,6 @@ use crate::verify::registry_hashes::LockedRelease;
 use crate::verify::registry_modules::verify_published_modules;
 use crate::verify::results::{VerifyResults, finding_kind};
 
-/// The lock files and module locks for `verify --registry`.
-pub(crate) struct VerifyPublishedRequest<'s> {
-    pub(crate) providers: Vec<PublishedProviders<'s>>,
-    /// The root modules that have a module lock.
-    pub(crate) modules: Vec<ConfiguredRoot<'s>>,
-    /// How many modules are fetched at once.
-    pub(crate) jobs: usize,
-    /// Directory for packages that no cache stores.
-    pub(crate) temp_dir: PathBuf,
-}
-
 /// The lock files of one tool, and the registries as that tool sees them.
 pub(crate) struct PublishedProviders<'s> {
     pub(crate) source: &'s dyn PackageSource,
@@ -55,12 +44,15 @@ pub(crate) struct PublishedProviders<'s> {
 
 /// Compares the hashes in lock files with those of the published packages, and module locks with
 /// the sources of their modules.
-pub(crate) async fn verify_published(request: VerifyPublishedRequest<'_>) -> VerifyReport {
-    let VerifyPublishedRequest { providers, modules, jobs, temp_dir } = request;
-
+pub(crate) async fn verify_published(
+    providers: &[PublishedProviders<'_>],
+    modules: &[ConfiguredRoot<'_>],
+    jobs: usize,
+    temp_dir: &Path,
+) -> VerifyReport {
     let mut results = VerifyResults::default();
-    for PublishedProviders { source, discovery, downloader, request } in &providers {
-        let hasher = PackageHasher::new(*source, downloader, &temp_dir);
+    for PublishedProviders { source, discovery, downloader, request } in providers {
+        let hasher = PackageHasher::new(*source, downloader, temp_dir);
 
         let verified = verify_providers(hasher, *discovery, request).await;
         results.checked.extend(verified.checked);
@@ -69,7 +61,7 @@ pub(crate) async fn verify_published(request: VerifyPublishedRequest<'_>) -> Ver
     }
 
     let mut outcomes = Vec::new();
-    for verified in verify_published_modules(&modules, jobs, &temp_dir).await {
+    for verified in verify_published_modules(modules, jobs, temp_dir).await {
         results.findings.extend(verified.findings);
         results.failures.extend(verified.failures);
         outcomes.extend(verified.outcomes);

@@ -21,7 +21,7 @@ use crate::verify::hints::{add_repair_hints, merge_missing_lock_files};
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::lock_file_set::VerifyLocksRequest;
-use crate::verify::registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
+use crate::verify::registry::{PublishedProviders, verify_published};
 use crate::verify::repair::Reinstaller;
 use crate::verify::targets::{PublishedTargets, RootToVerify, named_roots};
 
@@ -182,14 +182,9 @@ async fn check_published(
     }
 
     let sources = source_pool(context, &roots, UNTRUSTED_CHECKOUT)?;
-    let request = VerifyPublishedRequest {
-        providers,
-        modules: sources.attach(roots),
-        jobs: context.settings.jobs,
-        temp_dir: context.temp_dir(),
-    };
-
-    let mut report = verify_published(request).await;
+    let modules = sources.attach(roots);
+    let mut report =
+        verify_published(&providers, &modules, context.settings.jobs, &context.temp_dir()).await;
     report.summary.failures.extend(failures);
     merge_missing_lock_files(&mut report);
 

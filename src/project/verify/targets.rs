@@ -175,15 +175,7 @@ async fn find_hidden_roots(
         &settings.excluded
     };
 
-    let mut all = discover_root_modules(
-        &context.dir,
-        settings.default_tool,
-        context.environment,
-        excluded,
-        &settings.unit_environment,
-        &settings.project_files,
-    )
-    .await?;
+    let mut all = discover_root_modules(context, &context.dir, excluded).await?;
 
     // A template has no lock files to hide.
     all.ungenerated.retain(|stack| stack.has_lock_files);
