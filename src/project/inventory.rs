@@ -30,9 +30,10 @@ pub struct PackageInventory {
 #[derive(Debug)]
 pub struct UsedProvider {
     pub version: Version,
-    /// Empty if it is not locked.
+    /// The locked hashes; empty if the provider is not locked.
     pub hashes: Vec<PackageHash>,
-    /// Empty if only the state or an unresolved part needs it.
+    /// The modules that require the provider. Empty if only the state or an unresolved part needs
+    /// it.
     pub required_by: Vec<CallKey>,
 }
 
@@ -111,7 +112,7 @@ impl PackageInventory {
 }
 
 impl UsedProvider {
-    /// `None` if it is neither locked nor selected.
+    /// Returns `None` if the provider has neither a locked nor a selected version.
     fn new(addr: &ProviderAddr, resolved: &ResolvedRoot) -> Option<Self> {
         let lock = resolved.locks().usable.providers.get(addr);
         let version =

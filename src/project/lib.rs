@@ -4,6 +4,10 @@
 //! `resolve` finds out what a root module depends on, for all of
 //! them. `candidates` finds newer versions, for `upgrade` and `outdated`.
 //! `hash_owners` finds the platforms of locked hashes. `roots` has their other shared parts.
+//!
+//! Start reading at `lock/run.rs`, which shows the steps of a whole command. Then read
+//! `ConfiguredRoot` in `roots`, and `Resolver` and `ResolvedRoot` in `resolve`. For the shims,
+//! start at `exec/mod.rs`.
 
 mod candidates;
 mod exec;

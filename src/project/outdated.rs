@@ -22,7 +22,7 @@ pub struct OutdatedOptions<'a> {
     pub addresses: &'a [String],
     /// `--check`: a newer version within the constraints is an error.
     pub is_check: bool,
-    /// `--all`.
+    /// `--all`: also shows dependencies that are up to date or not checked.
     pub shows_all: bool,
 }
 
@@ -34,7 +34,7 @@ pub struct OutdatedReport {
     pub rows: Vec<UpgradeCandidates>,
     /// How many module calls have a source that cannot be computed, and so have no row.
     pub unknown_sources: usize,
-    /// Whether the text includes what is up to date or not checked.
+    /// Whether the text output includes dependencies that are up to date or not checked.
     #[serde(skip)]
     pub shows_all: bool,
     #[serde(skip)]

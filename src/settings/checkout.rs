@@ -25,7 +25,8 @@ pub struct UntrustedDirs {
 }
 
 impl UntrustedDirs {
-    /// For a command that works in these directories. `home` is the user's home directory.
+    /// Finds the untrusted directories for a command that works in `dirs`. `home` is the user's
+    /// home directory.
     pub fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
         let home = home.and_then(|home| provender_foundation::fs::canonicalize(home).ok());
         let dirs = dirs.iter().filter_map(|dir| provender_foundation::fs::canonicalize(dir).ok());
@@ -60,7 +61,7 @@ impl UntrustedDirs {
                 || self.non_git_roots.iter().any(|root| real.starts_with(root))
         };
 
-        // With a final separator, a link would look like its target.
+        // Drop a trailing separator, which would make a symlink look like its target.
         for ancestor in path.components().collect::<PathBuf>().ancestors() {
             let real = match provender_foundation::fs::canonicalize(ancestor) {
                 Ok(real) => real,
@@ -111,8 +112,8 @@ fn is_submodule(root: &Path, superproject: &Path) -> bool {
     linked_git_dir(root).is_some_and(|target| target.starts_with(superproject.join(".git")))
 }
 
-/// Whether `git worktree add` has made `dir` (gitrepository-layout(5)). In a container, the directory
-/// that it links to may be missing.
+/// Whether `git worktree add` has made `dir` (gitrepository-layout(5)). In a container, the
+/// directory that it links to may be missing.
 pub fn is_linked_worktree(dir: &Path) -> bool {
     let Some(git_dir) = linked_git_dir(dir) else { return false };
 

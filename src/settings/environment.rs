@@ -204,7 +204,7 @@ pub const AWS_ACCESS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
 /// The secret that belongs to [`AWS_ACCESS_KEY_ID`].
 pub const AWS_SECRET_ACCESS_KEY: &str = "AWS_SECRET_ACCESS_KEY";
 
-/// Set for temporary credentials.
+/// The session token of temporary AWS credentials.
 pub const AWS_SESSION_TOKEN: &str = "AWS_SESSION_TOKEN";
 
 /// A file with a token, for which machines in a cluster get credentials. Ignored if empty.
@@ -246,13 +246,13 @@ pub const GOOGLE_OAUTH_ACCESS_TOKEN: &str = "GOOGLE_OAUTH_ACCESS_TOKEN";
 /// The file with credentials for Google Cloud, instead of that of `gcloud`. Ignored if empty.
 pub const GOOGLE_APPLICATION_CREDENTIALS: &str = "GOOGLE_APPLICATION_CREDENTIALS";
 
-/// Other servers than Amazon's. The first one has precedence. Ignored if empty.
+/// The variables that name a custom S3 endpoint, in order of precedence. Ignored if empty.
 pub const AWS_ENDPOINTS: [&str; 3] = ["AWS_ENDPOINT_URL_S3", AWS_ENDPOINT_URL, "AWS_ENDPOINT"];
 
 /// Whether buckets may be used over plain http.
 pub const AWS_ALLOW_HTTP: &str = "AWS_ALLOW_HTTP";
 
-/// Another server than Google's.
+/// A custom endpoint for Google Cloud Storage.
 pub const GOOGLE_BASE_URL: &str = "GOOGLE_BASE_URL";
 
 /// The web browser to start, with its arguments, instead of the system's default. Ignored if empty.

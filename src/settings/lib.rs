@@ -6,6 +6,9 @@
 //! - `netrc` reads `.netrc`.
 //! - `user_dirs` and `implied_mirrors` know the default directories.
 //! - `checkout` decides whether a path is inside an untrusted checkout.
+//!
+//! Start reading at [`Environment`], then [`CliConfig::load`] for the tools' settings and
+//! [`ProjectFiles`] for our own.
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 

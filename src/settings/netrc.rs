@@ -22,9 +22,9 @@ const MAX_FILE_BYTES: u64 = 1 << 20;
 pub struct NetrcEntry {
     /// `HOST` or `HOST:PORT`, or `None` for the `default` entry.
     pub machine: Option<String>,
-    /// May be empty.
+    /// The user name; empty if the entry has none.
     pub login: String,
-    /// May be empty.
+    /// The password; empty if the entry has none.
     pub password: Secret,
 }
 

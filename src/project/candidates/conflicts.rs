@@ -29,7 +29,8 @@ pub(super) enum ConflictSearch {
 pub(super) struct UpgradedCalls(pub(super) BTreeSet<CallKey>);
 
 impl UpgradedCalls {
-    /// The moved call that has brought in the module `key`: itself, or its nearest caller.
+    /// The upgraded call that has introduced the module `key`: that call itself, its nearest
+    /// upgraded caller, or else the unit's source.
     pub(super) fn responsible_for(&self, key: &str) -> Option<&CallKey> {
         let callers = key.rmatch_indices('.').map(|(end, _)| &key[..end]);
         let nearest = [key].into_iter().chain(callers).find_map(|key| self.0.get(key));
@@ -84,7 +85,8 @@ impl UpgradedCalls {
         conflicts.collect()
     }
 
-    /// Finds the new constraints that conflict with the rest, each with the call that introduced it.
+    /// Finds the new constraints that conflict with the rest, each with the call that introduced
+    /// it.
     fn find_causes<'c>(
         &self,
         constraints: &'c [Constraint],

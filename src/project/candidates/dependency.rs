@@ -98,7 +98,7 @@ pub(crate) struct Dependency {
     pub(super) id: DependencyId,
     pub(super) package: VersionedSource,
     pub(super) tool: Tool,
-    /// Whether it is a call in one of the user's files.
+    /// Whether the dependency is a module call in the user's files, not in a downloaded module.
     pub(super) is_own: bool,
     pub(super) goal: UpgradeGoal,
     pub(super) selection: UpgradeRule,
@@ -109,14 +109,14 @@ pub(crate) struct Dependency {
     pub(super) current: Option<Release>,
     /// The version that an upgrade starts from; see [`Self::find_base`].
     pub(super) base: Option<ModuleVersion>,
-    /// Newest first. Empty if they were not needed or not available.
+    /// The available releases, newest first. Empty if they were not needed or cannot be listed.
     pub(super) releases: Rc<[Release]>,
     pub(super) newest: NewestReleases,
-    /// Why it has no versions to compare.
+    /// Why the dependency has no versions to compare, for example because it is pinned to a commit.
     pub(super) unchecked: Option<&'static str>,
-    /// Why its versions are unknown.
+    /// The error from listing the dependency's versions.
     pub(super) error: Option<Diagnostic>,
-    /// Why it has to keep its version, whatever else is available.
+    /// Why the dependency has to keep its version, even if newer releases are available.
     pub(super) blocked: Option<String>,
 }
 
@@ -211,7 +211,7 @@ impl Dependency {
         }
     }
 
-    /// Its constraints as they are written.
+    /// Parses the dependency's constraints as they are written, before any edit.
     pub(super) fn requirement(&self) -> Requirement {
         self.parse(self.constraints.iter().map(|constraint| &constraint.text))
     }
@@ -295,7 +295,8 @@ impl Dependency {
         terms.collect::<Vec<_>>().join(",")
     }
 
-    /// Whether its goal has a better release than the one that it can keep.
+    /// Whether the newest release within the upgrade goal differs from the release that the
+    /// dependency can keep without an edit.
     pub(super) fn may_move(&self) -> bool {
         let best = self.releases_in_goal().next();
         best.is_some() && best != self.keepable(&self.constraints)

@@ -73,7 +73,8 @@ fn names(address: &str, dependency: &Dependency) -> bool {
     names_package(address, &dependency.package, dependency.tool)
 }
 
-/// A repository matches in any spelling. Without a directory, it matches all of its modules.
+/// Whether the user's `address` refers to `package`. A repository matches in any spelling. An
+/// address without a subdirectory matches all modules in the repository.
 fn names_package(address: &str, package: &VersionedSource, tool: Tool) -> bool {
     let parsed =
         || ModuleSource::parse(address, tool).map(|source| VersionedSource::from_source(&source));
@@ -94,7 +95,7 @@ fn names_package(address: &str, package: &VersionedSource, tool: Tool) -> bool {
     }
 }
 
-/// The address of `dependency`, if `address` ends with one of its names.
+/// The address to suggest for a mistyped `address`, if that resembles the name of `dependency`.
 fn similar_address(address: &str, dependency: &Dependency) -> Option<String> {
     if dependency.id.is_call(address) {
         return Some(ModuleSelector::Call(address.to_owned()).to_string());

@@ -3,7 +3,7 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `planner` | [`UpgradePlanner`]: chooses, resolves with the choices, and rejects what does not work |
+//! | `planner` | [`UpgradePlanner`]: chooses releases, and tests them in trial resolutions |
 //! | `goals` | what the user asks for |
 //! | `dependency`, `release` | a provider or module call with its constraints, and its versions |
 //! | `choice` | the pure choice of versions and edits, also for shared constraints |
@@ -11,7 +11,7 @@
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
 //! | `resolution` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions, dates and platforms |
-//! | `files` | the characters of a version in a file; `unselected_roots` finds the file's other users |
+//! | `files` | finds a version in a file; `unselected_roots` finds the file's other users |
 //! | `report` | the result as rows; `document` serializes them |
 //!
 //! Nothing here writes to the checkout.

@@ -9,7 +9,8 @@ use provender_foundation::address::{
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionTag};
 
-/// Something that has versions. `Display` prints its short spelling.
+/// A provider, a registry module or another module source, without a version. `Display` prints its
+/// short spelling.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum VersionedSource {
     Provider(ProviderAddr),
@@ -56,9 +57,9 @@ pub struct Release {
     /// Used for comparisons. Every provider version is also a valid module version. 0.0.0 if the
     /// name has no version.
     pub version: ModuleVersion,
-    /// Whether the project file denies it.
+    /// Whether the project file denies this release.
     pub(super) is_denied: bool,
-    /// Why the project file or its source advises against it.
+    /// Why the project file or the package source marks this release as deprecated.
     pub deprecation: Option<String>,
     pub(super) kind: ReleaseKind,
 }
@@ -114,7 +115,7 @@ impl Release {
         Self::new(name.to_owned(), version, ReleaseKind::Reference)
     }
 
-    /// `None` for a module.
+    /// The version of a provider release; `None` for a module.
     pub(crate) fn provider_version(&self) -> Option<&Version> {
         let ReleaseKind::Provider { version, .. } = &self.kind else { return None };
         Some(version)
@@ -126,7 +127,7 @@ impl Release {
         platforms
     }
 
-    /// Whether it is a tag, and `reference` is its name or its commit.
+    /// Whether this release is a git tag whose name or commit id is `reference`.
     pub(super) fn is_tag_at(&self, reference: &str) -> bool {
         let ReleaseKind::Tag { commit, .. } = &self.kind else { return false };
         self.name == reference || commit.to_string() == reference

@@ -22,7 +22,7 @@ pub struct UpgradeCandidates {
     pub id: DependencyId,
     /// The name of the root module; `None` if the run has only one.
     pub root: Option<String>,
-    /// Canonical for a provider, as written for a module. May be empty.
+    /// The version constraints: canonical for a provider, as written for a module. May be empty.
     pub(crate) constraints: String,
     pub(crate) locked: Option<Release>,
     /// The locked version, or else the installed one, or else the one that `lock` would select.
@@ -31,18 +31,19 @@ pub struct UpgradeCandidates {
     pub deprecation: Option<String>,
     /// The newest version that the constraints allow.
     pub allowed: Option<Release>,
-    /// What `upgrade` selects; `None` if nothing is possible, or if it is no longer needed then.
+    /// The release that `upgrade` selects. `None` if no release fits, or if the upgrade removes the
+    /// dependency.
     pub compatible: Option<Release>,
     /// The newest version that is not a prerelease.
     pub newest: Option<Release>,
     /// The newest prerelease, if it is newer than `newest` and `current`.
     pub newer_prerelease: Option<Release>,
     pub held_back: Option<HeldBackRelease>,
-    /// Why a module is not compared with anything.
+    /// Why the module is not checked for newer versions.
     pub unchecked: Option<&'static str>,
     /// Whether the dependency can move to another version within its constraints.
     pub is_behind: bool,
-    /// How far the run may upgrade it.
+    /// How far the run may upgrade the dependency.
     pub goal: UpgradeGoal,
 }
 
@@ -101,7 +102,7 @@ impl UpgradePlan<'_> {
             Requirement::Invalid => String::new(),
         };
 
-        // A named version that is not reached is an error.
+        // If the user names a version that cannot be taken, that is an error and not "held back".
         let held_back = match dependency.goal {
             UpgradeGoal::Compatible | UpgradeGoal::Newest => {
                 choice.and_then(UpgradeChoice::held_back)
@@ -162,7 +163,8 @@ impl UpgradePlan<'_> {
         releases
     }
 
-    /// The oldest version of the tool that the upgraded root module allows, if the upgrade raises it.
+    /// The oldest version of the tool that the upgraded root module allows, if the upgrade raises
+    /// it.
     pub(crate) fn raised_tool_minimum(&self) -> Option<ModuleVersion> {
         let minimum = |constraints: &[Constraint]| {
             let bounds = constraints.iter().filter_map(|constraint| lower_bound(&constraint.text));
@@ -175,7 +177,8 @@ impl UpgradePlan<'_> {
     }
 }
 
-/// The release that a call has resolved to. `chosen` only tells how a git source names it.
+/// The release that a call has resolved to. For a git source, `chosen` decides whether the release
+/// is shown as a tag or as a commit.
 fn resolved_release(called: &ResolvedCall, chosen: Option<&Release>) -> Option<Release> {
     let CallPackage::Hashed(entry) = &called.package else { return None };
     if let Some(version) = &entry.version {

@@ -172,7 +172,8 @@ impl<'p> PackagePolicy<'p> {
         }
     }
 
-    /// A deprecated release counts only if it is the current one, or if no other one matches.
+    /// Selects the newest matching release that the policy allows. A deprecated release counts only
+    /// if it is the current release, or if no other release matches.
     async fn newest(
         &self,
         releases: &[Release],
@@ -227,8 +228,8 @@ fn selected_release(selection: VersionSelection<Release>) -> Option<Release> {
     }
 }
 
-/// The platforms of `root` that a `new` release must have. It may lack those that the `current` one
-/// is not published for either, but not all.
+/// The platforms of `root` that the `new` release must have. Platforms that the `current` release
+/// also lacks are left out, unless no platform would remain.
 pub(super) async fn required_platforms(
     root: &ConfiguredRoot<'_>,
     addr: &ProviderAddr,

@@ -28,14 +28,16 @@ pub(crate) struct UnselectedRoots {
 pub(crate) struct UnselectedRoot {
     pub(crate) name: String,
     pub(crate) module: RootModule,
-    /// Tells the user how to include it in the upgrade. `None` if its files may be edited without it.
+    /// Tells the user how to include this root module in the upgrade. `None` if the files that it
+    /// uses may be edited anyway.
     pub(crate) hint: Option<&'static str>,
 }
 
 /// The files that must not be edited, by their paths without links, each with the reason.
 pub(super) struct ProtectedFiles<'r> {
     find_other_roots: &'r dyn Fn() -> UnselectedRoots,
-    /// The search reads the whole repository, so it waits until a file would be edited.
+    /// The root modules outside of the run. Finding them reads the whole repository, so that waits
+    /// until a file would be edited.
     others: OnceCell<UnselectedRoots>,
     /// The files with provider constraints in the local modules that the run's root modules call.
     /// Unlike the search, this covers hidden directories and computed sources.
@@ -127,7 +129,8 @@ fn describe_use(name: &str, file: &Path) -> String {
     format!("`{}` is also used by the root module `{name}`", file.user_display())
 }
 
-/// The files of `root` and of its local modules that can have versions, as far as they are readable.
+/// The files of `root` and of its local modules that can have versions, as far as they are
+/// readable.
 fn used_files(root: &RootModule, originals: &OriginalFiles) -> Vec<PathBuf> {
     // Include all files of the directory, since they may be symlinks to shared files. The walk
     // finds them only if they are valid and, in a Terragrunt unit, if the source is local.

@@ -27,7 +27,7 @@ use crate::roots::{read_locks_leniently, root_requirements};
 #[derive(Debug, Default)]
 pub(super) struct DependencySnapshot {
     pub(super) providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
-    /// By key, including the records that are not understood.
+    /// The records of `modules.json` by call key, including records with unsupported syntax.
     pub(super) modules: BTreeMap<String, ModuleRecord>,
 }
 
@@ -44,11 +44,12 @@ pub struct PostRunAudit<'a> {
     pub(super) module_lock: Option<&'a ModuleLock>,
     pub(super) state_use: StateUse,
     pub(super) before: &'a DependencySnapshot,
-    /// What the tool has selected by itself.
+    /// The providers and modules that the tool has selected by itself during the call.
     pub(super) added: DependencySnapshot,
-    /// The other selections, if the `deny` rules have to be applied to them.
+    /// The providers and modules that the call left unchanged. Empty unless the `deny` rules must
+    /// be applied to them.
     pub(super) kept: DependencySnapshot,
-    /// Why some selections are unknown.
+    /// The error from reading the lock file or `modules.json` after the call.
     pub(super) unreadable: Option<Diagnostic>,
 }
 
@@ -60,7 +61,7 @@ pub struct Violation {
 
 pub(super) enum InstalledPackage {
     Provider(PackageId),
-    /// The key of its record.
+    /// A module, identified by its key in `modules.json`.
     Module(String),
 }
 
@@ -86,7 +87,8 @@ pub(super) fn recorded_source(
 }
 
 impl DependencySnapshot {
-    /// A file that cannot be read selects nothing, and its error is returned, too. Blocks.
+    /// Reads the lock file and `modules.json`. An unreadable file counts as empty, and its error is
+    /// returned, too. Blocks.
     pub(super) fn read(root: &RootModule) -> (Self, Option<Diagnostic>) {
         let locks = read_locks_leniently(root);
         let manifest = ModulesDir::for_root(root).read_manifest(root.tool);
@@ -215,13 +217,13 @@ impl PostRunAudit<'_> {
             return Err(error);
         }
 
-        // Without it, nobody could destroy its resources.
+        // Keep the provider, because its resources could not be destroyed without it.
         tracing::warn!("`{addr}` stays, because only the state needs it: {}", with_causes(&error));
         Ok(())
     }
 
-    /// Whether a state may need the provider, and nothing shows that the configuration does. A state
-    /// has no constraints.
+    /// Whether a state may need the provider, and nothing shows that the configuration does. A
+    /// state has no constraints.
     fn may_be_for_state(&self, addr: &ProviderAddr, lock: &ProviderLock) -> bool {
         if self.state_use == StateUse::Skipped || !lock.constraints.is_empty() {
             return false;
@@ -233,7 +235,8 @@ impl PostRunAudit<'_> {
         })
     }
 
-    /// `source` is `None` if it is not understood.
+    /// Fails if a module that the tool has installed differs from its lock entry or breaks the
+    /// release policy. `source` is `None` if it cannot be parsed.
     async fn check_module(
         &self,
         key: &str,

@@ -15,7 +15,11 @@ use crate::exec::audit::{DependencySnapshot, InstalledPackage, PostRunAudit, Sta
 use crate::exec::lock_file_state::LockFileState;
 use crate::roots::read_locks;
 
-/// A root module after the shim's installation.
+/// The state of a root module between the shim's installation and the start of the tool.
+///
+/// [`install_for_call`](crate::install_for_call) creates a checkpoint only if there may be work
+/// after the tool has exited. The shim uses it to check the packages that the tool has added, and
+/// to restore the lock file after a failure.
 pub struct InstallCheckpoint {
     pub(super) root: RootModule,
     /// The lock file before the shim ran; `None` if it cannot be read, and so is not written.
@@ -24,11 +28,13 @@ pub struct InstallCheckpoint {
     pub(super) written: Option<LockFileState>,
     /// The directories of the providers that the shim has installed.
     pub(super) installed: Vec<ConfinedPath>,
-    /// `None` if there is neither a release policy nor a module lock.
+    /// The locked providers and installed modules before the tool runs. `None` if there is neither
+    /// a release policy nor a module lock to check them against.
     pub(super) selections: Option<DependencySnapshot>,
     pub(super) module_lock: Option<ModuleLock>,
     pub(super) state_use: StateUse,
-    /// Whether the call is an `init` under `deny` rules, which also apply to what it has not added.
+    /// Whether packages that the tool has not added are checked, too. True for `init` under `deny`
+    /// rules.
     pub(super) checks_kept_packages: bool,
 }
 
@@ -38,7 +44,8 @@ impl InstallCheckpoint {
         self.written.is_some() || self.selections.is_some()
     }
 
-    /// What has to be checked after the tool has run, if anything. Blocks.
+    /// Prepares the check of the packages that the tool has selected; `None` if no check is needed.
+    /// Blocks.
     pub fn audit(&self) -> Option<PostRunAudit<'_>> {
         let before = self.selections.as_ref()?;
 
@@ -74,7 +81,8 @@ impl InstallCheckpoint {
 
         original.restore(&path)?;
 
-        // Without their hashes, the tool would unpack over files that the cache shares.
+        // Remove the new providers. Their hashes are no longer locked, so the tool would unpack
+        // them again, over files that are hard-linked to the cache.
         Ok(self.installed.iter().try_for_each(fs::remove_dir_all)?)
     }
 
@@ -103,7 +111,8 @@ impl InstallCheckpoint {
             original.restore(&path)?;
         }
 
-        // The other providers stay, but no longer share files with the cache unless they are locked.
+        // The other providers stay, but no longer share files with the cache unless they are
+        // locked.
         if let Ok(locks) = read_locks(&self.root) {
             self.providers_dir().break_unlocked_links(&locks, None)?;
         }

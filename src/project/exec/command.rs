@@ -83,8 +83,8 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
     }))
 }
 
-/// Warns if `program` is known to bypass the shims. If only running it can tell, returns a file that
-/// the first shim removes.
+/// Warns if `program` is known to bypass the shims. If only running it can tell, returns a file
+/// that the first shim removes.
 fn detect_bypass(context: &RunContext<'_>, program: &Path) -> Option<TempPath> {
     let is_shim = program.components().count() == 1 && ToolProgram::parse(program).is_some();
     if is_shim || warn_about_tool_variables(context.environment, &context.dir) {
@@ -129,7 +129,8 @@ fn path_with_shims(
 }
 
 /// A directory with the shims, which later runs reuse. Falls back to a temporary directory if the
-/// usual one is in the checkout (promise 1), or is not writable, as in many containers.
+/// usual directory is not writable, as in many containers, or is in the checkout, where a pull
+/// request could put its own programs on `PATH` (promise 1).
 fn shim_dir(
     context: &RunContext<'_>,
     program: &Path,

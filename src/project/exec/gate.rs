@@ -1,4 +1,5 @@
-//! Keeps the tool from evaluating other modules than the locked ones (promise 4).
+//! Checks the installed modules before commands such as `plan`. The tool ignores the module lock,
+//! and would evaluate stale or changed modules (promise 4).
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::ModuleLock;

@@ -1,4 +1,5 @@
-//! Installs what a call of `init` or `get` would download, and decides how the tool goes on.
+//! Installs the packages that `init` or `get` would download, and decides whether and how the tool
+//! runs afterwards.
 
 use std::ffi::OsString;
 
@@ -92,7 +93,7 @@ struct CallInstaller<'a> {
     root: RootModule,
     /// The Terragrunt unit that `root` belongs to.
     unit: Option<String>,
-    /// `None` if it locks nothing.
+    /// The module lock; `None` if it is missing or has no entries.
     module_lock: Option<ModuleLock>,
     progress: ShimProgress,
 }
@@ -220,8 +221,8 @@ impl<'a> CallInstaller<'a> {
         Ok(self.with_checkpoint(step, original, installed))
     }
 
-    /// Stops the tool unless the locked modules are installed, and nothing that would run is denied.
-    /// A plain root module does not change.
+    /// Stops the tool unless the locked modules are installed, and nothing that would run is
+    /// denied. A plain root module does not change.
     ///
     /// The working copy of a `unit` is first brought up to the lock files that Terragrunt does not
     /// know. It runs no `init` when they change, or after an `init` without the shim.
@@ -325,12 +326,14 @@ impl<'a> CallInstaller<'a> {
             .any(|(addr, lock)| !installed_versions(&self.root, addr).contains(&lock.version))
     }
 
-    /// `None` for a lock file that cannot be read, and so is not written either.
+    /// Saves the lock file for a later restore. `None` if it cannot be read, in which case the shim
+    /// does not write it either.
     fn read_lock_file(&self) -> Option<LockFileState> {
         LockFileState::read(&self.root.dir.join(LOCK_FILE_NAME)).ok()
     }
 
-    /// Adds what has to be checked or undone after the tool has run.
+    /// Adds a checkpoint to `step`, so that changes can be checked or undone after the tool has
+    /// run.
     fn with_checkpoint(
         &self,
         step: NextStep,
@@ -361,7 +364,7 @@ impl<'a> CallInstaller<'a> {
         }
     }
 
-    /// Adds the directories of the providers that it installs to `installed`.
+    /// Runs all installation passes, and adds the directories of new providers to `installed`.
     async fn run_passes(&self, installed: &mut Vec<ConfinedPath>) -> Result<NextStep, Diagnostic> {
         let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
 
@@ -395,7 +398,8 @@ impl<'a> CallInstaller<'a> {
         Ok(step)
     }
 
-    /// Stops if a part that is not understood would make the tool go around a [`DownloadRestriction`].
+    /// Decides the next step after a successful installation. Stops if unsupported syntax would
+    /// make the tool download a package despite a [`DownloadRestriction`].
     fn after_success(&self) -> NextStep {
         let tool = self.context.tool;
         let restriction = DownloadRestriction::from_settings(&self.context);
@@ -437,7 +441,8 @@ impl<'a> CallInstaller<'a> {
         NextStep::run_tool(args)
     }
 
-    /// Whether the tool would select a provider for a part that is not understood.
+    /// Whether the tool would select a provider version itself, for configuration that we cannot
+    /// parse.
     fn leaves_providers(&self, required: &ConfigRequirements) -> bool {
         let unresolved = &required.unresolved;
         let locks = read_locks(&self.root).unwrap_or_default();
@@ -449,8 +454,8 @@ impl<'a> CallInstaller<'a> {
                 || !unresolved.unlocked_providers(&locks).is_empty())
     }
 
-    /// Whether an earlier `init` has installed the downloads that are not understood. It has
-    /// recorded them like modules, so `-get=false` keeps it from downloading.
+    /// Whether an earlier `init` has installed all downloads that we cannot parse. The tool records
+    /// them in `modules.json`, so `-get=false` prevents another download.
     fn has_tool_downloads(&self, unresolved: &UnresolvedConfig) -> bool {
         let tool = self.root.tool;
         let manifest = ModulesDir::for_root(&self.root).read_manifest(tool).unwrap_or_default();
@@ -520,7 +525,8 @@ impl<'a> CallInstaller<'a> {
         required.not_installed.iter().any(|call| !manifest.records.contains_key(&call.key))
     }
 
-    /// The outer error means invalid settings. The inner error means that the root module has failed.
+    /// The outer error means invalid settings. The inner error means that the root module has
+    /// failed.
     async fn run_pass(
         &self,
         pass: InstallPass<'_>,
@@ -564,7 +570,7 @@ impl<'a> CallInstaller<'a> {
             return;
         }
 
-        // The progress includes this note.
+        // If progress is shown, the reporter has printed this note already.
         if pass.lock_mode == LockMode::Upgrade && self.progress == ShimProgress::Hidden {
             self.context.note(&locked_versions_note());
         }
@@ -592,7 +598,7 @@ impl<'a> CallInstaller<'a> {
         self.leave_to_tool(vec![error], modules)
     }
 
-    /// Unlike `install`, the tools accept a directory without configuration.
+    /// Whether the directory has no configuration. Unlike `install`, the tools accept that.
     fn has_no_configuration(&self) -> bool {
         let Ok(walk) = ModuleWalk::start(&self.root, &self.root.inputs()) else {
             return false;
@@ -603,8 +609,9 @@ impl<'a> CallInstaller<'a> {
             && scans.all(|scan| scan.declarations.files.is_empty() && scan.module_calls.is_empty())
     }
 
-    /// Decides whether the tool may run after failures. It may retry what we could not read or write,
-    /// and it reports an outdated lock file itself. After any other failure it would bypass a check.
+    /// Decides whether the tool may run after failures. It may retry what we could not read or
+    /// write, and it reports an outdated lock file itself. After any other failure it would bypass
+    /// a check.
     fn after_failures(&self, summary: &Summary) -> NextStep {
         let mut errors: Vec<Diagnostic> = summary.errors().cloned().collect();
         let unevaluated =
@@ -633,7 +640,8 @@ impl<'a> CallInstaller<'a> {
         )
     }
 
-    /// Whether the tool may have a source of providers that is not understood.
+    /// Whether `provider_installation` has a method that we do not know, from which the tool may
+    /// get providers.
     fn has_unknown_method(&self) -> bool {
         self.context.cli_config().warnings.iter().any(|CliConfigWarning { problem, .. }| {
             matches!(problem, CliConfigProblem::Installation(InstallationProblem::UnknownMethod(_)))

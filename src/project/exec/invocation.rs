@@ -89,7 +89,8 @@ impl Invocation {
         self.dir.as_deref()
     }
 
-    /// Where the user would run a hint; `None` if a shim runs without `exec`.
+    /// The directory in which the user would run a suggested command; `None` if a shim runs without
+    /// `exec`.
     pub fn user_dir(&self) -> Option<&Path> {
         self.user_dir.as_deref()
     }

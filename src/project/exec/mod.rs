@@ -5,7 +5,7 @@
 //! - `program` has the names of the tools. `files` writes shims and tells them from the real tools.
 //!   `bypass` warns if they are not used.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
-//! - `install` does the work, `working_dir` says where, and `from_module` fills that directory first.
+//! - `install` installs packages in the `working_dir`. `from_module` handles `-from-module`.
 //! - `unit` applies the lock files of a Terragrunt unit, and `unit_source` checks its source.
 //!   `source_lock` checks the lock file that comes with that source.
 //! - `gate` compares the installed modules with the module lock, before `plan` and the like.

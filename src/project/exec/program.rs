@@ -10,7 +10,7 @@ use provender_foundation::address::Tool;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ToolProgram {
     pub(super) tool: Tool,
-    /// What follows the tool's name; empty for the plain one.
+    /// The text after the tool's name, such as `-1.10`; empty if the name has no version.
     suffix: String,
 }
 

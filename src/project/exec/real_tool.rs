@@ -15,7 +15,8 @@ use crate::exec::program::ToolProgram;
 
 /// The `terraform` or `tofu` on `PATH` that is not a shim.
 pub struct RealTool {
-    /// May differ from the shim's name, since some systems have `terraform` as a link to `tofu`.
+    /// The tool that the program really is. It may differ from the shim's name, since some systems
+    /// have `terraform` as a symlink to `tofu`.
     pub tool: Tool,
     command: Command,
 }
@@ -29,7 +30,8 @@ impl RealTool {
         args: &[OsString],
         environment: &Environment,
     ) -> Result<Self, Diagnostic> {
-        // Terragrunt looks for its default tool in this way, even if it then runs another program.
+        // A `-version` call does not count as a use of the shim. Terragrunt probes for its default
+        // tool with it, even if it then runs another program.
         if args != ["-version"] {
             Invocation::record_call(environment);
         }

@@ -7,12 +7,13 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::RunContext;
 use provender_packages::report::ModuleOutcome;
 
-/// A rule that the tool would break by a download itself, so that a later check is too late.
+/// A reason not to let the tool download packages. The download itself would break the rule, so a
+/// check afterwards would be too late.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum DownloadRestriction {
-    /// Promise 4.
+    /// The tool would download modules itself, and ignore their locked hashes (promise 4).
     ModuleLock,
-    /// Promise 4.
+    /// The tool would not verify that a module has the commit that its source names (promise 4).
     PinnedCommit,
     Mirror,
     Offline,

@@ -1,8 +1,9 @@
 //! The dependency lock file that comes with the remote source of a unit that has none.
 //!
-//! After `init` and `providers lock`, Terragrunt copies that file into the unit, even if the call has
-//! failed. There it counts as reviewed. So the shim first applies the release policy to it, and
-//! removes the hashes that it cannot verify. If the shim stops, it hides the file until the next call.
+//! After `init` and `providers lock`, Terragrunt copies that file into the unit, even if the call
+//! has failed. There it counts as reviewed. So the shim first applies the release policy to it, and
+//! removes the hashes that it cannot verify. If the shim stops, it hides the file until the next
+//! call.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -100,7 +101,8 @@ pub(super) async fn accept_source_lock(
 
         match check_release(source, &id).await {
             Ok(()) => {}
-            // If the tool needs it after all, it selects a version, and `audit` checks that.
+            // Drop the entry. If the tool needs the provider, it selects a version, which `audit`
+            // checks.
             Err(_) if installed.is_none() => continue,
             Err(cause) => return Err(source_version_error(&id.addr, &id.version, cause)),
         }

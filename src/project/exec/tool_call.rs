@@ -12,8 +12,8 @@ use provender_settings::{Environment, environment};
 
 use crate::exec::gate::CheckMode;
 
-/// The commands that are known not to evaluate the modules of a root module. Any other one may, also
-/// one that a later version of the tools adds.
+/// The commands that are known not to evaluate the modules of a root module. Any other one may,
+/// also one that a later version of the tools adds.
 const NON_EVALUATING_COMMANDS: &[&str] = &[
     "env",
     "fmt",
@@ -68,7 +68,7 @@ pub(super) enum ToolCommand {
 #[derive(Debug)]
 pub struct ToolCall {
     pub(super) command: ToolCommand,
-    /// `-chdir`; empty without it.
+    /// The value of `-chdir`; empty if the option is absent.
     pub dir: PathBuf,
     pub(super) check_mode: CheckMode,
     /// The arguments of the command, after those from the environment.
@@ -180,7 +180,7 @@ impl ToolCall {
         Some(!matches!(value, Some("0" | "f" | "F" | "false" | "False" | "FALSE")))
     }
 
-    /// Whether it asks for the newest versions.
+    /// Whether the call asks for the newest versions: `init -upgrade` or `get -update`.
     pub(super) fn upgrades(&self) -> bool {
         let name = match self.command {
             ToolCommand::Init => "upgrade",

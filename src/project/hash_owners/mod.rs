@@ -20,8 +20,12 @@ pub(crate) use search::check_metadata;
 const COMMON_PLATFORMS: [&str; 5] =
     ["linux_amd64", "darwin_arm64", "darwin_amd64", "linux_arm64", "windows_amd64"];
 
-/// The known hashes of one provider version at one source. It can serve many lock entries, and
-/// requests each package at most once.
+/// Maps the hashes of one provider version, at one package source, to their platforms.
+///
+/// A lock file does not say which platform a hash is for. `lock` and `verify` create this map to
+/// tell a package for a new platform from a package that has replaced a locked one. The map starts
+/// empty and grows with each search. It can serve many lock entries, and downloads each package at
+/// most once.
 #[derive(Debug)]
 pub struct HashOwners {
     addr: ProviderAddr,
@@ -33,18 +37,20 @@ pub struct HashOwners {
     listed: BTreeSet<PackageHash>,
     /// Whether the source's list of platforms was requested.
     has_platforms: bool,
-    /// Whether the source has the publisher's checksums. Only they show what else is published.
+    /// Whether the source has the publisher's `SHA256SUMS`. Only that file shows which packages
+    /// exist beyond the ones that the source offers.
     has_checksums: bool,
     failures: Vec<Diagnostic>,
 }
 
-/// A package that may own locked hashes.
+/// The package for one platform, to which locked hashes may belong.
 #[derive(Debug, Default)]
 struct CandidatePackage {
     hashes: BTreeSet<PackageHash>,
-    /// Whether `hashes` has the hash of its contents.
+    /// Whether `hashes` includes the package's `h1:` hash.
     is_hashed: bool,
-    /// Whether the source or the checksums name it. Otherwise its platform is merely likely.
+    /// Whether the source or the checksums list the package. Otherwise its platform is only a
+    /// guess.
     is_published: bool,
     availability: Availability,
 }
@@ -58,21 +64,21 @@ enum Availability {
     Unavailable,
 }
 
-/// What a hash belongs to.
+/// Whether a locked hash belongs to a published file of the release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HashOwner {
     /// A package, or another file in the publisher's checksums.
     Release,
-    /// Nothing that is published.
+    /// No published file has the hash.
     Nobody,
-    /// It may belong to a package that was not examined.
+    /// The hash may belong to a package that was not examined.
     Unknown,
 }
 
 /// How a package relates to a lock entry of its version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LockCoverage {
-    /// The entry has one of its hashes.
+    /// The lock entry has one of the package's hashes.
     Locked,
     /// All hashes of the entry belong to other files of the same release.
     PlatformNotLocked,
@@ -83,7 +89,8 @@ pub enum LockCoverage {
 }
 
 impl HashOwners {
-    /// Knows nothing yet. The `preferred` platforms are searched first, and then the common ones.
+    /// Creates an empty map. Searches try the `preferred` platforms first, and then the common
+    /// ones.
     pub fn new(
         addr: &ProviderAddr,
         version: &Version,
@@ -234,7 +241,8 @@ impl HashOwners {
         self.failures.iter().find(|error| error.kind() != ErrorKind::NotFound)
     }
 
-    /// Some publishers have one document for each platform, so all of them have to be requested.
+    /// Whether all of the publisher's checksums are known. Some publishers have one document for
+    /// each platform, so every platform must have been requested.
     fn has_all_checksums(&self) -> bool {
         self.has_checksums && self.has_platforms && self.unrequested_platforms().is_empty()
     }
@@ -270,7 +278,7 @@ pub fn has_checksum_list(locked: &[PackageHash]) -> bool {
     count(HashScheme::Zh) > count(HashScheme::H1)
 }
 
-/// The tools ignore other schemes, and no package has a malformed hash.
+/// Whether `hash` can match a package: it is well-formed, and has a scheme that the tools know.
 pub(crate) fn is_comparable(hash: &PackageHash) -> bool {
     hash.scheme() != HashScheme::Other && hash.is_well_formed()
 }

@@ -88,7 +88,8 @@ impl HashOwners {
         }
     }
 
-    /// The checksums also name the platforms that a mirror lacks.
+    /// Records the publisher's checksums and the platforms in them, including platforms that a
+    /// mirror lacks.
     fn add_checksums(&mut self, checksums: &Shasums) {
         self.has_checksums = true;
         self.listed.extend(checksums.package_hashes().unwrap_or_default());

@@ -96,26 +96,27 @@ impl ProviderInstaller<'_> {
         let plugin_cache = self.plugin_cache_for(meta.trust);
         let unpack_mode =
             plugin_cache.map_or(UnpackMode::Files, |cache| cache.unpack_mode(&meta.id));
-        let acquired = self
+        let fetched = self
             .cached_fetcher
             .fetch(&meta, &target, slot, unpack_mode, NeededContent::Files)
             .await?;
-        self.install_archive(acquired, locked_hashes).await
+        self.install_archive(fetched, locked_hashes).await
     }
 
-    /// A package that the repository has chosen never gets into a cache that other projects trust.
+    /// The plugin cache, if the package source is trusted. A package that the repository has chosen
+    /// must not enter a cache that other projects use.
     fn plugin_cache_for(&self, trust: SourceTrust) -> Option<&PluginCache> {
         if trust == SourceTrust::Trusted { self.plugin_cache } else { None }
     }
 
     async fn install_archive(
         &self,
-        acquired: FetchedProviderPackage,
+        fetched: FetchedProviderPackage,
         locked_hashes: LockedHashes<'_>,
     ) -> Result<InstalledProvider, PackageError> {
         let downloader = self.cached_fetcher.downloader;
-        let package = Arc::clone(&acquired.package);
-        let published = acquired.published.clone();
+        let package = Arc::clone(&fetched.package);
+        let published = fetched.published.clone();
         downloader.reporter.on_stage(package.id(), PackageStage::Unpacking);
 
         let check = |h1: &PackageHash| {
@@ -123,21 +124,21 @@ impl ProviderInstaller<'_> {
             locked_hashes.check(lock_match, &package.hashes(), h1)
         };
 
-        let linked = match self.plugin_cache_for(acquired.trust) {
+        let linked = match self.plugin_cache_for(fetched.trust) {
             Some(cache) => {
-                plugin_cache::install(cache, self.providers_dir, &acquired, downloader, check)
+                plugin_cache::install(cache, self.providers_dir, &fetched, downloader, check)
                     .await?
             }
             None => None,
         };
         let h1 = if let Some(h1) = linked {
             tolerate_cache_error(
-                run_blocking(move || acquired.keep_archive(NeededContent::Files)).await,
+                run_blocking(move || fetched.keep_archive(NeededContent::Files)).await,
             )?;
             h1
         } else {
             let providers_dir = self.providers_dir.clone();
-            let staged = run_cpu_bound(move || stage(&providers_dir, acquired)).await?;
+            let staged = run_cpu_bound(move || stage(&providers_dir, fetched)).await?;
             let h1 = staged.h1().clone();
             check(&h1)?;
             run_blocking(move || staged.install()).await?;
@@ -192,9 +193,9 @@ impl ProviderInstaller<'_> {
 /// fails, this stages the package from the archive.
 fn stage(
     providers_dir: &ProvidersDir,
-    mut acquired: FetchedProviderPackage,
+    mut fetched: FetchedProviderPackage,
 ) -> Result<StagedPackage, CacheError> {
-    let FetchedProviderPackage { package, published, recorded, file, entry, .. } = &mut acquired;
+    let FetchedProviderPackage { package, published, recorded, file, entry, .. } = &mut fetched;
     let Some(entry) = entry else { return providers_dir.stage(package) };
 
     let had_file = file.is_some();

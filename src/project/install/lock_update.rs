@@ -1,7 +1,8 @@
 //! Updates the lock entries that no longer fit the configuration, with the code of `lock`.
 //!
-//! Changed module calls are resolved before any module is installed. Providers are installed for one
-//! platform, and new entries then get the hashes of the others. Both lock files are written last.
+//! Changed module calls are resolved before any module is installed. Providers are installed for
+//! one platform, and new entries then get the hashes of the others. Both lock files are written
+//! last.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +24,8 @@ use crate::lock::{
 use crate::resolve::{LockDiff, RejectedVersions, VersionOverrides};
 use crate::roots::{ConfiguredRoot, DependencyScope, LockingState};
 
-/// Whose rules an installation follows when it changes lock files.
+/// Whether an installation updates lock files as the tool's `init` does, or as `provender lock`
+/// does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LockUpdate {
     /// New providers are locked for the installed platform, and the module lock does not change.
@@ -33,8 +35,9 @@ pub enum LockUpdate {
 }
 
 impl LockUpdate {
-    /// The rules for one root module of `request`. Terragrunt or HCP Terraform installs a unit or a
-    /// stack later, and other checkouts lack an untracked override file.
+    /// Chooses the rules for one root module. `init`'s rules apply to units and stacks, which
+    /// another program installs later. They also apply with an untracked override file, which other
+    /// checkouts lack.
     pub(super) async fn for_root(request: &InstallRequest<'_>, root: &ConfiguredRoot<'_>) -> Self {
         let follows_init = request.lock_update == Self::LikeInit
             || request.lock_mode == LockMode::Locked
@@ -145,7 +148,7 @@ pub(super) async fn update_module_lock(state: &LockingState<'_>, diff: &LockDiff
         return state.add_difference(difference(MODULE_LOCK_NAME));
     }
 
-    // The installation has its own outcome for each call.
+    // Drop the module outcomes, because the installation has already reported each call.
     let written = apply_module_changes(state, diff, &BTreeSet::new(), WriteMode::Write).await;
     state.add_modules(Summary { modules: Vec::new(), ..written });
 
@@ -157,8 +160,8 @@ pub(super) async fn update_module_lock(state: &LockingState<'_>, diff: &LockDiff
     }
 }
 
-/// Whether `lock` may add to `locks`. Without a request, a missing platform shows only in the number
-/// of hashes, and cannot be told from one that the publisher has not built.
+/// Whether `locks` may lack a required provider or platform. To avoid requests, this only counts
+/// hashes, so an unpublished platform can look like a missing one.
 pub(super) fn is_incomplete(state: &LockingState<'_>, locks: &Locks) -> bool {
     let has_all_platforms = |lock: &ProviderLock| {
         let count = |scheme| lock.hashes.iter().filter(|hash| hash.scheme() == scheme).count();

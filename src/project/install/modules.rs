@@ -29,14 +29,14 @@ pub(super) struct RootWithModules {
     pub(super) lock_update: LockUpdate,
     /// The calls that get new entries in the module lock.
     pub(super) relocked: BTreeMap<CallKey, ResolvedCall>,
-    /// `None` if only providers are in scope.
+    /// The installed modules; `None` if only providers are in scope.
     pub(super) installed: Option<InstalledModules>,
 }
 
 /// Installs the modules of all root modules in a request.
 pub(super) struct BatchInstaller<'a> {
     request: &'a InstallRequest<'a>,
-    /// Root modules with the same sources share one, so that each package is fetched only once.
+    /// One installer for each set of package sources, so that each package is fetched only once.
     installers: BTreeMap<SourceId, ModuleInstaller<'a>>,
     /// Selects the packages of the calls whose lock entries change.
     resolver: Resolver<'a>,
@@ -47,7 +47,7 @@ pub(super) struct BatchInstaller<'a> {
 /// A root module whose modules are installed next.
 struct RootAwaitingModules<'a> {
     context: &'a ConfiguredRoot<'a>,
-    /// Its data directory receives the modules.
+    /// The root module to install into. For a unit or a stack, its data directory is temporary.
     module: Cow<'a, RootModule>,
     walk: Option<ModuleWalk>,
     /// The module lock to install, if it replaces the one on disk.

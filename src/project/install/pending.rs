@@ -163,7 +163,8 @@ impl<'a> PendingInstall<'a> {
 
             let is_locked = lock.is_some_and(|lock| lock.hashes.contains(&h1));
 
-            // An unverified symlink may lead to any files of this machine (promise 5).
+            // Copy a symlink's target only if it is verified. Otherwise any files of this machine
+            // could end up in the checkout (promise 5).
             if is_complete || is_locked {
                 providers_dir.replace_symlink(&id, &h1)?;
             }
@@ -249,7 +250,7 @@ impl<'a> PendingInstall<'a> {
     }
 }
 
-/// What a dry run reports for a file or a directory that `install` would change.
+/// The error with which a dry run reports that `install` would change `path`.
 pub(super) fn difference(path: impl Display) -> Diagnostic {
     let fact = ReasonDetail::new(format!("`{path}`"), "would change");
     ErrorKind::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
@@ -307,8 +308,8 @@ fn providers_to_install(
     constraints
 }
 
-/// Leaves the denied providers that only the lock file names to the tool, which runs next. It removes
-/// their entries unless the state needs them, and `exec` fails for those that stay.
+/// Leaves the denied providers that only the lock file names to the tool, which runs next. It
+/// removes their entries unless the state needs them, and `exec` fails for those that stay.
 fn exclude_unused_denied(
     constraints: &mut ProviderConstraints,
     resolved: &ResolvedRoot,

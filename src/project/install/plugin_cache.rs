@@ -80,14 +80,14 @@ pub(super) async fn link(
 pub(crate) async fn install(
     cache: &PluginCache,
     providers_dir: &ProvidersDir,
-    acquired: &FetchedProviderPackage,
+    fetched: &FetchedProviderPackage,
     downloader: &ProviderDownloader<'_>,
     check: impl FnOnce(&PackageHash) -> Result<(), PackageError>,
 ) -> Result<Option<PackageHash>, PackageError> {
     let stage = {
         let cache = cache.clone();
-        let package = Arc::clone(&acquired.package);
-        let entry = acquired.entry.clone();
+        let package = Arc::clone(&fetched.package);
+        let entry = fetched.entry.clone();
         let package_cache = downloader.cache.cloned();
         move || cache.stage(&package, entry.as_deref(), package_cache.as_ref())
     };
@@ -100,7 +100,7 @@ pub(crate) async fn install(
     };
     check(staged.h1())?;
 
-    let id = acquired.package.id().clone();
+    let id = fetched.package.id().clone();
     let lock = lock_entry(cache, &id).await;
     let cache = cache.clone();
     let providers_dir = providers_dir.clone();

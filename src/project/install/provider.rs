@@ -139,8 +139,8 @@ impl<'p> RequiredProvider<'p> {
         Ok((outcome, state.new_lock(self.id, hashes)))
     }
 
-    /// Applies the other plans, and replaces any installed copy. `meta` is the source's description
-    /// of the package, if that has been requested already.
+    /// Installs the package from the cache or by download, and replaces any installed copy. `meta`
+    /// is the package's metadata, if that has been requested already.
     pub(super) async fn fetch(
         &self,
         meta: Option<PackageMeta>,
@@ -214,8 +214,9 @@ impl<'p> RequiredProvider<'p> {
             self.note_missing_h1();
         }
 
-        // New checksums in place of locked ones would admit the replacements of other platforms.
-        // But a single `zh:` hash may be that of an own build, and `init` adds the checksums to it.
+        // Do not add checksums that contradict the locked ones, or replaced packages of other
+        // platforms would be accepted. A single `zh:` hash is no contradiction: it may be for a
+        // custom build, and `init` adds the checksums beside it.
         let InstalledProvider { mut published, archive_hashes: mut own, h1, .. } = installed;
         let has_checksums =
             locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh).count() > 1;

@@ -21,7 +21,7 @@ pub struct InstallRequest<'s> {
     pub platform: Platform,
     /// How strictly each lock file applies.
     pub lock_mode: LockMode,
-    /// Whose rules apply to the lock entries that change.
+    /// Whether lock entries change by the rules of `init` or of `lock`.
     pub lock_update: LockUpdate,
     /// Whether providers that nothing requires stay in the lock file.
     pub unused_entries: UnusedEntries,

@@ -130,8 +130,8 @@ pub async fn install_roots(
     installs.map(|install| install.map(|install| install.state.into_summary())).collect()
 }
 
-/// After a failure, the lock file may lack the hashes of packages that this run or an earlier one
-/// has hard-linked. An `init` that follows must not write to the files of other root modules.
+/// Replaces hard links with copies for packages whose hashes are not locked after a failure. A
+/// later `init` would unpack over these files, which other root modules share.
 async fn break_unlocked_links(root: &RootModule, cache: Option<&PackageCache>) {
     // The tools install nothing with a broken lock file.
     let Ok(locks) = read_locks(root) else { return };

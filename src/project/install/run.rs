@@ -61,7 +61,8 @@ impl InstallOptions {
 pub struct InstallReport {
     #[serde(flatten)]
     pub roots: RunSummary,
-    /// What a preview would change in the root modules that need no package.
+    /// The files that `install` would change in root modules that lack no package. Only a dry run
+    /// fills this.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<LockDifference>,
     #[serde(skip)]
@@ -102,7 +103,7 @@ pub async fn preview_install(
             .into_iter()
             .any(|action| summary.count(action) + summary.count_modules(action) > 0);
 
-        // A new package implies the other changes.
+        // If packages are missing, report only that, since the other changes follow from it.
         if lacks_packages {
             let error = ErrorKind::Difference.error("packages are not installed");
             summary.differences = vec![error.with_reason(ReasonKind::NotInstalled.with([]))];
@@ -127,7 +128,8 @@ pub async fn preview_install(
     Ok(report)
 }
 
-/// After `lock`, the check fails until the new packages are installed.
+/// Extends the hints to run `lock` with "then run `install`", because the check fails until the
+/// newly locked packages are installed.
 fn add_install_to_lock_hints(summary: &mut Summary) {
     let install = hint!("then run ").command(Suggestion::InstallMissing);
     let modules = summary.modules.iter_mut().filter_map(|module| module.error.as_mut());

@@ -34,7 +34,7 @@ pub struct LockSelection<'a> {
 #[derive(Debug, Clone, Copy)]
 pub enum LockRules<'a> {
     Default,
-    /// `--prune`.
+    /// `--prune`: removes unused entries even if an unread state may need them.
     Prune,
     /// The rules of the tools' `providers lock`, with the template of its `-oci-mirror`.
     LikeTool {
@@ -170,7 +170,8 @@ pub async fn lock(
     Ok(LockReport::new(roots, &request.options, found.may_be_stale))
 }
 
-/// `lock` updates outdated entries itself, so those that remain need a downgrade.
+/// Marks the remaining "outdated lock" errors as downgrades. `lock` has updated all other outdated
+/// entries itself.
 fn explain_downgrades(roots: &mut RunSummary) {
     let errors = roots.roots.iter_mut().flat_map(|root| &mut root.summary.failures);
     for error in errors.filter(|error| error.is_outdated_lock()) {
@@ -187,7 +188,8 @@ struct LockTargets {
 }
 
 impl LockTargets {
-    /// Refuses versions, because they come from the configuration.
+    /// Parses the user's addresses. Refuses `@VERSION`, because versions come from the
+    /// configuration.
     fn parse(context: &RunContext<'_>, selection: &LockSelection<'_>) -> Result<Self, Diagnostic> {
         let mut targets = Self::default();
         for text in selection.addresses {

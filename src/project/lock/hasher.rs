@@ -25,7 +25,7 @@ pub struct PackageHasher<'a> {
     pub(crate) cached_fetcher: CachedProviderFetcher<'a>,
     /// Directory for packages that no cache stores.
     pub(crate) temp_dir: &'a Path,
-    /// What the cache has to hold afterwards.
+    /// Whether the cache must hold the package's files afterwards, or only its hashes.
     pub(crate) needed: NeededContent,
 }
 
@@ -100,7 +100,7 @@ impl<'a> PackageHasher<'a> {
         locked: &[PackageHash],
     ) -> Result<Option<HashedPackage>, PackageError> {
         match self.cached_fetcher.lookup(id, LockedHashes::Locked(locked), self.needed).await? {
-            Some(acquired) => self.hash_archive(acquired).await.map(Some),
+            Some(fetched) => self.hash_archive(fetched).await.map(Some),
             None => Ok(None),
         }
     }
@@ -151,9 +151,9 @@ impl<'a> PackageHasher<'a> {
         .await
     }
 
-    /// The hashes of a package that is only compared, and so has no outcome.
+    /// Hashes a package only to compare it with a lock entry, so no outcome is reported.
     ///
-    /// Fails if it cannot be downloaded or verified.
+    /// Fails if the package cannot be downloaded or verified.
     pub async fn hash_for_comparison(
         &self,
         meta: &PackageMeta,
@@ -208,16 +208,16 @@ impl<'a> PackageHasher<'a> {
 
     async fn hash_archive(
         &self,
-        acquired: FetchedProviderPackage,
+        fetched: FetchedProviderPackage,
     ) -> Result<HashedPackage, PackageError> {
         let downloader = self.cached_fetcher.downloader;
         let reporter = downloader.reporter;
-        reporter.on_stage(acquired.package.id(), PackageStage::Verifying);
+        reporter.on_stage(fetched.package.id(), PackageStage::Verifying);
 
-        let published = acquired.published.clone();
-        let package = Arc::clone(&acquired.package);
+        let published = fetched.published.clone();
+        let package = Arc::clone(&fetched.package);
         let needed = self.needed;
-        let contents = run_cpu_bound(move || inspect_and_cache(acquired, needed)).await?;
+        let contents = run_cpu_bound(move || inspect_and_cache(fetched, needed)).await?;
 
         Ok(HashedPackage {
             verdict: package.verdict().clone(),
@@ -229,12 +229,13 @@ impl<'a> PackageHasher<'a> {
     }
 }
 
-/// The hashes of an archive's contents. The cache stores them with the archive, unless its disk fails.
+/// The hashes of an archive's contents. The cache stores them with the archive, unless its disk
+/// fails.
 fn inspect_and_cache(
-    acquired: FetchedProviderPackage,
+    fetched: FetchedProviderPackage,
     needed: NeededContent,
 ) -> Result<ContentHashes, PackageError> {
-    let contents = acquired.package.content_hashes_or_inspect()?;
-    tolerate_cache_error(acquired.keep_archive(needed))?;
+    let contents = fetched.package.content_hashes_or_inspect()?;
+    tolerate_cache_error(fetched.keep_archive(needed))?;
     Ok(contents)
 }

@@ -61,7 +61,8 @@ pub(super) async fn warn_about_ignored_lock_files(needed: &[NeededLockFiles<'_>]
     }
 }
 
-/// The warning. It advises an exception, because the pattern may also cover `.terraform`.
+/// The warning about `ignored` lock files. It advises a `!` line in `.gitignore`, because the
+/// existing pattern may also be needed for `.terraform`.
 fn describe(ignored: &[IgnoredFile]) -> Option<String> {
     let (first, others) = ignored.split_first()?;
     let first = first.path.user_display();

@@ -51,7 +51,7 @@ pub(crate) async fn apply_module_changes(
 
     let is_skipped = write_mode == WriteMode::Write && summary.written_lock_files.is_empty();
 
-    // The source of a unit reports the changes to its own file.
+    // If a unit shares the module lock of its local source, that source reports the changes.
     let changes = if is_written_by_source { &[][..] } else { &diff.modules };
     for (key, change) in changes {
         let action = if is_skipped { Action::Skipped } else { change_action(change, write_mode) };

@@ -18,7 +18,11 @@ use crate::roots::{
     read_locks_leniently,
 };
 
-/// What `lock` does to one root module. Pass it to `hash_providers`, then apply it.
+/// The pending changes to the lock files of one root module.
+///
+/// `lock` and `upgrade` create a plan from a [`ResolvedRoot`]. `hash_providers` adds the hashes,
+/// and [`apply_plans`] then writes or compares the files. No lock file changes before that last
+/// step.
 pub(crate) struct LockPlan<'r> {
     pub(crate) state: LockingState<'r>,
     pub(super) diff: LockDiff,
@@ -113,7 +117,8 @@ impl<'r> LockPlan<'r> {
             return state.revert_locked_outcomes();
         };
 
-        // `init` writes no file if nothing is required. After a failure, an empty one would be wrong.
+        // `init` writes no file if nothing is required. After a failure, an empty one would be
+        // wrong.
         let required = state.resolved.required();
         let needs_nothing = required.unresolved.is_empty() && required.requirements.is_empty();
         let may_be_absent = write_mode == WriteMode::DryRun || !needs_nothing;
@@ -188,7 +193,8 @@ impl<'r> LockPlan<'r> {
         )
     }
 
-    /// Whether it adds hashes for a platform, other than by moving a provider to another version.
+    /// Whether the plan adds hashes for a platform, other than by moving a provider to another
+    /// version.
     pub(super) fn adds_platform(&self) -> bool {
         let locks = self.state.resolved.locks();
         let mut packages = self.state.would_lock().into_iter();
@@ -196,8 +202,8 @@ impl<'r> LockPlan<'r> {
     }
 }
 
-/// Applies `plans`. A unit that uses the lock files of its source comes after that, and keeps using
-/// them if the source has failed.
+/// Writes or compares the lock files of all `plans`. A unit that shares the lock files of its local
+/// source is applied after that source, and stays unchanged if the source has failed.
 pub(crate) async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
     note_kept_providers(plans);
 
@@ -244,7 +250,8 @@ fn kept_constraints(resolved: &ResolvedRoot, keep: &ToleratedFailures) -> Provid
 
     let mut kept = ProviderConstraints::new();
     for (addr, selected) in resolved.constraints() {
-        // A state has no constraints, so a provider that only the state needs keeps its locked ones.
+        // A state has no constraints, so a provider that only the state needs keeps its locked
+        // ones.
         if required.state_only.contains(addr)
             && let Some(lock) = resolved.locks().usable.providers.get(addr)
             && resolved.provider_version(addr) == Some(&lock.version)

@@ -39,8 +39,8 @@ impl<'a> LockedPlatforms<'a> {
         }
     }
 
-    /// The platforms whose `h1:` hashes are in `lock`, the entry of `root` for `addr`. A platform is
-    /// left out if its hash is unknown and its package cannot be downloaded.
+    /// The platforms whose `h1:` hashes are in `lock`, the entry of `root` for `addr`. A platform
+    /// is left out if its hash is unknown and its package cannot be downloaded.
     pub(crate) async fn find(
         &self,
         root: &ConfiguredRoot<'_>,

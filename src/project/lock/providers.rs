@@ -1,10 +1,10 @@
 //! Finds the hashes of the selected providers for all requested platforms, as the tools'
 //! `providers lock` does (facts/providers 5.13).
 //!
-//! Hashes are added but never removed. Unlike with the tools, an unpublished platform is a warning if
-//! the version has another requested one. If a package is missing, the rest is written. After any
-//! other failure, the lock file does not change. All root modules share one limit on parallel work,
-//! and each package is hashed once.
+//! Hashes are added but never removed. Unlike with the tools, an unpublished platform is a warning
+//! if the version has another requested one. If a package is missing, the rest is written. After
+//! any other failure, the lock file does not change. All root modules share one limit on parallel
+//! work, and each package is hashed once.
 //!
 //! A package that matches no locked hash of its version is either for a new platform, or has
 //! replaced a locked one (promise 3). That is decided last, when most hashes are known.
@@ -97,8 +97,8 @@ pub(crate) async fn hash_packages(
     .await;
 }
 
-/// The packages of the `selected` versions for all platforms to lock, except for one that the caller
-/// has `installed`. Registers each package with its root module.
+/// The packages of the `selected` versions for all platforms to lock, except for one that the
+/// caller has `installed`. Registers each package with its root module.
 pub(crate) async fn needed_packages<'a>(
     selected: Vec<(&'a LockingState<'a>, &ProviderAddr, &Version)>,
     installed: Option<&Platform>,
@@ -144,12 +144,14 @@ struct LockRun<'a, 'r> {
     releases: RefCell<BTreeMap<(SourceId, ProviderAddr, Version), HashedRelease<'a>>>,
 }
 
-/// What a run has found out about one provider version.
+/// The hashes that a run has found for one provider version, and the comparisons that are still
+/// open.
 struct HashedRelease<'a> {
     owners: HashOwners,
     /// The packages that match no hash in the entry of a root module.
     unmatched: Vec<(&'a LockingState<'a>, PackageId, Rc<HashedPackage>)>,
-    /// The packages that add checksums to an entry, with its hashes that have no known owner yet.
+    /// The packages that add checksums to a lock entry, each with the entry's hashes whose platform
+    /// is still unknown.
     unattributed: Vec<(&'a LockingState<'a>, PackageId, Vec<PackageHash>)>,
 }
 
@@ -238,8 +240,9 @@ impl<'a> LockRun<'a, '_> {
                     if locked.is_empty() || hashed.hashes().any(|hash| locked.contains(hash)) {
                         self.record_matching(state, id, &hashed).await;
                     } else if mirror_use != MirrorUse::Never && lacks_signature(locked, &hashed) {
-                        // Only a source that the user names may add such a package. An installation
-                        // method can be a directory of the checkout (promise 3).
+                        // Only a source that the user names may add an unsigned package. An
+                        // installation method can point into the checkout, so a pull request could
+                        // get its own package locked (promise 3).
                         state.record_failure(id, contradiction_error(state.options.verb(), id));
                     } else {
                         let package = (state, id.clone(), Rc::clone(&hashed));
@@ -313,7 +316,7 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    /// Locks a package that matches its entry, or has none.
+    /// Locks a package that matches a hash in its lock entry, or that has no locked hashes yet.
     async fn record_matching(
         &self,
         state: &'a LockingState<'a>,
@@ -336,7 +339,8 @@ impl<'a> LockRun<'a, '_> {
         self.record_hashes(state, id, hashed, &PublishedHashes::default());
     }
 
-    /// Collects the locked hashes whose packages the checksums of `hashed` may replace.
+    /// Remembers the locked hashes that match no known package, if `hashed` adds new checksums
+    /// beside them. Their packages may have been replaced.
     async fn collect_unattributed(
         &self,
         state: &'a LockingState<'a>,
@@ -358,7 +362,7 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    /// Decides what needs the packages of other platforms.
+    /// Finishes the comparisons with lock entries that may need the packages of other platforms.
     async fn compare(&self, mut release: HashedRelease<'_>, slot: WorkerSlot) {
         self.record_unmatched(&mut release, &slot).await;
         self.record_unattributed(release, &slot).await;
@@ -411,7 +415,8 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    /// Locks the hashes of a package, and the `published` ones. The outcome says whether any is new.
+    /// Locks the hashes of a package, and the `published` ones. The outcome says whether any is
+    /// new.
     fn record_hashes(
         &self,
         state: &LockingState<'_>,

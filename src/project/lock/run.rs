@@ -56,7 +56,8 @@ pub(super) async fn lock_roots(
     let summary =
         RunSummary::new(request.options.write_mode.verb("lock"), &request.roots, results.collect());
 
-    // A check that passes starts no process, and the tools' `providers lock` does not warn.
+    // Skip the warning after a passed check, which should not start git, and when imitating the
+    // tools' `providers lock`, which does not warn.
     let is_passed_check = request.options.is_check && summary.error_kind().is_none();
     if !is_passed_check && request.unused_entries != UnusedEntries::Ignore {
         warn_about_ignored_lock_files(&needed).await;
@@ -70,7 +71,8 @@ fn fail_on_differences(plans: &[&LockPlan<'_>]) {
     let current = Platform::current();
     let is_default = plans.iter().all(|plan| plan.state.root.platforms.iter().eq([&current]));
 
-    // The machine that runs the command may have another default.
+    // Name the platform in the hint, because the user may run the command on another kind of
+    // machine.
     let mut lock = LockSuggestion::repair();
     if is_default && plans.iter().any(|plan| plan.adds_platform()) {
         lock = lock.platform(&current);
@@ -117,7 +119,8 @@ fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> Prov
     let mut constraints = resolved.constraints().clone();
 
     if !locks_everything(resolved, request) {
-        // The first lock file of a unit replaces that of its source, whose other versions must stay.
+        // The first lock file of a unit replaces that of its source, whose other versions must
+        // stay.
         let locks_any = request.only_providers.iter().any(|addr| constraints.contains_key(addr));
         let is_inherited = |addr: &ProviderAddr| resolved.required().source_version(addr).is_some();
 

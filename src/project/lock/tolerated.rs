@@ -12,14 +12,14 @@ use crate::resolve::{ProviderConstraints, ResolvedRoot};
 pub(crate) struct ToleratedFailures {
     /// The keys of the calls that keep their entries if their packages fail.
     pub(crate) calls: BTreeSet<String>,
-    /// Whether a source that cannot be computed is no failure.
+    /// Whether the errors for module sources that cannot be computed are already reported.
     pub(crate) has_reported_sources: bool,
     /// The constraints that the lock file has for parts that were not read.
     pub(crate) constraints: ProviderConstraints,
 }
 
 impl ToleratedFailures {
-    /// The other calls whose packages have failed.
+    /// The calls whose packages have failed, except the tolerated calls.
     pub(super) fn failed_calls<'r>(
         &self,
         resolved: &'r ResolvedRoot,
@@ -32,7 +32,7 @@ impl ToleratedFailures {
         if self.has_reported_sources { &[] } else { &resolved.required().failures }
     }
 
-    /// All other failures of `resolved`.
+    /// The failures of `resolved` that are not tolerated.
     pub(crate) fn errors<'r>(&self, resolved: &'r ResolvedRoot) -> Vec<&'r Diagnostic> {
         let packages = self.failed_calls(resolved).map(|(_, error)| error);
         let sources = self.source_errors(resolved).iter();

@@ -1,8 +1,8 @@
 //! The loop over the root modules of a run, for every command that follows module calls.
 //!
 //! The root modules of a batch advance together, so that their downloads overlap. Batches have a
-//! fixed length, so neither the output nor the hosts that count as the user's (promise 6) depend on
-//! timing or on `--jobs`.
+//! fixed length. Otherwise timing or `--jobs` could change the output, and the hosts that may get
+//! the user's credentials (promise 6).
 
 use futures_util::StreamExt;
 use tokio::sync::mpsc;
@@ -15,8 +15,8 @@ use provender_packages::report::Reporter;
 use crate::resolve::parsed_root::{ParsePurpose, ParsedRoot};
 use crate::roots::DependencyScope;
 
-/// The parsed files of a batch are in memory at once, and `install` holds a file lock for each of its
-/// root modules.
+/// The number of root modules in a batch. Their parsed files are in memory at once, and `install`
+/// holds a file lock for each of them.
 const BATCH_LEN: usize = 64;
 
 /// Root modules that advance together, each with its files or the reason why they are unusable.

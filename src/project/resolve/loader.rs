@@ -15,9 +15,11 @@ use provender_packages::module::{
 /// another call reports why it has failed.
 pub type LoadedPackage = Result<Option<FetchedModulePackage>, ModuleInstallError>;
 
-/// Supplies the packages that a resolution reads. It selects nothing.
+/// Supplies the module packages that a resolution reads.
 ///
-/// `mirror` stores each package as it supplies it, so that none is downloaded twice.
+/// The resolution selects the versions and checks each package against its lock entry, so a loader
+/// only obtains files. Commands on root modules use [`CachedModuleLoader`]. `mirror` has a loader
+/// that also stores each package, so that no package is downloaded twice.
 pub trait ModuleLoader {
     /// Lists the versions of modules, and has the release policy.
     fn resolver(&self) -> &ModuleResolver;

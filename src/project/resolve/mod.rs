@@ -2,11 +2,11 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `resolver` | [`Resolver`]: from a root module and its [`VersionOverrides`] to a [`ResolvedRoot`] |
+//! | `resolver` | [`Resolver`]: turns a root module into a [`ResolvedRoot`] |
 //! | `options` | [`ResolveOptions`]: what differs between commands |
-//! | `driver` | [`BatchDriver`]: reads the `parsed_root` ahead, and forms the batches that advance together |
+//! | `driver` | [`BatchDriver`]: reads root modules ahead, and groups them into batches |
 //! | `modules` | the first step: follows the module calls; `loader` has their packages |
-//! | `providers` | the second step: selects a version of each provider; `conflict` explains failures |
+//! | `providers` | the second step: selects provider versions; `conflict` explains failures |
 //! | `diff` | the pure comparison of a [`ResolvedRoot`] with its lock files |
 //! | `required_packages` | [`RequiredPackages`]: the packages of a root module, for a mirror |
 //! | `unused` | what may still need a provider that the configuration no longer requires |

@@ -20,7 +20,7 @@ impl ModuleSelector {
         Some(Self::Call(key.replace(".module.", ".")))
     }
 
-    /// Whether it names the call `key` of a module from `source`.
+    /// Whether this selector matches the call `key` of a module from `source`.
     pub(crate) fn matches(&self, key: &str, source: &str) -> bool {
         let (name, text, separator) = match self {
             Self::Call(name) => (name, key, '.'),

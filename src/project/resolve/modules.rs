@@ -79,8 +79,9 @@ pub(super) async fn resolve_trees(
     trees.into_iter().map(|tree| tree?.finish(scope)).collect()
 }
 
-/// A mirror gets the calls of all trees at once, since it stores only what all of their locks accept.
-/// Otherwise each tree has its own loader and its own errors.
+/// Groups the trees whose calls are fetched together. For a mirror, all trees form one group, since
+/// a stored package must match all of their locks. Otherwise each tree is its own group, with its
+/// own loader and errors.
 fn group_trees<'v, 't>(
     trees: &'v mut [Result<ModuleTree<'t>, Diagnostic>],
 ) -> Vec<ModuleTrees<'v, 't>> {
@@ -240,7 +241,8 @@ impl<'t> ModuleTree<'t> {
         None
     }
 
-    /// The record of the installed module, if `install` would keep it for a call that is not locked.
+    /// The record of the installed module, if `install` would keep it for a call that is not
+    /// locked.
     fn usable_record(&self, call: &UnresolvedCall) -> Option<&ModuleRecord> {
         let record = self.modules_dir.installed_record(&self.manifest, call)?;
 

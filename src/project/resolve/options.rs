@@ -26,16 +26,17 @@ pub(crate) struct ResolveOptions<'r> {
 /// Where the files of modules are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ModuleFiles {
-    /// In their packages, so that every call gets an entry for the module lock.
+    /// Read each module from its package, so that every call gets an entry for the module lock.
     Packages,
-    /// The same, but a call that keeps its lock entry is not read. `install` reads it afterwards.
+    /// Like `Packages`, but skip a call that keeps its lock entry. `install` reads that module
+    /// afterwards.
     ChangedPackages,
-    /// Like `Packages`, but a call without a lock entry is read where it is installed, which needs no
-    /// request. For commands that only print.
+    /// Like `Packages`, but a call without a lock entry is read where it is installed, which needs
+    /// no request. For commands that only print.
     PackagesOrInstalled,
-    /// In their packages, without looking at anything that is installed (promise 3). A locked
-    /// package that is not available is a failure, even offline.
+    /// Read each module from its package, and ignore installed modules, which a pull request could
+    /// forge (promise 3). A locked package that is not available is a failure, even offline.
     Published,
-    /// In the packages of a mirror. One that is not available is a failure, even offline.
+    /// Read each module from a mirror. A package that is not available is a failure, even offline.
     Mirrored,
 }

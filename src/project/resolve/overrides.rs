@@ -25,12 +25,12 @@ pub(crate) struct VersionOverrides {
 /// What happens to a provider whose locked version the constraints no longer allow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum RejectedVersions {
-    /// It is an error, as in the tools.
+    /// The resolution fails, as in the tools.
     #[default]
     Refuse,
-    /// It gets a newer version, of the same major version if one fits.
+    /// The provider gets a newer version, within the same major version if possible.
     Raise,
-    /// Like `Raise`, but it gets an older version if no newer one fits.
+    /// Like `Raise`, but the provider gets an older version if no newer version fits.
     RaiseOrLower,
 }
 

@@ -10,7 +10,7 @@ use provender_packages::report::WarningMode;
 use crate::resolve::resolved::LoadedLocks;
 use crate::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
 
-/// What is known about a root module without any package.
+/// The local configuration and the lock files of a root module, before any module is downloaded.
 pub(crate) struct ParsedRoot {
     /// The module walk, after reading the root module and its local modules. `None` if only
     /// providers are in scope.
@@ -18,15 +18,15 @@ pub(crate) struct ParsedRoot {
     pub(crate) locks: LoadedLocks,
 }
 
-/// What the files are read for, which decides what is invalid.
+/// Why a root module is read. This decides which mistakes in its files are errors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ParsePurpose {
     /// Like `init`, this rejects a lock file whose constraints are not in their canonical form.
     Install,
-    /// `lock` rewrites the constraints, and nothing else depends on their form.
+    /// Accepts non-canonical constraints in the lock file, since `lock` rewrites them.
     Resolve,
-    /// A dependency lock file also stands in for configuration files that are absent, such as
-    /// generated ones.
+    /// For finding the packages that a mirror needs. Accepts a root module without configuration
+    /// files, which may be generated later, if it has a dependency lock file.
     Needs,
 }
 
@@ -43,7 +43,8 @@ impl ParsedRoot {
         self
     }
 
-    /// Reads everything but [`LoadedLocks::usable`]. Has no effects, so any thread may do it. Blocks.
+    /// Reads everything but [`LoadedLocks::usable`]. Has no effects, so any thread may do it.
+    /// Blocks.
     ///
     /// Fails if `root` is unreadable, invalid or empty, or if a lock file is invalid.
     pub(super) fn read(

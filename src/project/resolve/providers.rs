@@ -44,7 +44,8 @@ pub(crate) async fn select_providers(
     jobs: usize,
 ) -> Vec<SelectedProviders> {
     for ProviderSelection { overrides, resolved, constraints, .. } in &mut roots {
-        // A provider that only the state needs may be pinned to its locked prerelease. Lift that pin.
+        // A provider that only the state needs may be pinned to its locked prerelease. Lift that
+        // pin.
         for (addr, constraints) in constraints {
             if resolved.required.state_only.contains(addr) && overrides.unpins_provider(addr) {
                 *constraints = VersionConstraints::default();
@@ -84,7 +85,8 @@ impl ProviderSelection<'_> {
             let kept = if may_move { None } else { previous };
             let pinned = self.overrides.providers.get(addr).or(kept);
 
-            // Unlike a locked version, that of a unit's source still has to pass the release policy.
+            // Unlike a locked version, that of a unit's source still has to pass the release
+            // policy.
             let inherited = required
                 .source_version(addr)
                 .filter(|version| pinned.map_or(!may_move, |pinned| pinned == *version));
@@ -205,8 +207,8 @@ pub(crate) fn source_version_error(
     cause.context(format!("the unit's source locks `{addr}` {version}")).hint(hint)
 }
 
-/// Whether `locked` no longer fits, and `policy` admits a version that could. Only the user replaces
-/// a denied one.
+/// Whether the constraints reject `locked`, and `policy` lets another version replace it. A denied
+/// version is never replaced automatically.
 fn can_replace(
     addr: &ProviderAddr,
     constraints: &VersionConstraints,
@@ -372,7 +374,8 @@ impl VersionQuery<'_> {
         explain_conflict(error, self.graph, self.addr, tool)
     }
 
-    /// Adds where a provider that does not exist is required, which may be a typo.
+    /// Adds the place that requires the provider to a "not found" error, since the address may have
+    /// a typo.
     fn locate(&self, mut error: Diagnostic) -> Diagnostic {
         let Some(location) = self.locations.get(self.addr) else {
             return error;

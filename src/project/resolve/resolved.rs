@@ -13,9 +13,12 @@ use provender_packages::module::{ModuleMismatch, is_tracked_file};
 use crate::resolve::unused::OtherProviderUsers;
 use crate::roots::{ConfigRequirements, ConfiguredRoot, DependencyScope};
 
-/// What a root module depends on, with the selected versions and the parts that could not be read.
+/// The dependencies of a root module: its module graph, the selected versions, the lock files that
+/// they started from, and the parts that could not be read.
 ///
-/// It never changes. A command says beforehand what it wants, with `VersionOverrides` and a [`SelectedProviders`].
+/// `Resolver` creates it, or `install` does after installing the modules. Commands never edit the
+/// result. They ask for other versions beforehand, with `VersionOverrides`. The failure of a single
+/// dependency is stored here, so callers must check [`Self::errors`].
 #[derive(Debug)]
 pub(crate) struct ResolvedRoot {
     pub(super) tool: Tool,
@@ -23,10 +26,11 @@ pub(crate) struct ResolvedRoot {
     pub(super) locks: LoadedLocks,
     pub(super) required: ConfigRequirements,
     pub(super) calls: BTreeMap<CallKey, ResolvedCall>,
-    /// `None` if the command selects no providers.
+    /// The selected provider versions; `None` until the command selects them.
     pub(super) selection: Option<SelectedProviders>,
     pub(super) other_users: OtherProviderUsers,
-    /// The locked calls that an untracked override file points to a local path, with its name.
+    /// The locked calls that an untracked override file points to a local path, each with the name
+    /// of that file.
     pub(super) private_overrides: BTreeMap<CallKey, String>,
 }
 
@@ -37,7 +41,7 @@ pub(crate) type ProviderConstraints = BTreeMap<ProviderAddr, VersionConstraints>
 #[derive(Debug, Default)]
 pub(crate) struct SelectedProviders {
     pub(super) constraints: ProviderConstraints,
-    /// The version of each, or why it has none.
+    /// The selected version of each provider, or the error that prevented a selection.
     pub(super) versions: BTreeMap<ProviderAddr, Result<Version, Diagnostic>>,
 }
 
@@ -69,17 +73,17 @@ pub struct ResolvedCall {
     pub locked_commit: Option<CommitId>,
 }
 
-/// What is known about the package of a call.
+/// The result of reading the package of a module call.
 #[derive(Debug)]
 pub enum CallPackage {
-    /// It was read and hashed. Holds the entry for the module lock.
+    /// The package was read and hashed. Holds the entry for the module lock.
     Hashed(LockedModule),
-    /// Its installed files were read. They do not say which commit or archive they come from.
+    /// The installed files were read instead of the package, so its commit or archive is unknown.
     Installed,
-    /// It was not read, which is no error of this call: it is locked and not cached in an offline
-    /// run, the loader has none, or a mirror leaves it out because of `direct`.
+    /// The package was skipped without an error: it is locked but not cached in an offline run, the
+    /// loader lacks it, or a mirror leaves it out because of `direct`.
     Unread,
-    /// It is not available. `mismatch` says how it differs from the locked one, if that is why.
+    /// The package is not available. `mismatch` is set if it differs from the locked package.
     Failed { error: Diagnostic, mismatch: Option<Box<ModuleMismatch>> },
 }
 
@@ -131,7 +135,8 @@ impl ResolvedRoot {
         }
     }
 
-    /// Completes [`Self::new`]. Runs git only if an override file replaces a locked module.
+    /// Records the locked calls that an untracked override file replaces with a local module. Runs
+    /// git only if an override file replaces a locked module.
     pub(crate) async fn find_private_overrides(&mut self, root: &ConfiguredRoot<'_>) {
         let git = &root.module_resolver.getter.git;
         let checkout = root.module.repository.dir();
@@ -214,7 +219,7 @@ impl ResolvedRoot {
         self.providers().filter_map(|(_, version)| version.as_ref().err())
     }
 
-    /// The errors for the downloads of code in scope that are not understood, and not locked.
+    /// The errors for module downloads that have unsupported syntax and no lock entry.
     pub(crate) fn unlocked_downloads(&self) -> Vec<Diagnostic> {
         if self.scope == DependencyScope::Providers {
             return Vec::new();
@@ -222,7 +227,7 @@ impl ResolvedRoot {
         self.required.unresolved.unlocked_downloads(self.locks.modules.as_ref())
     }
 
-    /// The errors for the requirements in scope that are not understood, and not locked.
+    /// The errors for provider requirements that have unsupported syntax and no lock entry.
     pub(crate) fn unlocked_providers(&self) -> Vec<Diagnostic> {
         if self.scope == DependencyScope::Modules {
             return Vec::new();

@@ -18,8 +18,12 @@ use crate::resolve::providers::{ProviderSelection, select_providers};
 use crate::resolve::resolved::{LoadedLocks, ProviderConstraints, ResolvedRoot};
 use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirements};
 
-/// Resolves root modules, any number of times. It fetches and parses each module package once,
-/// writes nothing in the checkout, and needs nothing to be installed.
+/// Turns root modules into [`ResolvedRoot`]s: follows their module calls, and then selects provider
+/// versions.
+///
+/// A command creates one resolver for its run, and may resolve the same root module many times, as
+/// `upgrade` does. The resolver fetches and parses each module package once, and writes nothing in
+/// the checkout. Modules need to be installed only if the scope is providers alone.
 pub(crate) struct Resolver<'r> {
     options: ResolveOptions<'r>,
     /// Root modules with the same sources share a loader, and so its downloads.
@@ -142,8 +146,8 @@ fn read_installed(root: &RootModule, locks: LoadedLocks) -> Result<ResolvedRoot,
     Ok(ResolvedRoot::new(root, DependencyScope::Providers, locks, required, [].into()))
 }
 
-/// Resolves `roots` with their lock files, for a command that only prints. Modules that are not
-/// installed are downloaded into the package cache.
+/// Resolves `roots` with their lock files, for a command that only prints. Downloaded modules go
+/// into the package cache.
 pub(crate) async fn resolve_for_display(
     context: &RunContext<'_>,
     roots: &[ConfiguredRoot<'_>],

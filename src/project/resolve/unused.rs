@@ -21,7 +21,7 @@ pub(crate) enum KeepReason {
     Workspace(String),
 }
 
-/// A clause without its object.
+/// Prints a clause that the caller completes with the provider, as in "the state may need it".
 impl fmt::Display for KeepReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

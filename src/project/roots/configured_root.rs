@@ -19,11 +19,15 @@ use crate::roots::requirements::ConfigRequirements;
 pub struct SourceId(pub(crate) usize);
 
 /// A root module with its settings and the sources of its packages.
+///
+/// This is the input of resolving, installing and locking. `SourcePool` creates one for each root
+/// module of a run, and owns the clients that it borrows. Root modules with the same `source_id`
+/// use the same clients and release policy.
 #[derive(Debug, Clone)]
 pub struct ConfiguredRoot<'s> {
     /// Name in reports; `None` if the run has only one root module.
     pub name: Option<String>,
-    /// Its tool decides how the lock file is read and written.
+    /// The root module on disk. Its tool decides how the lock file is read and written.
     pub module: RootModule,
     /// The platforms to lock; at least one.
     pub platforms: BTreeSet<Platform>,
@@ -60,8 +64,9 @@ impl<'s> ConfiguredRoot<'s> {
         }
     }
 
-    /// Tells its sources which hosts only third parties name (promise 6), and which releases are
-    /// locked, since the minimum age does not apply to these.
+    /// Tells the package sources which hosts only third-party modules name, so that such a module
+    /// cannot use the user's private access (promise 6). Also records the locked releases, which
+    /// are exempt from the minimum age.
     pub(crate) fn register(&self, required: &ConfigRequirements, locks: &Locks) {
         self.module_resolver.register_third_party_hosts(&required.third_party_hosts);
 
@@ -72,7 +77,7 @@ impl<'s> ConfiguredRoot<'s> {
         }
     }
 
-    /// A copy of the run's fetcher that applies the rules of this root module's tool.
+    /// A copy of the run's downloader that applies the rules of this root module's tool.
     pub(crate) fn downloader<'f>(&'f self, run: &ProviderDownloader<'f>) -> ProviderDownloader<'f> {
         ProviderDownloader {
             http: self.http,

@@ -67,8 +67,9 @@ pub(crate) fn detect_replaced_release(
     })
 }
 
-/// The `locked` hashes that may belong to replaced packages, whose replacements the `new` hashes
-/// would admit. `new` come with a package that has the hashes `own`. Makes no request.
+/// The `locked` hashes that match no known package, if `new` adds checksums for other platforms.
+/// Their packages may have been replaced, and `new` would accept the replacements. `own` has the
+/// hashes of the package that `new` came with. Makes no request.
 pub(crate) async fn unattributed_hashes(
     locked: &[PackageHash],
     own: &[PackageHash],
@@ -101,7 +102,8 @@ fn unlisted_hashes(
     let mut others = locked.to_vec();
     others.retain(|hash| is_comparable(hash) && !own.contains(hash));
 
-    // If each `h1:` hash has come with a `zh:` hash, the latter shows a replacement.
+    // If there is a `zh:` hash for each `h1:` hash, the `zh:` hashes alone reveal a replaced
+    // package.
     let archives = others.iter().filter(|hash| is_zh(hash)).count();
     if archives >= others.len() - archives {
         others.retain(is_zh);

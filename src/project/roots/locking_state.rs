@@ -50,8 +50,12 @@ impl LockingSettings<'_> {
     }
 }
 
-/// A root module during `install` or `lock`. Register each package with `add_pending_package`,
-/// report it with one of the `record` methods, and get the new locks from `take_locks`.
+/// Collects the new provider locks and the results of one root module during `install` or `lock`.
+///
+/// `PendingInstall` and `LockPlan` each create one, which their concurrent package tasks share.
+/// Register each package with `add_pending_package`, and report it exactly once with `record`,
+/// `record_failure` or `record_missing`. `take_locks` returns the new locks only when no package is
+/// pending and no failure forbids writing them.
 pub(crate) struct LockingState<'r> {
     pub(crate) root: &'r ConfiguredRoot<'r>,
     pub(crate) options: LockingSettings<'r>,
@@ -74,14 +78,15 @@ struct LockingResults {
 
     /// Whether a written lock has fewer platforms than the lock that it replaced.
     has_lost_platforms: bool,
-    /// The entries that gain checksums beside a hash of no known package.
+    /// The lock entries that gain checksums although one of their old hashes matches no known
+    /// package.
     unattributed: BTreeSet<(ProviderAddr, Version)>,
     /// Whether the new locks are in the lock file.
     is_written: bool,
 }
 
 impl<'r> LockingState<'r> {
-    /// `modules` are the results for its modules so far.
+    /// Starts with the existing locks. `modules` has the results for the module calls so far.
     pub(crate) fn new(
         root: &'r ConfiguredRoot<'r>,
         options: LockingSettings<'r>,
@@ -180,8 +185,8 @@ impl<'r> LockingState<'r> {
         self.results.borrow_mut().locks.providers.retain(|addr, _| is_kept(addr));
     }
 
-    /// Expects one more package, unless something has failed: a root module gets all of its
-    /// packages or none.
+    /// Registers one more package to wait for. After a failure, registers nothing and returns
+    /// `false`, because a root module gets all of its packages or none.
     pub(crate) fn add_pending_package(&self) -> bool {
         let mut results = self.results.borrow_mut();
         if results.pending == 0 && !results.has_failed {
@@ -347,7 +352,8 @@ impl<'r> LockingState<'r> {
         self.results.borrow_mut().summary.written_lock_files.push(LOCK_FILE_NAME);
     }
 
-    /// Records that the entry of `id` gains checksums beside a hash of no known package.
+    /// Records that the lock entry of `id` gains checksums although one of its old hashes matches
+    /// no known package.
     pub(crate) fn record_unattributed(&self, id: &PackageId) {
         self.results.borrow_mut().unattributed.insert((id.addr.clone(), id.version.clone()));
     }
@@ -430,7 +436,8 @@ pub(crate) fn warn_about_written_locks(states: &[&LockingState<'_>]) {
     warn_about_unattributed_hashes(states);
 }
 
-/// Warns once for each release. The hash may be that of an own build, so this is no error.
+/// Warns once for each release with a locked hash that matches no known package. The hash may be
+/// for a custom build, so this is not an error.
 fn warn_about_unattributed_hashes(states: &[&LockingState<'_>]) {
     let mut releases = BTreeSet::new();
     for state in states.iter().filter(|state| state.results.borrow().is_written) {

@@ -1,4 +1,5 @@
-//! The search of the commands on mirrors, which goes on after a directory that it cannot read.
+//! Finds root modules for the commands on mirrors. This search continues after an unreadable
+//! directory.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -30,7 +31,8 @@ pub struct FoundRoots {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SymlinkMode {
     Skip,
-    /// Only for a command that neither writes there nor downloads anything (promises 2 and 6).
+    /// Follows symlinks. Only for commands that neither write nor download, since a symlink could
+    /// redirect a write or get private packages mirrored (promises 2 and 6).
     Follow,
 }
 

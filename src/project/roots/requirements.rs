@@ -2,9 +2,9 @@
 //! and its state.
 //!
 //! Modules that are not installed are listed, and state in a remote backend is not read. The
-//! requirements are incomplete then (`ConfigRequirements::is_complete`), and callers must not remove
-//! locks that seem unused. A source or requirement without a value is a failure, but does not stop
-//! the others. What is not understood is only a warning.
+//! requirements are incomplete then (`ConfigRequirements::is_complete`), and callers must not
+//! remove locks that seem unused. A source or requirement without a value is a failure, but does
+//! not stop the others. What is not understood is only a warning.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,14 +33,15 @@ pub(crate) struct ConfigRequirements {
     pub(crate) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where the configuration requires each provider.
     pub(crate) locations: BTreeMap<ProviderAddr, Location>,
-    /// Which module requires what.
+    /// The module calls, and the providers that each module requires.
     pub(crate) graph: DependencyGraph,
     /// The providers that only the state needs.
     pub(crate) state_only: BTreeSet<ProviderAddr>,
-    /// The providers that are only taken from the lock file, since an unresolved part may need them.
+    /// The providers that are only taken from the lock file, since an unresolved part may need
+    /// them.
     pub(crate) lock_only: BTreeSet<ProviderAddr>,
-    /// The versions that the remote source of a unit locks, if the unit has no lock file. Nobody has
-    /// reviewed that file here, so its hashes are not used, and the minimum age applies.
+    /// The versions that the remote source of a unit locks, if the unit has no lock file. Nobody
+    /// has reviewed that file here, so its hashes are not used, and the minimum age applies.
     pub(crate) source_versions: BTreeMap<ProviderAddr, Version>,
     /// The hosts of registries that only third-party modules need.
     pub(crate) third_party_hosts: BTreeSet<Hostname>,
@@ -63,7 +64,8 @@ pub(crate) struct ConfigRequirements {
 impl ConfigRequirements {
     /// The requirements of the modules in a finished `walk` from `root`, without the state.
     ///
-    /// Fails if a module is invalid, or if nothing was read and there is no lock file to fall back on.
+    /// Fails if a module is invalid, or if nothing was read and there is no lock file to fall back
+    /// on.
     pub(crate) fn from_walk(
         walk: ModuleWalk,
         root: &RootModule,
@@ -296,8 +298,8 @@ fn walk_installed(root: &RootModule) -> Result<(ModuleWalk, Vec<UnresolvedCall>)
 }
 
 /// Adds the providers in the lock file of `root` to its incomplete requirements. Their recorded
-/// constraints include those of the unresolved parts, so they apply, too, unless the configuration has
-/// changed so that it rejects the locked version.
+/// constraints include those of the unresolved parts, so they apply, too, unless the configuration
+/// has changed so that it rejects the locked version.
 fn require_locked_providers(
     required: &mut ConfigRequirements,
     root: &RootModule,
@@ -317,7 +319,8 @@ fn require_locked_providers(
 
     for (addr, lock) in locks {
         if !required.requirements.keys().any(|known| known.hostname() == addr.hostname()) {
-            // An unread third-party module may have added this host, so it is not trusted (promise 6).
+            // An unread third-party module may have added this host, so it must not get the user's
+            // private access (promise 6).
             required.third_party_hosts.insert(addr.hostname().clone());
         }
         if !required.requirements.contains_key(&addr) {

@@ -24,7 +24,7 @@ use crate::{ConfiguredRoot, discover_root_modules, locate_lock_files, warn_about
 pub(crate) struct SelectedRoots {
     roots: Vec<DiscoveredRootModule>,
     sources: SourcePool,
-    /// Whether a stack may have changed since it generated some of them.
+    /// Whether a Terragrunt stack may have changed since it generated some of the root modules.
     pub(crate) may_be_stale: bool,
 }
 
@@ -85,10 +85,10 @@ impl SelectedRoots {
             (name, context.root_module(root.dir.clone(), root.tool))
         });
 
-        let mut contexts = self.sources.attach(modules);
-        locate_lock_files(context, contexts.iter_mut().map(|root| &mut root.module)).await;
-        warn_about_unknown_parts(contexts.iter().map(|root| &root.module));
-        contexts
+        let mut configured = self.sources.attach(modules);
+        locate_lock_files(context, configured.iter_mut().map(|root| &mut root.module)).await;
+        warn_about_unknown_parts(configured.iter().map(|root| &root.module));
+        configured
     }
 }
 
@@ -134,11 +134,11 @@ pub fn directory_hint(dir: &str, is_recursive: bool) -> Hint {
 /// How the search for root modules treats a directory that it cannot read, and a stale stack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SearchMode {
-    /// Both are errors. For commands that check.
+    /// Unreadable directories and stale stacks are errors. For commands that check.
     Strict,
-    /// Only the stack is an error. For commands that choose versions.
+    /// Only a stale stack is an error. For commands that choose versions.
     Current,
-    /// Both are warnings.
+    /// Unreadable directories and stale stacks are warnings.
     Lenient,
 }
 
@@ -294,7 +294,8 @@ async fn search_root_modules(
     })
 }
 
-/// Names a skipped directory with `-v`, because a new root module without a backend looks like a library.
+/// Names a skipped directory with `-v`, because a new root module without a backend looks like a
+/// library.
 pub(super) fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
     let directories = discovered.directories.iter();
     let mut skipped = directories
@@ -362,7 +363,8 @@ pub(super) async fn discover_directories(
     let discovered =
         discover_root_modules(context, &context.dir, &context.settings.excluded).await?;
 
-    // The patterns of a project file also apply to runs in directories that they do not match.
+    // Report only unmatched `--exclude` options. A pattern of the project file may be meant for
+    // another directory.
     for pattern in &context.settings.exclude_option {
         if discovered.unmatched.contains(pattern) {
             context.note(&format!("note: `--exclude {pattern}` matches no directory"));
@@ -372,7 +374,7 @@ pub(super) async fn discover_directories(
     Ok(discovered)
 }
 
-/// Names what the search has skipped.
+/// Warns about skipped directories and stale stacks.
 ///
 /// Fails if a root module has an invalid project file.
 pub(super) fn finish_search(

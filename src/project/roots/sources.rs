@@ -19,7 +19,7 @@ use crate::{ConfiguredRoot, SourceId};
 
 /// The clients and platforms for a list of root modules.
 pub(crate) struct SourcePool {
-    /// Never empty. The index is the [`SourceId`].
+    /// One set of clients for each [`SourceId`], which is the index. Never empty.
     clients: Vec<Clients>,
     /// The sources and platforms of each root module.
     roots: Vec<(SourceId, BTreeSet<Platform>)>,
@@ -86,13 +86,13 @@ impl SourcePool {
         Ok(sources)
     }
 
-    /// Pairs the root modules with their sources. They come in the order of [`Self::new`], each with
-    /// its name in reports.
+    /// Pairs the root modules with their sources. They come in the order of [`Self::new`], each
+    /// with its name in reports.
     pub(crate) fn attach(
         &self,
         roots: impl IntoIterator<Item = (Option<String>, RootModule)>,
     ) -> Vec<ConfiguredRoot<'_>> {
-        let contexts =
+        let configured =
             roots.into_iter().zip(&self.roots).map(|((name, module), (id, platforms))| {
                 ConfiguredRoot {
                     name,
@@ -101,10 +101,10 @@ impl SourcePool {
                     ..ConfiguredRoot::new(&self.clients[id.0], module)
                 }
             });
-        contexts.collect()
+        configured.collect()
     }
 
-    /// The fetcher of the run. [`ConfiguredRoot::downloader`] adapts it to each root module.
+    /// The downloader of the run. [`ConfiguredRoot::downloader`] adapts it to each root module.
     pub(crate) fn downloader<'r>(
         &'r self,
         reporter: &'r dyn Reporter,

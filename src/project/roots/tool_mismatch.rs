@@ -12,7 +12,8 @@ use provender_packages::report::Summary;
 
 use crate::roots::configured_root::ConfiguredRoot;
 
-/// Adds a hint to the differences in the `result` for `root`, if it is such a root module. Blocks.
+/// Adds a hint to the failed checks in `result` if `root` is written for another tool than the user
+/// has selected. Blocks.
 pub(crate) fn explain_other_tool(
     context: &RunContext<'_>,
     root: &ConfiguredRoot<'_>,
@@ -42,8 +43,8 @@ pub(crate) fn explain_other_tool(
 
 struct ToolMismatch {
     hint: Hint,
-    /// Whether `lock` is no repair, because one of several root modules has a project file for the
-    /// other tool. Otherwise the user may be switching tools.
+    /// Whether the hint replaces the advice to run `lock`. It does if the run has several root
+    /// modules and a project file names the other tool. Otherwise the user may be switching tools.
     replaces_lock: bool,
 }
 

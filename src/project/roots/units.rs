@@ -45,7 +45,8 @@ fn missing_lock_error(message: String, parts: &[UnresolvedUnitPart]) -> Diagnost
 }
 
 /// The error of `verify --registry` for a locked module whose call may be in one of the unknown
-/// `parts` of a unit. A lock entry alone is not trusted (promise 3). `None` if `parts` is empty.
+/// `parts` of a unit. A pull request could forge the entry's source, so the entry alone is not
+/// trusted (promise 3). `None` if `parts` is empty.
 pub(crate) fn unverifiable_module_error(
     key: &str,
     parts: &[UnresolvedUnitPart],
@@ -85,7 +86,8 @@ pub(crate) fn uncomputed_source_hint(parts: &[UnresolvedUnitPart]) -> String {
     }
 }
 
-/// Names an option and not a command, so that the user keeps the other options and variables.
+/// The hint for a unit without a lock file. If `--allow-env` is enough, the hint names only that
+/// option, so that the user keeps the rest of the command.
 fn missing_lock_hint(parts: &[UnresolvedUnitPart]) -> String {
     match sufficient_allow_env(parts) {
         Some(option) => format!("add `{option}`"),

@@ -49,7 +49,8 @@ impl UnpinnedSource {
         }
     }
 
-    /// The commit or version that would run, and the one that is `locked`; `None` if they are equal.
+    /// The commit or version that would run, and the one that is `locked`; `None` if they are
+    /// equal.
     pub(crate) fn difference(&self, locked: &LockedModule) -> Option<(String, String)> {
         match (self, &locked.identity, &locked.version) {
             (Self::Branch(head), PackageIdentity::Commit(commit), _) if head != commit => {

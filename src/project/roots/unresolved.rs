@@ -1,5 +1,5 @@
 //! The parts of a root module's configuration that could not be read, and whether its lock files
-//! stand in for them.
+//! cover their dependencies.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,8 @@ use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_packages::report::WarningMode;
 
-/// What is missing from a module graph. Each part may call modules and require providers.
+/// The parts of a configuration that could not be read or evaluated. Each part may call modules and
+/// require providers.
 #[derive(Debug, Default)]
 pub(crate) struct UnresolvedConfig {
     /// The keys of the calls whose source is unknown, or whose package is not available.
@@ -24,7 +25,8 @@ pub(crate) struct UnresolvedConfig {
     pub(crate) unit_parts: Vec<UnresolvedUnitPart>,
     /// Whether no file of the root module itself was read, as for a unit without its source.
     pub(crate) is_everything: bool,
-    /// Whether a block has an unknown type. Without a `source`, it only keeps unused locks.
+    /// Whether a block has an unknown type. If the block has no `source`, its only effect is that
+    /// unused lock entries stay.
     pub(crate) has_unknown_blocks: bool,
 }
 
@@ -33,12 +35,13 @@ pub(crate) struct UnresolvedConfig {
 pub(crate) struct UnknownSource {
     pub(crate) key: String,
     pub(crate) error: Diagnostic,
-    /// `false` if it lacks a value that the user can supply.
+    /// `true` if the source has unsupported syntax; `false` if it lacks a value that the user can
+    /// supply.
     pub(crate) is_unsupported: bool,
 }
 
 impl UnresolvedConfig {
-    /// What a finished `walk` lacks. `graph` is its graph.
+    /// Collects the parts that a finished `walk` could not read. `graph` is the graph of that walk.
     pub(super) fn new(walk: &ModuleWalk, graph: &DependencyGraph) -> Self {
         let unavailable = graph.calls().filter(|(_, module, _)| !module.is_read);
         let mut calls: BTreeSet<_> = unavailable.map(|(key, ..)| key.to_string()).collect();
@@ -59,7 +62,7 @@ impl UnresolvedConfig {
         !self.has_modules() && self.unit_parts.is_empty() && self.parts.is_empty()
     }
 
-    /// Names each part that is not understood.
+    /// Warns about each part that has unsupported syntax.
     pub(crate) fn warn_if_unsupported(&self, warnings: WarningMode) {
         const DOWNLOAD: &str = "leaving a download to the tool";
 
@@ -106,8 +109,8 @@ impl UnresolvedConfig {
         part.or_else(|| self.unsupported_calls().next().map(|call| call.error.clone()))
     }
 
-    /// The errors for the downloads of code that are not understood, and that the module lock does
-    /// not stand in for.
+    /// The errors for module downloads that have unsupported syntax and no entry in the module
+    /// lock.
     pub(crate) fn unlocked_downloads(&self, lock: Option<&ModuleLock>) -> Vec<Diagnostic> {
         let is_locked = |key: &str| lock.is_some_and(|lock| lock.calls.contains_key(key));
         let calls = self.unsupported_calls().filter(|call| !is_locked(&call.key));
@@ -118,8 +121,8 @@ impl UnresolvedConfig {
         errors.map(unlocked_download_error).collect()
     }
 
-    /// The unread requirements that `locks` do not stand in for. Any entry may be that of a
-    /// requirement whose provider is unknown.
+    /// The unresolved provider requirements that have no entry in `locks`. If a requirement's
+    /// provider is unknown, any entry counts.
     pub(crate) fn unlocked_requirements(&self, locks: &Locks) -> Vec<&UnresolvedPart> {
         let is_unlocked = |part: &&UnresolvedPart| match &part.kind {
             UnresolvedPartKind::Requirement(Some(addr)) => !locks.providers.contains_key(addr),

@@ -14,7 +14,7 @@ pub struct DependencyTree {
     /// `None` if the run has only one root module.
     pub name: Option<String>,
     pub graph: DependencyGraph,
-    /// Sorted by the module that has them, so callers come first.
+    /// The edges, sorted by the key of the requiring module, so callers come first.
     pub dependencies: Vec<DependencyEdge>,
 }
 
@@ -33,9 +33,9 @@ pub struct DependencyEdge {
     /// The version constraints; empty if there are none.
     pub constraints: String,
     pub location: Location,
-    /// Whether it is a module whose own dependencies are unknown.
+    /// Whether the edge leads to a module whose own dependencies are unknown.
     pub is_unresolved: bool,
-    /// Whether it is the package that `--invert` names.
+    /// Whether the edge leads to the package that `--invert` names.
     pub is_target: bool,
     /// The newest version of the package that `--invert` names, if that is newer than `version`.
     pub newer: Option<NewerVersion>,

@@ -21,7 +21,8 @@ const VERB: &str = "resolve";
 /// The input of `tree`.
 #[derive(Debug)]
 pub struct TreeRequest<'s> {
-    /// The address of `--invert`, as the user wrote it. Its default host depends on the root module.
+    /// The address of `--invert`, as the user wrote it. Its default host depends on the root
+    /// module.
     pub target: Option<&'s str>,
     /// How many levels to keep, counted from the root module or from the target.
     pub depth: usize,

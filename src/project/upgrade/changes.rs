@@ -25,7 +25,7 @@ pub struct VersionChange {
 
 /// The affected root modules, the release date and the signers of a change.
 pub struct ChangeDetails {
-    /// The index of one of the root modules, for its sources.
+    /// The index of an affected root module, whose package sources are asked for the details.
     index: usize,
     /// Empty if the run has only one root module.
     pub roots: BTreeSet<String>,

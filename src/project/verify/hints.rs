@@ -11,11 +11,12 @@ use provender_packages::report::{Fixability, VerifyReport, update_locks_hint};
 
 use crate::verify::targets::RootToVerify;
 
-/// Only Terragrunt updates the configuration in a working copy.
+/// The command to suggest for units, since only Terragrunt updates the configuration in a working
+/// copy.
 const INIT_UNIT: &str = "`provender exec -- terragrunt init` in each affected unit";
 
-/// If `lock` has to run anyway, a missing lock file is one more difference, and no sign of a wrong
-/// directory.
+/// Reports missing lock files as ordinary differences if `lock` has to run anyway. They then do not
+/// suggest that the user is in the wrong directory.
 pub(super) fn merge_missing_lock_files(report: &mut VerifyReport) {
     if !report.needs_lock() {
         return;

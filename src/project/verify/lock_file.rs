@@ -24,7 +24,7 @@ pub struct LockFileLocation {
     pub(crate) name: Option<String>,
     pub path: PathBuf,
     pub tool: Tool,
-    /// `None` if the user named the file.
+    /// The root module that the file belongs to; `None` if the user named the file.
     pub(crate) root: Option<RootModule>,
     /// The repository that limits reads. `None` if the user named the file, and its path has no
     /// symlink from the checkout.
@@ -44,7 +44,8 @@ impl LockFileLocation {
         }
     }
 
-    /// Fails if it belongs to a unit or a stack that cannot be read, as other commands do. Blocks.
+    /// Fails if the lock file belongs to a unit or a stack that cannot be read, as other commands
+    /// do. Blocks.
     pub(super) fn reject_unreadable_unit(&self) -> Result<(), Diagnostic> {
         if let Some(root) = self.root.as_ref().filter(|root| root.is_cache_only()) {
             installed_requirements(root, WarningMode::Hide)?;
@@ -58,7 +59,7 @@ pub struct ParsedLockFile {
     pub location: LockFileLocation,
     /// `None` if the file cannot be parsed.
     pub locks: Option<Locks>,
-    /// Why it cannot be parsed.
+    /// The syntax errors, if the file cannot be parsed.
     pub(crate) findings: Vec<Finding>,
 }
 
@@ -100,7 +101,7 @@ impl ParsedLockFile {
         Self { location, locks: Some(locks), findings: Vec::new() }
     }
 
-    /// The problems in text that the tools and `install` accept.
+    /// Finds malformed, unsorted and duplicate hashes, which the tools and `install` accept.
     pub(crate) fn lint(&self) -> impl Iterator<Item = Finding> {
         let findings = self.locks.iter().flat_map(|locks| lint_locks(locks, &self.location.path));
         findings.map(|finding| self.label(finding))

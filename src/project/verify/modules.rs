@@ -110,8 +110,9 @@ fn explain_old_working_copy(unit: &RootModule, lock: &ModuleLock, findings: &mut
     }
 }
 
-/// Fails if a value that the lock does not show selects another package as the source of a unit.
-/// The cache answers for the values that it has seen.
+/// Checks a unit's source whose lock entry masks some values, such as tokens. Fails if the current
+/// values select another package than the locked one. The cache avoids a download for values that
+/// it has seen.
 async fn check_unit_values(root: &RootModule, finder: ChangeFinder<'_>) -> Result<(), Diagnostic> {
     let locked = finder.lock.calls.get(&CallKey::unit_source());
     let Some(locked) = locked.filter(|locked| locked.source.has_unknown_values()) else {
@@ -263,8 +264,8 @@ impl CallCheck<'_> {
             return Ok(Some(finding.because("another version is installed").not_installed()));
         }
 
-        // A value that the lock does not show has changed. Only its package tells a new token from
-        // a new version.
+        // A masked value in the source has changed. Fetch the package to find out whether that
+        // value is only a new token, or selects other content.
         if let Some(call) = self.call
             && !record.satisfies(&call.written_source(), None)
             && let Err(error) = self.finder.fetch(call, locked).await
@@ -320,7 +321,8 @@ impl CallCheck<'_> {
         }
     }
 
-    /// Names the files that give `package` another hash. `None` if they may stay.
+    /// Describes the files in which `package` differs from the locked package. `None` if the
+    /// differences are harmless.
     async fn explain_mismatch(&self, package: &Path) -> Option<String> {
         match self.finder.find(package, self.locked, self.call).await {
             Ok(changes) if changes.is_harmless() => {
@@ -365,7 +367,8 @@ struct WalkResult {
     locked: BTreeMap<CallKey, UnresolvedCall>,
     /// The calls whose modules could not be read, each with a final `.`.
     unresolved: Vec<String>,
-    /// The calls whose sources are not understood. Their lock entries stand in for them.
+    /// The calls whose sources have unsupported syntax. They are verified by their lock entries
+    /// alone.
     unsupported: Vec<String>,
     /// Whether an installed module is not locked.
     has_unlocked: bool,

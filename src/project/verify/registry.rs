@@ -149,7 +149,8 @@ async fn fetch_locked_releases<'l>(
         }
     }
 
-    // A lock file may skip a platform only if another one gets its hashes checked (promise 3).
+    // An unpublished platform is only a warning if the same lock entry is checked for another
+    // platform. Otherwise forged hashes would pass unchecked (promise 3).
     for (id, mut locks, error) in unpublished {
         if let Some(release) = releases.get(&(id.addr.clone(), id.version.clone())) {
             locks.retain(|(file, _)| !release.is_locked_in(file));

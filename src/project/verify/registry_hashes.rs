@@ -1,4 +1,5 @@
-//! Finds the published package that each locked hash of a provider version belongs to (promise 3).
+//! Finds the published package that each locked hash of a provider version belongs to. Any other
+//! hash could make the tool accept an attacker's package (promise 3).
 
 use std::collections::BTreeMap;
 
@@ -79,8 +80,8 @@ impl<'l> LockedRelease<'l> {
         }
     }
 
-    /// What the metadata of the requested packages says. Unsigned hashes count where the tool
-    /// would lock them.
+    /// Collects the hashes in the metadata of the requested packages. Unsigned hashes count where
+    /// the tool would lock them.
     fn announced_hashes(&self, id: &PackageId, downloader: &ProviderDownloader<'_>) -> HashOwners {
         let platforms = self.requested.iter().map(|meta| meta.id.platform.clone());
         let mut owners = HashOwners::new(&id.addr, &id.version, platforms);

@@ -1,4 +1,5 @@
-//! Compares module locks with what their sources publish today (promise 3).
+//! Compares module locks with the packages that their sources serve today, because a pull request
+//! could lock other content (promise 3).
 //!
 //! The root modules are resolved without the package cache, so every locked module is downloaded,
 //! and calls are read from the downloaded files. Installed modules play no part.

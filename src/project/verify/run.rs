@@ -85,7 +85,7 @@ async fn check_and_fix(
         report = reinstaller.repair(report, check).await?;
     }
 
-    // Only Terragrunt can download these again, so they come after the repair.
+    // Check the sources of units after the repair, because only Terragrunt can download them again.
     for (name, root) in &roots {
         if let Err(error) = verify_unit_source(context, root).await {
             report.summary.failures.push(error.in_root("verify", name.as_deref()));

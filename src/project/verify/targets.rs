@@ -22,7 +22,7 @@ use crate::verify::unit_locks::{UnitLocks, may_use_any_lock_file, missing_unit_e
 /// A root module, with its name in reports.
 pub(super) type RootToVerify = (Option<String>, RootModule);
 
-/// What is compared with the published packages.
+/// The lock files that `verify --registry` compares with the published packages.
 pub(super) struct PublishedTargets {
     /// The providers' lock files.
     pub(crate) locks: Vec<LockFileLocation>,
@@ -46,7 +46,8 @@ impl PublishedTargets {
             roots.extend(find_hidden_roots(context, &roots).await?);
         }
 
-        // A job that checks a pull request does not run its configuration (promise 5).
+        // The configuration comes from an unreviewed pull request, and could put the job's secrets
+        // into a request (promise 5).
         for (_, root) in &mut roots {
             root.restrict_for_review();
         }
@@ -96,7 +97,8 @@ fn expected_lock_files(roots: &[RootToVerify]) -> Vec<LockFileLocation> {
         let file = &root.lock_files.providers;
         let location = LockFileLocation::for_root(name.clone(), root);
 
-        // Without `exec`, Terragrunt uses the file in the unit's directory (promise 3).
+        // Also verify a differing copy in the unit's directory. Without `exec`, Terragrunt would
+        // use its unchecked hashes (promise 3).
         let read = |path: &Path| root.repository.read_capped(path, MAX_HCL_BYTES).ok();
         let copy = file.copy.iter().filter(|copy| has_entry(copy));
         let differing =
@@ -122,7 +124,8 @@ pub fn named_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec
     let locations = lock_files.iter().map(|file| {
         let path = context.resolve_path(file);
 
-        // Promise 5: the checkout may have put a link to any file there.
+        // A symlink in the checkout may lead to a secret file, which errors must not quote
+        // (promise 5).
         let has_symlink = context.settings.checkout.find_untrusted_symlink(&path).is_some();
 
         LockFileLocation {
@@ -210,7 +213,8 @@ async fn find_hidden_roots(
         dirs.remove(name);
     }
 
-    // A source verifies its own files, so that an excluded unit is read only if nothing else has them.
+    // Sort units last. A shared lock file is then verified with the source that owns it, and an
+    // excluded unit is read only if it has further lock files.
     let mut hidden = with_lock_files(context, dirs.into_iter().map(open).collect()).await;
     hidden.sort_by_key(|(_, root)| root.is_unit());
 

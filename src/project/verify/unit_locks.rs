@@ -1,4 +1,5 @@
-//! Lists the lock files that a Terragrunt unit could use (promise 3).
+//! Lists the lock files that a Terragrunt unit could use, so that a pull request cannot hide one
+//! from `verify --registry` (promise 3).
 //!
 //! The search for root modules is not enough. Units and their sources may be in hidden directories,
 //! and the environment of a later run may choose another source, or generate other units.
@@ -81,7 +82,8 @@ fn is_foreign(dir: &Path, repository: &ReadRoot) -> bool {
         || is_linked_worktree(dir)
 }
 
-/// Whether `root` is a unit that takes the lock file of a source which may be any directory. Blocks.
+/// Whether `root` is a unit that takes the lock file of a source which may be any directory.
+/// Blocks.
 pub(super) fn may_use_any_lock_file(root: &RootModule) -> bool {
     if has_entry(&root.lock_files.providers.current) {
         return false;

@@ -81,7 +81,8 @@ impl Reader<'_> {
                 self.settings.provider_installations.extend(blocks);
                 Ok(())
             }
-            // Users of `terraform` get packages from OCI registries through this program.
+            // Read the OCI blocks for both tools, because `provender` also uses OCI registries for
+            // Terraform.
             ("oci_credentials", _) if item.keys[0].text == name => {
                 self.read_oci_credentials(item);
                 Ok(())
@@ -113,8 +114,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Settings of the other tool and old settings are not mistakes, but any other unknown name may
-    /// be one.
+    /// Warns about an unknown top-level name, unless it is obsolete or belongs to the other tool.
     fn warn_unknown(&mut self, name: &str, item: &Item) {
         if IGNORED_SETTINGS.contains(&name) {
             return;

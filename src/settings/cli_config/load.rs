@@ -23,6 +23,10 @@ use crate::hcl1::Dialect;
 use crate::{environment, hcl1};
 
 /// The CLI configuration of one tool, merged from all files and variables.
+///
+/// [`Self::load`] reads it from `.terraformrc` and the related files. Loading never fails. A
+/// mistake drops the block or the file that contains it, and adds a warning for the caller to
+/// print. Warnings never contain tokens.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct CliConfig {
     /// `host` blocks. Each replaces service discovery for its host.
@@ -107,7 +111,7 @@ impl CliConfig {
         Self { ignored_token_files: self.ignored_token_files, ..loader.finish() }
     }
 
-    /// How to renew the tokens in `file`, if a server has handed it out.
+    /// The hint on how to renew the tokens in `file`, if `provender serve` has generated that file.
     pub fn renewal_hint(file: &Path) -> Option<String> {
         is_server_settings(file).then(|| {
             format!(
@@ -163,7 +167,7 @@ impl<'e> Loader<'e> {
             }
         };
 
-        // The parser uses the same rule.
+        // Detect JSON by its opening brace, as `hcl1::parse` does.
         let syntax = if bytes.trim_ascii_start().starts_with(b"{") {
             Dialect::Json
         } else {

@@ -4,7 +4,7 @@
 //! A mistake in it never stops a command. It becomes a warning, and a file with a syntax or type
 //! error is treated as empty. Warnings never contain tokens.
 //!
-//! The files belong to the user. `hcl::v1` protects against oversized, deeply nested and
+//! The files belong to the user. `hcl1` protects against oversized, deeply nested and
 //! malformed text.
 //!
 //! `paths` finds the files, `file_settings` decodes one, and `load` merges them into [`CliConfig`].

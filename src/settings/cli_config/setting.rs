@@ -55,7 +55,7 @@ pub struct CredentialsEntry {
 pub struct HelperSetting {
     /// The label. The program is called `terraform-credentials-NAME`.
     pub name: String,
-    /// Arguments before the verb.
+    /// The arguments that the helper gets before `get`, `store` or `forget`.
     pub args: Vec<String>,
     pub location: SettingLocation,
 }

@@ -74,8 +74,8 @@ pub struct HelperInstallDir {
     pub shadowed_dir: Option<PathBuf>,
 }
 
-/// The first directory in which `tool` looks for helpers. If creating it would hide another
-/// configuration directory, the first one that would not.
+/// The first directory in which `tool` looks for helpers. If creating it would make `tofu` ignore
+/// its XDG configuration, a later directory is preferred.
 pub fn helper_install_dir(
     tool: Tool,
     environment: &Environment,
@@ -84,7 +84,7 @@ pub fn helper_install_dir(
     let dirs = helper_dirs(tool, environment, home);
     let has_settings = |dir: &PathBuf| list_tfrc_files(dir).is_ok_and(|files| !files.is_empty());
     let shadowed_dir = tofu_xdg_config_dir(environment, home)
-        // Many people have this variable set and never run `tofu`.
+        // Many people set `XDG_CONFIG_HOME` and never run `tofu`.
         .filter(|dir| tool == Tool::Tofu || has_settings(dir));
 
     let terraform_dir = config_dir(Tool::Terraform, environment, home)?;

@@ -12,7 +12,7 @@ pub(crate) struct AgeRules {
     pub(crate) min_age: Option<Duration>,
     /// Minimum ages for specific packages, in the order of the file.
     pub(crate) min_age_overrides: Vec<AgeOverride>,
-    /// Later releases are too new.
+    /// The cutoff date. Releases after it are held back.
     pub(crate) not_after: Option<Timestamp>,
 }
 

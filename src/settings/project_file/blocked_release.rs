@@ -73,7 +73,8 @@ pub enum BlockReason {
         /// The path of the project file.
         file: String,
     },
-    /// `mirror delete` has removed an own release from the destination. No rule allows it again.
+    /// `mirror delete` has removed a release that was published to this mirror. No rule allows it
+    /// again.
     Deleted,
     /// Younger than the minimum age.
     TooNew { until: Timestamp, scope: AgeScope },
@@ -85,7 +86,7 @@ pub enum BlockReason {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AgeScope {
     All,
-    /// By a `provider` or `module` block, which `--min-age` does not replace.
+    /// A `provider` or `module` block has set the age, so `--min-age` does not replace it.
     SomePackages,
 }
 
@@ -100,12 +101,12 @@ impl BlockedRelease {
         self.name == other.name && self.reason == other.reason
     }
 
-    /// Whether it is denied or deleted, as opposed to held back by an age rule.
+    /// Whether the release is denied or deleted, as opposed to held back by an age rule.
     pub fn is_denied(&self) -> bool {
         matches!(self.reason, BlockReason::Denied { .. } | BlockReason::Deleted)
     }
 
-    /// When it reaches the minimum age. `None` if waiting does not unblock it.
+    /// When the release reaches the minimum age. `None` if waiting does not unblock it.
     pub fn until(&self) -> Option<Timestamp> {
         self.reason.until()
     }
@@ -143,7 +144,7 @@ impl fmt::Display for BlockedRelease {
     }
 }
 
-/// The words after "is".
+/// Completes the sentence "RELEASE is …".
 impl fmt::Display for BlockReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

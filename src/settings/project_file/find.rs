@@ -24,7 +24,11 @@ use crate::project_file::file::PROJECT_FILE_NAME;
 use crate::project_file::loaded::LoadedProjectFile;
 use crate::project_file::nested::{ProjectSettings, canonical};
 
-/// The project files of a run. Each is read once, also by clones. The default has none.
+/// Finds and caches the project files of a run.
+///
+/// [`Self::discover`] creates it for a repository, and [`Self::named`] for `--config`. Commands
+/// then ask for the settings of each root module's directory. Clones share the cache, so each file
+/// is read once. The default value has no files.
 #[derive(Debug, Clone, Default)]
 pub struct ProjectFiles {
     run: ProjectSettings,

@@ -46,7 +46,8 @@ impl LoadedProjectFile {
         let LinkedFile { bytes, outside } = file.map_err(unreadable)?;
 
         match (Self::parse(path.to_owned(), &bytes), outside) {
-            // The problems would quote the file (promise 5).
+            // Parse errors would quote a file outside of the repository, which may hold secrets
+            // (promise 5).
             (Err(_), Some(cause)) => Err(ErrorKind::Usage
                 .error(format!("the project file `{}` is invalid", path.user_display()))
                 .caused_by(&cause)

@@ -11,7 +11,8 @@ use crate::project_file::file::ProjectFile;
 use crate::project_file::loaded::LoadedProjectFile;
 use crate::project_file::release_rules::ReleaseRules;
 
-/// What the project files say about one directory. The default has no file.
+/// The project files that apply to one directory, and their combined settings. The default has no
+/// file.
 #[derive(Debug, Clone, Default)]
 pub struct ProjectSettings {
     /// The project files, outermost first.
@@ -19,7 +20,7 @@ pub struct ProjectSettings {
 }
 
 impl ProjectSettings {
-    /// Adds a file that is below all others.
+    /// Adds a project file from a deeper directory than all earlier files.
     pub fn push(&mut self, file: LoadedProjectFile) {
         self.files.push(Arc::new(file));
     }

@@ -11,7 +11,7 @@ use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
 /// What is known about a module that cannot be named exactly.
 #[derive(Debug, Clone, Copy)]
 pub enum PartlyKnownSource<'s> {
-    /// It may be any module.
+    /// The source may be any module.
     Unknown,
     /// A repository or an archive whose URL programs may read in different ways.
     Url(&'s str),

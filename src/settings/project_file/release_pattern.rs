@@ -82,7 +82,7 @@ impl ReleasePattern {
         }
     }
 
-    /// Whether it matches a repository or an archive, in any spelling.
+    /// Whether the pattern matches the URL of a repository or an archive, in any spelling.
     pub fn names_source(&self, package: &str) -> bool {
         matches!(self, Self::Path(pattern) if pattern.matches(package))
     }

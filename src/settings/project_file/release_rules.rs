@@ -1,4 +1,5 @@
-//! The `allow`, `deny` and `deprecate` rules of a project file, and their precedence over its age rules.
+//! The `allow`, `deny` and `deprecate` rules of a project file, and their precedence over its age
+//! rules.
 
 use std::iter;
 
@@ -12,10 +13,15 @@ use crate::project_file::direct::DirectSources;
 use crate::project_file::partly_known_source::PartlyKnownSource;
 use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
 
-/// Each rule is compared with all providers, and an untrusted file can have many rules.
+/// Limits the search for typos. It compares each rule with all providers, and an untrusted file can
+/// have many rules.
 const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;
 
-/// The rules of a project file for the releases of providers and modules. The default allows all.
+/// The rules that deny, deprecate or hold back releases of providers and modules.
+///
+/// `ProjectSettings::rules` combines them from all project files that apply to a directory. Within
+/// a file, the last matching `allow` or `deny` block wins. Every file has to accept a release, so a
+/// nested file can only be stricter. The default allows all releases.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ReleaseRules {
     /// The path of the project file, for messages.
@@ -23,12 +29,14 @@ pub struct ReleaseRules {
     /// The blocks, in the order of the file. The last match wins.
     pub(super) rules: Vec<Rule>,
     pub(crate) age: AgeRules,
-    /// Whether the blocks of this file leave the status of versions in a mirror alone.
+    /// Whether this file's blocks only affect which versions are selected, and never the status
+    /// that a mirror records for a version.
     pub(super) is_selection_only: bool,
     /// The rules of the project files below this one. Each has to accept a release, too.
     pub(super) nested: Vec<Self>,
-    /// What `localterraform.com` stands for. A checkout chooses it, so a rule that names the alias
-    /// can block a release, but cannot allow one that is blocked under its real host.
+    /// The host that `localterraform.com` stands for. A checkout chooses it, so a rule that names
+    /// the alias can block a release, but cannot allow a release that is blocked under its real
+    /// host.
     pub(super) backend_host: Option<Hostname>,
     /// The sources that bypass a mirror. Those of the `nested` files do not count.
     pub direct: DirectSources,
@@ -52,7 +60,7 @@ pub enum RuleAction {
     /// Overrides the earlier `deny` blocks of its own file. See also [`Rule::allows_any_age`].
     Allow,
     Deny,
-    /// Advises against them. It has no effect on whether they are allowed.
+    /// Marks the releases as deprecated. This does not affect whether they are allowed.
     Deprecate,
 }
 
@@ -63,8 +71,9 @@ impl Rule {
         (!matches!(self.releases, ReleasePattern::Path(_))).then_some(versions)
     }
 
-    /// Whether it overrides the age rules of its own file. A list of allowed hosts and paths does
-    /// not, or it would turn the minimum age off for everything.
+    /// Whether this rule exempts its releases from the age rules of its file. An `allow` block with
+    /// a path pattern does not, or a list of allowed hosts would turn the minimum age off for
+    /// everything.
     pub fn allows_any_age(&self) -> bool {
         self.action == RuleAction::Allow && !matches!(self.releases, ReleasePattern::Path(_))
     }
@@ -166,7 +175,8 @@ impl ReleaseRules {
         self.check(name, self.module_matcher(addr, version))
     }
 
-    /// Whether every possible version is denied of the address that `is_match` looks for.
+    /// Whether the rules deny every possible version of an address. `is_match` says whether a
+    /// pattern names that address.
     pub fn denies_all_versions(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> bool {
         let decides = |rule: &&Rule| match rule.action {
             RuleAction::Allow => is_match(&rule.releases),
@@ -274,7 +284,8 @@ impl ReleaseRules {
         move |releases| names.iter().any(|name| releases.matches_provider(name, version))
     }
 
-    /// Modules come with their real host.
+    /// Returns a test for patterns that match the release under its real host, which `addr` has, or
+    /// under an alias such as `localterraform.com`.
     fn module_matcher(
         &self,
         addr: &ModuleAddr,
@@ -315,7 +326,8 @@ impl ReleaseRules {
         limits.reduce(AgeLimit::strictest)
     }
 
-    /// Only the outermost file can allow what a mirror denies.
+    /// The rule that decides the status of a release in a mirror. A nested file can deny a release,
+    /// but only the outermost file can lift a denial.
     fn mirror_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
         if self.is_selection_only {
             return None;

@@ -47,7 +47,7 @@ impl UpgradeBlocker {
     }
 }
 
-/// The newest release within the goal, if an upgrade does not reach it.
+/// The newest release within a dependency's upgrade goal, and why the upgrade cannot take it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct HeldBackRelease {
     /// `None` if the releases are unknown.
@@ -59,7 +59,7 @@ pub struct HeldBackRelease {
 #[derive(Debug, Clone, Default)]
 pub(super) struct RejectedReleases {
     pub(super) releases: BTreeMap<Release, UpgradeBlocker>,
-    /// Applies to all other releases.
+    /// If set, this blocker also rejects every release that is not in `releases`.
     pub(super) rest: Option<UpgradeBlocker>,
 }
 
@@ -68,9 +68,9 @@ pub(super) struct RejectedReleases {
 pub(crate) struct UpgradeChoice {
     pub(super) dependency: Rc<Dependency>,
     rejections: RejectedReleases,
-    /// Its constraints before other dependencies are considered.
+    /// The dependency's constraints before any shared constraint was moved for other dependencies.
     pub(super) unshared: Vec<Constraint>,
-    /// Its constraints after the shared ones have been moved.
+    /// The dependency's constraints after the shared constraints were moved to a common version.
     pub(super) constraints: Vec<Constraint>,
     /// `None` if no release is possible, or if the source has no versions.
     pub(super) release: Option<Release>,
@@ -95,7 +95,8 @@ pub(super) fn choose_all(choices: &mut [&mut UpgradeChoice]) {
 }
 
 impl UpgradeChoice {
-    /// `constraints` are those of `dependency`, with the access that this run has to them.
+    /// Creates a choice without a release. `constraints` are the constraints of `dependency`, each
+    /// marked with whether this run may edit it.
     pub(super) fn new(
         dependency: Rc<Dependency>,
         constraints: Vec<Constraint>,
@@ -105,7 +106,7 @@ impl UpgradeChoice {
             rejections.rest = Some(UpgradeBlocker::Other(reason.clone()));
         }
 
-        // A user who names a version gets it.
+        // Reject deprecated releases, unless the user has asked for an exact version.
         if !matches!(dependency.goal, UpgradeGoal::Exactly(_)) {
             for release in dependency.releases.iter() {
                 if let Some(reason) = &release.deprecation {

@@ -51,7 +51,7 @@ impl ReleaseChecks<'_> {
         Ok(checked)
     }
 
-    /// A requested or locked platform that `release` loses.
+    /// Finds a requested or locked platform for which `release` is not published.
     async fn platform(
         &self,
         plan: &UpgradePlan<'_>,

@@ -34,12 +34,17 @@ pub(crate) struct UpgradeRequest<'r> {
     pub(crate) roots: &'r [ConfiguredRoot<'r>],
     pub(crate) goals: UpgradeGoals,
     pub(crate) options: LockOptions,
-    /// Called at most once, and only if a file would be edited. Blocks.
+    /// Finds the root modules outside of the run, whose files must not be edited. It blocks, and is
+    /// called at most once, when a file would be edited.
     pub(crate) find_other_roots: &'r dyn Fn() -> UnselectedRoots,
 }
 
+/// Chooses the releases and the file edits for an upgrade of all root modules of a run.
+///
+/// `outdated` and `upgrade` each create one, so both reach their versions in the same way. Edits
+/// exist only in memory, and a rejected release is never tried again.
 pub(crate) struct UpgradePlanner<'r> {
-    /// In the order of the request.
+    /// The plan for each root module, in the order of the request.
     pub(crate) roots: Vec<UpgradePlan<'r>>,
     pub(crate) locked_platforms: LockedPlatforms<'r>,
     request: &'r UpgradeRequest<'r>,
@@ -116,7 +121,7 @@ impl<'r> UpgradePlanner<'r> {
         self.request.goals.check_addresses(&all.map(Rc::as_ref).collect::<Vec<_>>())
     }
 
-    /// Chooses the releases. Call it again after rejecting one.
+    /// Chooses a release for each dependency. Call this again after rejecting a chosen release.
     pub(crate) async fn plan(&mut self) {
         loop {
             self.choose();

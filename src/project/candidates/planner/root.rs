@@ -34,9 +34,9 @@ pub(super) struct CheckedReleases {
 
 pub(crate) struct UpgradePlan<'r> {
     pub(crate) root: &'r ConfiguredRoot<'r>,
-    /// The root module as it is. Empty if it cannot be read.
+    /// The dependencies before the upgrade. Empty if the root module cannot be read.
     pub(crate) before: Rc<ResolvedDependencies>,
-    /// The root module with `moves`.
+    /// The dependencies in the latest trial resolution, which has applied `moves`.
     pub(crate) latest: Rc<ResolvedDependencies>,
     pub(super) moves: ModuleUpgrades,
     /// The choice for each dependency in `latest`, unless the root module has failed.
@@ -79,7 +79,8 @@ impl<'r> UpgradePlan<'r> {
         }
     }
 
-    /// Keeps what later steps need from the lock file in the first resolution.
+    /// Saves the provider locks of the first resolution, and the constraints that only the lock
+    /// file has.
     pub(super) fn keep_locks(&mut self, resolved: &ResolvedRoot) {
         self.provider_locks.clone_from(&resolved.locks().usable.providers);
 
@@ -101,7 +102,8 @@ impl<'r> UpgradePlan<'r> {
         error.in_root("resolve", self.root.name.as_deref())
     }
 
-    /// Everything that has failed. Unless the whole root module has, the rest is still upgraded.
+    /// All errors of this root module. If only single dependencies have failed, the others are
+    /// still upgraded.
     pub(crate) fn errors(&self) -> Vec<Diagnostic> {
         let mut errors = self.latest.errors.clone();
         if self.is_active() {
@@ -198,7 +200,8 @@ impl<'r> UpgradePlan<'r> {
         versions
     }
 
-    /// Makes `lock` keep the old entries of the dependencies in [`Self::errors`], and write the rest.
+    /// Makes `lock` keep the old entries of the dependencies in [`Self::errors`], and write the
+    /// rest.
     pub(crate) fn keep(&self) -> ToleratedFailures {
         ToleratedFailures {
             calls: self.latest.unresolved.keys().cloned().collect(),
@@ -216,7 +219,8 @@ impl<'r> UpgradePlan<'r> {
         unchecked.collect()
     }
 
-    /// Returns whether the chosen release was rejected.
+    /// Records the result of the age and platform checks. Returns whether the chosen release was
+    /// rejected.
     pub(super) fn record_checks(
         &mut self,
         id: &DependencyId,
@@ -342,8 +346,8 @@ fn is_repeated(error: &Diagnostic) -> bool {
     error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
 }
 
-/// The constraints of `dependency`. Constraints in `protected` files are marked as not editable, and
-/// the `called` ones as editable only if needed.
+/// The constraints of `dependency`. Constraints in `protected` files are marked as not editable,
+/// and the `called` ones as editable only if needed.
 fn protect_constraints(
     dependency: &Dependency,
     protected: &ProtectedFiles<'_>,

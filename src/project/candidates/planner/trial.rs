@@ -102,7 +102,8 @@ impl<'r> UpgradePlanner<'r> {
         indices.into_iter().zip(results).collect()
     }
 
-    /// The root module as it reads after `moves` and further `edits`, and the pins for its calls.
+    /// The input for a trial resolution: the root module with `moves` and `edits` applied in
+    /// memory, and the versions that its calls must select.
     fn input(
         &self,
         index: usize,

@@ -37,11 +37,13 @@ pub(super) struct DeclaredGitSource {
     pub(super) locked: Option<LockedModule>,
 }
 
-/// What the files of a root module say before any edit. Later resolutions see edited texts.
+/// The module calls and provider constraints in the user's files before any edit. They are saved
+/// because later resolutions read the edited texts.
 #[derive(Default)]
 pub(crate) struct OriginalDeclarations {
     pub(crate) calls: BTreeMap<DependencyId, Rc<Dependency>>,
-    /// By provider and explanation, which has the constraint, the file and the line.
+    /// The provider constraints, keyed by provider and by explanation. The explanation contains the
+    /// constraint's text, file and line.
     constraints: BTreeMap<(ProviderAddr, String), Constraint>,
 }
 
@@ -55,7 +57,8 @@ pub(crate) struct DependencyReader<'r> {
 }
 
 impl DependencyReader<'_> {
-    /// The resolution, and the dependencies that it still lacks. Blocks.
+    /// Returns a partly filled resolution, and the dependencies whose releases must be looked up
+    /// before they are added to it. Blocks.
     pub(crate) fn read(
         &self,
         own: &mut OriginalDeclarations,
@@ -244,7 +247,8 @@ impl DependencyReader<'_> {
         self.constraint(&written.caller, text, &written.location, &find)
     }
 
-    /// A constraint of the module `key`. `find` finds it in a string literal.
+    /// Builds a constraint that the module `key` declares. `find` locates the version in a string
+    /// literal.
     fn constraint(
         &self,
         key: &CallKey,
@@ -252,7 +256,8 @@ impl DependencyReader<'_> {
         location: &Location,
         find: &dyn Fn(&str) -> Option<Range<usize>>,
     ) -> Constraint {
-        // Root modules call a shared file by different names, but it is one blocker.
+        // Name the file and not the call, so that all root modules which share the file report the
+        // same blocker.
         let explanation = if DependencyGraph::is_downloaded(location) || text.is_empty() {
             self.resolved.required().graph.explain(key, text, location)
         } else {

@@ -18,13 +18,13 @@ pub(super) use declared::{
 };
 pub(super) use versions::VersionLookup;
 
-/// One resolution of a root module. It is much smaller than a `ResolvedRoot`.
+/// The parts of a `ResolvedRoot` that the upgrade planner keeps between its rounds.
 #[derive(Debug, Default)]
 pub(crate) struct ResolvedDependencies {
     pub(super) dependencies: BTreeMap<DependencyId, Rc<Dependency>>,
     /// The version of each registry module that was read.
     pub(super) module_versions: BTreeMap<DependencyId, ModuleVersion>,
-    /// Each `required_version`.
+    /// The `required_version` constraints of all modules.
     pub(super) tool_constraints: Vec<Constraint>,
     /// The keys of the calls that were not read, with the error if a package has failed.
     pub(super) unresolved: BTreeMap<String, Option<Diagnostic>>,

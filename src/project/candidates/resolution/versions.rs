@@ -25,7 +25,8 @@ pub(crate) struct VersionLookup {
 }
 
 impl VersionLookup {
-    /// Makes no request for a dependency that is not selected and can keep its version.
+    /// Fills in the available releases and the current version of a dependency. Makes no request if
+    /// the dependency is not selected and can keep its version.
     pub(crate) async fn complete(
         &self,
         root: &ConfiguredRoot<'_>,

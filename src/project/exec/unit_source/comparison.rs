@@ -42,8 +42,8 @@ pub(super) struct UnitSourceCheck<'c> {
 }
 
 impl UnitSourceCheck<'_> {
-    /// Names the files that differ and may stay. Fails if the tool must not start. Without
-    /// `loaded`, the configuration of every module in the package counts.
+    /// Compares the download with the locked package. Warns about harmless differences, and fails
+    /// if the tool must not start. Without `loaded`, every module in the package counts as loaded.
     pub(super) async fn run(self, loaded: Option<&LoadedModules>) -> Result<(), Diagnostic> {
         let facts = self.check_commit().await?;
         let files = DownloadFiles { loaded, ..self.files() };
@@ -74,7 +74,8 @@ impl UnitSourceCheck<'_> {
             self.reject_earlier_package(&files, &earlier, &differences)?;
         }
         if self.mode == CheckMode::SavedPlan {
-            // The source was not asked, so added files count as the plan's, and nothing is recorded.
+            // The source was not asked, so assume that `plan` wrote the added files, and write no
+            // record.
             return self.report(&differences, DownloadFacts::Locked, &expected);
         }
         self.report(&differences, facts, &expected)?;
@@ -137,7 +138,8 @@ impl UnitSourceCheck<'_> {
         }
     }
 
-    /// Fails for a clone at another commit. `None` if no commit decides.
+    /// Fails if the download is a git clone at another commit than the locked one. Returns `None`
+    /// if no commit can identify the download.
     async fn check_commit(&self) -> Result<Option<DownloadFacts>, Diagnostic> {
         let Some(locked) = self.locked.identity.commit() else { return Ok(None) };
         let Some(commit) = checked_out_commit(&self.downloaded.dir) else { return Ok(None) };
@@ -148,7 +150,8 @@ impl UnitSourceCheck<'_> {
             return Err(self.moved(&difference).hint_first(UPDATE_HINT));
         }
 
-        // Only git writes `.git` for certain. A registry may name an archive that brings its own.
+        // Trust `.git` only for a git source. An archive from a registry could contain a forged
+        // `.git`.
         Ok(GitModule::from_call(self.call).map(|_| DownloadFacts::Locked))
     }
 
@@ -177,8 +180,8 @@ impl UnitSourceCheck<'_> {
         Ok(FileList::read(&package, &self.locked.identity)?)
     }
 
-    /// Fails, unless the commit has been compared or a saved plan is applied. `error` is why the
-    /// locked package is missing.
+    /// Decides whether the tool may run although fetching the locked package failed with `error`.
+    /// It may if the commit has been compared, or if it applies a saved plan.
     fn without_files(
         &self,
         error: ModuleInstallError,
@@ -297,7 +300,8 @@ impl UnitSourceCheck<'_> {
         ))
     }
 
-    /// A mismatch that a new download may have, too.
+    /// The error for a source that may have moved since it was locked, with a hint to lock it
+    /// again.
     fn moved(&self, difference: &str) -> Diagnostic {
         let relock = relock_command(&self.call.key, self.locked, Some(self.lock));
         self.mismatch(difference).hint(hint!("to accept a newer source, run ").command(relock))
@@ -309,7 +313,8 @@ fn is_package_file(file: &FileDifference) -> bool {
     file.change != FileChange::Added && file.kind != FileKind::Tool
 }
 
-/// Names the files of the tool only if nothing else differs.
+/// Groups `differences` for a message. Files that the tool writes are included only if no other
+/// file differs.
 fn describe<'d>(
     differences: impl IntoIterator<Item = &'d FileDifference>,
     package: &FileList,

@@ -1,9 +1,11 @@
-//! Decides what a file that differs from the locked package means.
+//! Decides whether a file that differs from the locked package stops the tool, causes a warning, or
+//! is ignored.
 
-/// What is known about the package that Terragrunt has downloaded. Another package never gets here.
+/// The evidence that Terragrunt has downloaded the locked package. A download that is known to be
+/// another package has failed earlier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum DownloadFacts {
-    /// It is the locked one, as its commit or an earlier check of this download shows.
+    /// The download is the locked package, as its commit or an earlier check shows.
     Locked,
     /// The source serves the locked package now. The download may be older.
     SourceAgrees,
@@ -26,16 +28,16 @@ pub(super) enum FileKind {
     Configuration,
     /// Configuration that a hook may have edited, or that the run is not known to load.
     EditableConfiguration,
-    /// Terragrunt may have generated it.
+    /// A file that Terragrunt may have generated.
     Generated,
-    /// The tool writes it: the lock file, the state and the data directory.
+    /// A file that the tool writes: the lock file, the state, or a file in the data directory.
     Tool,
     /// An added or missing file in a module that the run does not load.
     OtherModule,
     Data,
 }
 
-/// What happens before the tool runs.
+/// The response to a differing file: ignore it, name it in a warning, or do not start the tool.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum UnitSourceDecision {
     Pass,

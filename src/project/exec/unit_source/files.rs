@@ -17,7 +17,8 @@ use provender_foundation::fs::{self, ConfinedPath, Durability};
 use crate::exec::unit_source::decision::{FileChange, FileKind};
 use crate::exec::unit_source::loaded::LoadedModules;
 
-/// The record is in the download, so that `--source-update` removes both.
+/// The file with the [`VerificationRecord`]. It is inside the download, so that `--source-update`
+/// removes both.
 const RECORD_FILE: &str = ".provender-source.json";
 const MAX_RECORD_BYTES: u64 = 64 << 20;
 
@@ -32,8 +33,9 @@ const MARKER_FILES: [&str; 5] = [
 /// Terragrunt passes the inputs that are `null` in this file.
 const NULL_INPUTS_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
 
-/// The last check that a download has passed. A download may bring a record of its own, but the lock
-/// verifies the list, and nobody can predict the fingerprint.
+/// The result of the last successful check of a download, which saves hashing it again. A forged
+/// record is harmless: its file list must match the locked hash, and the fingerprint cannot be
+/// predicted.
 pub(super) struct VerificationRecord {
     /// The files of the package that was locked.
     pub(super) package: FileList,
@@ -41,14 +43,15 @@ pub(super) struct VerificationRecord {
     pub(super) fingerprint: Option<String>,
 }
 
-/// A file that differs from the package, and that the unit does not explain.
+/// A file that differs from the locked package, other than a known copy or output of Terragrunt.
 pub(super) struct FileDifference {
     pub(super) name: String,
     pub(super) change: FileChange,
     pub(super) kind: FileKind,
 }
 
-/// A download, with what Terragrunt and the tool write into it.
+/// The directory into which Terragrunt has downloaded a unit's source, with the paths that
+/// Terragrunt and the tool write there.
 pub(super) struct DownloadFiles<'d> {
     pub(super) dir: &'d Path,
     /// The module's directory in `dir`, as the source names it.
@@ -59,7 +62,7 @@ pub(super) struct DownloadFiles<'d> {
     pub(super) unit_dir: &'d Path,
     pub(super) download: &'d UnitDownload,
     pub(super) locked: &'d LockedModule,
-    /// `None` if every module in the download counts as loaded.
+    /// The modules that the tool loads; `None` if every module in the download counts as loaded.
     pub(super) loaded: Option<&'d LoadedModules>,
 }
 
@@ -100,7 +103,8 @@ impl DownloadFiles<'_> {
         files.ok().filter(|files| files.matches(&self.locked.hash.all))
     }
 
-    /// Terragrunt downloads only the directory of `package` that a registry names.
+    /// The files of `package` that the download should have. If a registry names a subdirectory,
+    /// Terragrunt downloads only that.
     pub(super) fn downloaded_part(&self, package: &FileList) -> FileList {
         let parts: Vec<_> = self.locked.directory.parts().collect();
         let depth = parts.len().saturating_sub(self.subdir.parts().count());
@@ -108,8 +112,8 @@ impl DownloadFiles<'_> {
         package.below(&parts[..depth].join("/"))
     }
 
-    /// Changes with each download, and with each change to the `expected` files that is not the
-    /// unit's or the tool's. `None` if one of them is missing.
+    /// A fingerprint of the `expected` files, except those that Terragrunt or the tool writes. It
+    /// changes with each new download and each edit. `None` if a file is missing.
     pub(super) fn fingerprint(&self, expected: &FileList) -> Option<String> {
         let paths = expected.names().map(|name| self.dir.join(name));
         let paths = paths.filter(|path| !(self.is_explained(path) || self.is_tool_file(path)));
@@ -211,14 +215,16 @@ impl DownloadFiles<'_> {
         }
     }
 
-    /// Whether the download cannot have chosen what the tool reads at `path`.
+    /// Whether the file at `path` comes from Terragrunt and not from the download: a marker file, a
+    /// generated file, or an exact copy of a file in the unit.
     fn is_explained(&self, path: &Path) -> bool {
         let is_marker = MARKER_FILES.iter().any(|name| path.ends_with(name));
         if is_marker || self.effect(path) == Some(GenerateEffect::Replaces) {
             return !path.is_symlink();
         }
 
-        // Terragrunt does not copy all files of the unit, so the name is not enough.
+        // Compare the contents and not just the name, because Terragrunt does not copy all files of
+        // the unit.
         let digest = |file: &Path| fs::sha256_file(&fs::real_path(file).ok()?).ok();
         let own = self
             .in_unit(path)

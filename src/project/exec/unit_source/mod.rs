@@ -1,9 +1,11 @@
-//! Compares the source that Terragrunt has downloaded for a unit with the module lock (promise 4).
+//! Compares the source that Terragrunt has downloaded for a unit with the module lock. Terragrunt
+//! ignores that lock, so the tool could run other code than the locked one (promise 4).
 //!
-//! `files` finds the files that differ from the locked package, and that the unit does not explain.
-//! They may have come with the download, or a plan or a hook may have written them. Only the commit
-//! of a clone or the source itself can tell, so `comparison` asks these. `decision` has the rules.
-//! Only the configuration that the run loads can stop it, and `loaded` finds that configuration.
+//! `files` finds the files that differ from the locked package, and that Terragrunt has not copied
+//! or generated. They may have come with the download, or a plan or a hook may have written them.
+//! To tell these cases apart, `comparison` checks the commit of a clone, or asks the source.
+//! `decision` has the rules. Only configuration that the tool loads can stop the run, and `loaded`
+//! finds that configuration.
 
 mod comparison;
 mod decision;

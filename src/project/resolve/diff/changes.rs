@@ -13,15 +13,16 @@ use provender_packages::report::{
 /// How the entry of a provider has to change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ProviderChange {
-    /// It is required and has no entry. Holds its version, if one is selected.
+    /// The provider is required but has no entry. Holds the selected version, if there is one.
     Add(Option<Version>),
     /// The constraints no longer allow the locked version.
     Rejected { locked: Version, constraints: VersionConstraints },
     /// The locked version is allowed, but another one is selected.
     Move { locked: Version, selected: Version },
-    /// Nothing requires it.
+    /// The provider is no longer required.
     Remove,
-    /// The same provider from this tool's default registry replaces it.
+    /// The entry is for the other tool's registry. The same provider from this tool's default
+    /// registry replaces it.
     RemoveForOtherTool,
 }
 

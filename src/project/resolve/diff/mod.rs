@@ -32,14 +32,19 @@ pub enum UnusedEntries {
     Remove,
 }
 
-/// How the lock files of a root module have to change.
+/// The entries that must change so that the lock files of a root module match its configuration.
+///
+/// Commands compute the diff from a [`ResolvedRoot`], without any I/O. `lock` applies it, and
+/// `lock --check` and `install --locked` fail unless it is empty. It does not cover the hashes of
+/// providers.
 #[derive(Debug, Default)]
 pub(crate) struct LockDiff {
     pub(crate) providers: Vec<(ProviderAddr, ProviderChange)>,
     pub(crate) modules: Vec<(CallKey, ModuleChange)>,
     /// The unused providers that stay locked. They are not a difference.
     kept: Vec<(ProviderAddr, KeepReason)>,
-    /// The calls in the module lock of a unit's source that only the source has, as in its tests.
+    /// The entries of a shared module lock that only the unit's local source calls, for example in
+    /// its tests.
     source_calls: Vec<CallKey>,
 }
 

@@ -34,17 +34,18 @@ impl NamedRoot {
         error.in_root(verb, self.name.as_deref())
     }
 
-    /// The error for needs that are unknown because of `cause`.
+    /// The error for a root module whose required packages are unknown because of `cause`.
     pub fn unknown_error(&self, verb: &'static str, cause: Diagnostic) -> Diagnostic {
         self.error(verb, cause.hint(EXCLUDE_HINT))
     }
 }
 
-/// Returns the required packages of each of `roots`, in their order, and asks the loader for every module
-/// among them. With `ModuleFiles::Mirrored`, `ModuleJob::tree_index` is the index of its root module.
-/// Makes no request for providers, and needs nothing to be installed.
+/// Returns the required packages of each of `roots`, in their order, and asks the loader for every
+/// module among them. With `ModuleFiles::Mirrored`, `ModuleJob::tree_index` is the index of its
+/// root module. Makes no request for providers, and needs nothing to be installed.
 ///
-/// A root module that is invalid, or has an invalid lock file, has only [`RequiredPackages::unknown`].
+/// A root module that is invalid, or has an invalid lock file, has only
+/// [`RequiredPackages::unknown`].
 pub async fn find_required_packages(
     roots: &[NamedRoot],
     reading: ModuleReadOptions<'_>,
@@ -102,7 +103,8 @@ async fn resolve(
     let follow_calls = async |batch: Batch<'_, NamedRoot>| {
         let trees = batch.into_iter().map(|(root, files)| {
             let mut files = files?;
-            // The lock files in a downloaded package choose nothing for a mirror (promise 6).
+            // Ignore lock files in a downloaded package. Its author could otherwise make the mirror
+            // fetch private packages (promise 6).
             if !root.module.is_first_party {
                 files.locks = LoadedLocks::default();
             }
@@ -116,7 +118,8 @@ async fn resolve(
     driver.run(roots, |root| &root.module, follow_calls).await
 }
 
-/// The needs without the lock entries that no call has reached, and these entries. Blocks.
+/// Returns the required packages, and separately the needed module lock entries that no call has
+/// reached. Blocks.
 fn derive_required_packages(
     root: &RootModule,
     resolved: ResolvedRoot,

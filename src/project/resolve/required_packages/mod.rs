@@ -1,7 +1,8 @@
-//! The one answer to "what does this root module need?"
+//! Finds the packages that a root module needs from a mirror.
 //!
-//! `mirror` stores the [`RequiredPackages`], `mirror verify` requires them, and `mirror prune` keeps them.
-//! `rules` derives them from a `ResolvedRoot` without any I/O, and `find` reads the root modules.
+//! `mirror` stores the [`RequiredPackages`], `mirror verify` requires them, and `mirror prune`
+//! keeps them. `rules` derives them from a `ResolvedRoot` without any I/O, and `find` reads the
+//! root modules.
 
 mod find;
 mod rules;
@@ -23,7 +24,10 @@ use crate::resolve::resolved::{CallPackage, ResolvedCall};
 
 pub use find::{NamedRoot, find_required_packages};
 
-/// The packages of a root module, including every entry that `lock` keeps.
+/// The providers and modules that one root module needs, including every entry that `lock` keeps.
+///
+/// [`find_required_packages`] creates this for the commands on mirrors, so that they agree on which
+/// packages are in use. The lists may be incomplete if `unknown` or `unknown_modules` has an error.
 #[derive(Debug, Default)]
 pub struct RequiredPackages {
     pub providers: Vec<RequiredProviderVersions>,
@@ -41,9 +45,11 @@ pub struct RequiredPackages {
     pub stale_providers: Vec<String>,
     /// How the module lock differs from the configuration, one clause for each difference.
     pub stale_modules: Vec<String>,
-    /// Why further packages may be needed: the unresolved parts that no lock file stands in for.
+    /// The errors for unresolved parts that no lock file covers. These parts may need further
+    /// packages.
     pub unknown: Vec<Diagnostic>,
-    /// The downloads of code that are neither known nor locked. They matter unless only providers do.
+    /// The errors for module downloads that are neither known nor locked. They do not matter with
+    /// `--providers-only`.
     pub unknown_modules: Vec<Diagnostic>,
     /// Whether a lock file lists the providers, also those of modules that were not available.
     has_lock_file: bool,
@@ -54,11 +60,12 @@ pub struct RequiredPackages {
 pub struct RequiredProviderVersions {
     pub addr: ProviderAddr,
     pub lock: Option<Arc<ProviderLock>>,
-    /// `None` if only the lock file names it.
+    /// The constraints in the configuration; `None` if only the lock file names the provider.
     pub constraints: Option<VersionConstraints>,
     /// The version that a unit without a lock file takes from its remote source.
     source_version: Option<Version>,
-    /// Who chose its registry (promise 6).
+    /// Who chose the provider's registry. A third party must not direct the user's credentials or
+    /// private network at a host (promise 6).
     pub host_by: SpecifiedBy,
 }
 
@@ -71,7 +78,8 @@ impl RequiredPackages {
         })
     }
 
-    /// The missing modules whose providers are unknown, because no lock file stands in for them.
+    /// The missing modules whose providers are unknown, because there is no lock file that lists
+    /// them.
     pub fn modules_with_unknown_providers(&self) -> Vec<&ResolvedCall> {
         if self.has_lock_file { Vec::new() } else { self.missing_modules().collect() }
     }
@@ -79,8 +87,8 @@ impl RequiredPackages {
 
 impl RequiredProviderVersions {
     /// The locked version, and the newest one that the constraints allow if they reject that or
-    /// nothing is locked. Which one is the newest depends on the source that is asked. The version of
-    /// a unit's source takes the place of the newest.
+    /// nothing is locked. Which one is the newest depends on the source that is asked. The version
+    /// of a unit's source takes the place of the newest.
     pub fn requirements(&self, by: &str) -> Vec<ProviderRequirement> {
         let mut requirements = Vec::new();
         if let Some(lock) = &self.lock {

@@ -65,7 +65,8 @@ impl<'r> RequirementRules<'r> {
         let unrequired = locks.keys().filter(|addr| !required.requirements.contains_key(addr));
         let kept = unrequired.filter(|addr| self.keeps_provider(addr));
 
-        // No version can be selected for these. They are among the unknown needs.
+        // Leave out providers whose requirement is unresolved and not locked. No version can be
+        // selected for them, and `unknown_sources` reports them.
         let unlocked = required.unresolved.unlocked_requirements(&self.resolved.locks.usable);
         let is_known = |addr: &&ProviderAddr| {
             unlocked
@@ -87,7 +88,8 @@ impl<'r> RequirementRules<'r> {
         self.is_stale() || self.resolved.other_users.keep_reason(addr).is_some()
     }
 
-    /// A third party's module may have put any host into the lock file (promise 6).
+    /// Who chose the registry of `addr`. The lock file does not count: a third party's module may
+    /// have put a private host there, whose packages the mirror would expose (promise 6).
     fn host_by(&self, addr: &ProviderAddr) -> SpecifiedBy {
         let required = &self.resolved.required;
         let host = addr.hostname();
@@ -129,8 +131,8 @@ impl<'r> RequirementRules<'r> {
         unreached
     }
 
-    /// The errors of the sources and requirements that are unknown: those that a lock file stands in
-    /// for, and the others.
+    /// The errors for unresolved module sources and provider requirements, in two lists: covered by
+    /// a lock file, and not covered.
     pub(super) fn unknown_sources(
         &self,
         has_lock_file: bool,
@@ -144,7 +146,7 @@ impl<'r> RequirementRules<'r> {
             let is_locked = modules.is_some_and(|lock| lock.calls.contains_key(call.key.as_str()));
 
             if call.is_unsupported && !is_locked {
-                // It is among the unlocked downloads, and its providers may be unknown, too.
+                // `unlocked_downloads` reports this call.
                 continue;
             }
             if is_locked && has_lock_file { &mut covered } else { &mut unknown }
@@ -167,7 +169,8 @@ impl<'r> RequirementRules<'r> {
 pub(super) struct UnreachedModule {
     pub(super) key: CallKey,
     pub(super) entry: LockedModule,
-    /// Whether its call is in the user's own files, and not in a downloaded package (promise 6).
+    /// Whether the call is in the user's files or in a downloaded package. A third party's call
+    /// must not fetch private modules with the user's credentials (promise 6).
     pub(super) origin: SourceAuthor,
 }
 
