@@ -29,7 +29,7 @@ pub struct Section {
 pub fn sections(command: Option<&str>) -> Vec<Section> {
     match command {
         None => vec![
-            addresses(),
+            section("ADDRESSES", ADDRESS_HELP, &[]),
             exit_status(),
             environment(),
             files(),
@@ -41,10 +41,6 @@ pub fn sections(command: Option<&str>) -> Vec<Section> {
         Some("verify") => vec![section("FILES", "", VERIFY_FILES), problems()],
         Some(_) => Vec::new(),
     }
-}
-
-fn addresses() -> Section {
-    Section { title: "ADDRESSES", introduction: ADDRESS_HELP.to_owned(), entries: Vec::new() }
 }
 
 fn exit_status() -> Section {
@@ -92,7 +88,7 @@ fn problems() -> Section {
             name.to_owned(),
             format!(
                 "{}{} (exit code {code}{fix_note}).",
-                uppercase_initial(meaning),
+                meaning[..1].to_uppercase(),
                 &meaning[1..]
             ),
         )
@@ -105,11 +101,6 @@ fn problems() -> Section {
             .to_owned(),
         entries: FindingKind::ALL.map(entry).to_vec(),
     }
-}
-
-/// The first letter, in upper case.
-fn uppercase_initial(text: &str) -> String {
-    text.chars().take(1).flat_map(char::to_uppercase).collect()
 }
 
 fn json_document() -> Section {

@@ -54,7 +54,6 @@ pub(super) struct ServerState {
 
 impl ServerState {
     pub(super) fn new(mirror: Mirror, options: ServerOptions, port: u16) -> Self {
-        let metrics = Metrics::default();
         let capacity =
             StorageCapacity::new(options.pull_through.as_ref().and_then(|pull| pull.max_size));
         let notices = OperatorNotices::default();
@@ -79,7 +78,7 @@ impl ServerState {
             capacity,
             catalogs,
             repositories: Repositories::new(options.git),
-            metrics,
+            metrics: Metrics::default(),
             mirror,
         }
     }

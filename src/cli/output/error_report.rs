@@ -78,7 +78,7 @@ fn without_root(error: &Diagnostic) -> &Diagnostic {
 }
 
 /// The items with equal keys, in order of first appearance.
-fn group_by<T: Copy, K: Eq + Hash>(items: &[T], key: impl Fn(T) -> K) -> Vec<Vec<T>> {
+pub(super) fn group_by<T: Copy, K: Eq + Hash>(items: &[T], key: impl Fn(T) -> K) -> Vec<Vec<T>> {
     let mut groups: Vec<Vec<T>> = Vec::new();
     let mut indices = HashMap::new();
     for &item in items {

@@ -60,7 +60,7 @@ impl RunArguments {
         }
 
         let mut words = vec![subcommand.to_owned()];
-        words.extend(self.locking_settings(suggestion, roots));
+        words.extend(self.root_options(suggestion, roots));
         if is_repair(suggestion) && subcommand == self.subcommand {
             words.extend(self.own.iter().filter(|word| !arguments.contains(word)).cloned());
         }
@@ -77,7 +77,7 @@ impl RunArguments {
 
     /// Repeats the selection of the run, unless the command would then change other root modules
     /// than `roots`. The shim selects no root modules, so its hints name the unit.
-    fn locking_settings(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> Vec<String> {
+    fn root_options(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> Vec<String> {
         // The error does not know which root module locks the package, so the user has to choose.
         let upgrades = matches!(suggestion, Suggestion::Lock(lock) if !lock.upgrades.is_empty());
         if upgrades && roots.is_empty() && self.root_count > 1 {

@@ -252,15 +252,13 @@ impl Printer {
     }
 
     fn record_write_error(&self, error: io::Error) {
-        let mut write_error = self.write_error.lock();
-        *write_error = Some(error);
+        *self.write_error.lock() = Some(error);
     }
 
     /// Remembers a finished package for the JSON document, in case the run is interrupted.
     pub(super) fn record_finished(&self, outcome: &PackageOutcome) {
         if self.options.format == Format::Json {
-            let mut finished = self.finished.lock();
-            finished.push(PackageRow::from_provider(outcome));
+            self.finished.lock().push(PackageRow::from_provider(outcome));
         }
     }
 

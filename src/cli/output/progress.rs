@@ -98,17 +98,6 @@ impl ProgressReporter {
         self.is_recursive && self.printer.verbosity() < Verbosity::Verbose
     }
 
-    /// Prints a line only the first time that `key` occurs, or every time with `-v`.
-    fn note_once(&self, key: String, text: &str) {
-        let mut printed = self.printed.lock();
-        let is_new = printed.insert(key);
-        drop(printed);
-
-        if is_new || self.printer.verbosity() >= Verbosity::Verbose {
-            self.printer.note(text);
-        }
-    }
-
     fn with_active_bar(&self, id: &PackageId, update: impl FnOnce(&ProgressBars, &ProgressBar)) {
         let Some(bars) = &self.bars else { return };
         let bar = bars.active.lock().get(id).cloned();
@@ -257,7 +246,10 @@ impl Reporter for ProgressReporter {
     }
 
     fn note(&self, text: &str) {
-        self.note_once(text.to_owned(), text);
+        let is_new = self.printed.lock().insert(text.to_owned());
+        if is_new || self.printer.verbosity() >= Verbosity::Verbose {
+            self.printer.note(text);
+        }
     }
 
     fn suggest(&self, note: &Hint) {

@@ -75,7 +75,7 @@ impl Pull {
 
         let insufficient_space = self.insufficient_space.lock().take();
         if let Some(insufficient_space) = insufficient_space {
-            self.remember_size(insufficient_space.needed);
+            capacity.refused.lock().put(self.key.clone(), insufficient_space.needed);
             return Err(no_space(&insufficient_space));
         }
 
@@ -100,10 +100,6 @@ impl Pull {
         }
 
         Ok(())
-    }
-
-    fn remember_size(&self, size: u64) {
-        self.state.capacity.refused.lock().put(self.key.clone(), size);
     }
 }
 

@@ -20,12 +20,11 @@ use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 pub(crate) use files::PolicyFiles;
-pub(super) use rules::Rules;
+pub(super) use rules::{Rules, provider_release};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 
-use crate::policy::rules::provider_release;
 use crate::reload::{Reloadable, StaleValue};
 
 /// How many dates are cached. They take about 20 MiB.

@@ -77,7 +77,7 @@ impl Rules {
     }
 }
 
-pub(super) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
+pub(crate) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
     let EntryContents::Provider(release) = &entry.contents else { return None };
     Some(release)
 }

@@ -15,6 +15,7 @@ use provender_protocols::registry::PackageResponse;
 
 use crate::catalogs::{CachedCatalog, DocumentKey};
 use crate::error::RequestError;
+use crate::policy::provider_release;
 use crate::protocol::files::{listed_entry, send_listed, stored_date};
 use crate::protocol::reply::{Reply, to_json};
 use crate::protocol::urls::Urls;
@@ -156,9 +157,5 @@ fn listed_release<'c>(
     version: &Version,
 ) -> Result<&'c ProviderRelease, RequestError> {
     let entry = listed_entry(catalog, &EntryId::Provider(version.clone()))?;
-    let EntryContents::Provider(release) = &entry.contents else {
-        return Err(RequestError::not_found());
-    };
-
-    Ok(release)
+    provider_release(entry).ok_or_else(RequestError::not_found)
 }

@@ -63,7 +63,8 @@ pub(super) async fn pull(
     addr: &ModuleAddr,
     version: &ModuleVersion,
 ) -> Result<bool, RequestError> {
-    let Some(module) = UpstreamModule::find(state, addr).await? else { return Ok(false) };
+    let catalog = state.catalog_or_empty(&CatalogId::Module(addr.clone())).await?;
+    let Some(module) = UpstreamModule::new(state, addr, &catalog).await else { return Ok(false) };
     let version = version.normalized();
     if module.has_package(&version) {
         return Ok(false);
@@ -93,15 +94,6 @@ impl<'m> UpstreamModule<'m> {
             && !state.is_origin_of(addr.hostname(), catalog).await;
 
         is_upstream.then(|| Self { state, upstream, addr, catalog: Arc::clone(catalog) })
-    }
-
-    /// Like [`Self::new`], with the current catalog.
-    async fn find(
-        state: &'m Arc<ServerState>,
-        addr: &'m ModuleAddr,
-    ) -> Result<Option<Self>, RequestError> {
-        let catalog = state.catalog_or_empty(&CatalogId::Module(addr.clone())).await?;
-        Ok(Self::new(state, addr, &catalog).await)
     }
 
     /// Whether the mirror can respond to `route` without the upstream.

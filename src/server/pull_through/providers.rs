@@ -16,13 +16,14 @@ use provender_mirror::index::FileUrls as _;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{find_package, preview_package};
 use provender_mirror::trust::TrustError;
-use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, index};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, index};
 use provender_packages::provider::{ExpectedChecksums, PackageMeta};
 use provender_protocols::registry::{
     ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument,
 };
 
 use crate::error::RequestError;
+use crate::policy::provider_release;
 use crate::protocol::providers::checksums;
 use crate::protocol::reply::{Reply, to_json};
 use crate::protocol::urls::Urls;
@@ -417,7 +418,7 @@ impl<'a> Provider<'a> {
         let mut document = VersionDocument { archives: ids.iter().filter_map(listed).collect() };
 
         let entry = self.catalog.get(&EntryId::Provider(version.clone()));
-        if let Some(EntryContents::Provider(release)) = entry.map(|entry| &entry.contents) {
+        if let Some(release) = entry.and_then(provider_release) {
             document.archives.extend(index::archives(self.addr, release, urls).archives);
         }
 
@@ -462,9 +463,7 @@ async fn fetch_meta(
 /// Whether the SHA256SUMS of `meta` has another digest for a stored package of its version.
 fn is_replaced(catalog: &Catalog, meta: &PackageMeta) -> bool {
     let entry = catalog.get(&EntryId::Provider(meta.id.version.clone()));
-    let Some(EntryContents::Provider(release)) = entry.map(|entry| &entry.contents) else {
-        return false;
-    };
+    let Some(release) = entry.and_then(provider_release) else { return false };
     let Some(sums) = meta.shasums() else { return false };
 
     release.packages.iter().any(|(platform, package)| {

@@ -4,7 +4,6 @@
 //! and versions, so a request cannot name a stored file (promise 9).
 
 use axum::http::{Method, StatusCode, Uri};
-use url::form_urlencoded;
 
 use provender_foundation::address::{Hostname, ModuleAddr, PackageId, Platform, ProviderAddr};
 use provender_foundation::hash::Sha256Digest;
@@ -351,10 +350,7 @@ impl ProviderRoute {
             }
         };
 
-        let parameter = |key: &str| {
-            let mut pairs = form_urlencoded::parse(query.as_bytes());
-            pairs.find(|(name, _)| name == key).map(|(_, value)| value)
-        };
+        let parameter = |name: &str| form_field(query.as_bytes(), name);
         let platform = parameter(PLATFORM_PARAMETER).and_then(|value| value.parse().ok());
         let digest = parameter(DIGEST_PARAMETER).and_then(|value| value.parse().ok());
 
@@ -485,9 +481,7 @@ impl Service {
 /// The release that the URL of an upload names.
 fn parse_upload(path: &str, query: &str) -> Option<ReleaseId> {
     let path = decode_path(path.strip_suffix(UPLOAD_SEGMENT)?.strip_suffix('/')?).ok()?;
-    let (_, host) =
-        form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == HOST_PARAMETER)?;
-    let host = parse_host(&host)?;
+    let host = parse_host(&form_field(query.as_bytes(), HOST_PARAMETER)?)?;
 
     let (registry, release) = match path.as_str().split('/').collect::<Vec<_>>()[..] {
         ["modules", registry, namespace, name, system, version] => {

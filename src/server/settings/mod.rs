@@ -123,11 +123,6 @@ impl ClientSettings {
     pub(super) fn git_config(&self, url: &BaseUrl) -> String {
         self.git.render(url)
     }
-
-    /// Whether the mirror has git repositories, which a static web server cannot serve.
-    pub(crate) fn has_repositories(&self) -> bool {
-        !self.git.is_empty()
-    }
 }
 
 pub(super) fn is_public_registry(host: &Hostname) -> bool {

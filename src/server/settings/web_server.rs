@@ -71,6 +71,6 @@ pub async fn mirror_settings(
         }
     };
 
-    let has_repositories = settings.has_repositories();
+    let has_repositories = !settings.git.is_empty();
     Ok(SettingsReport { kind: request.kind, content, has_repositories })
 }

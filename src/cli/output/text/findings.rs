@@ -3,7 +3,7 @@
 //! Hashes and paths are too long for columns, so they get lines of their own. A problem
 //! that several root modules or module calls have is shown once.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -16,7 +16,7 @@ use provender_protocols::signature::Verdict;
 use crate::output::abbreviation::{
     format_roots, is_verbose, root_module_dir, shorten_sources, unversioned_source,
 };
-use crate::output::error_report::ErrorReport;
+use crate::output::error_report::{ErrorReport, group_by};
 use crate::output::lines::Lines;
 use crate::output::table::Table;
 use crate::output::text::summary::{module_count, package_ids};
@@ -80,25 +80,17 @@ fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
 
 /// Groups equal findings, in order of first appearance.
 fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
-    let mut groups: Vec<FindingGroup<'_>> = Vec::new();
-    let mut indices = BTreeMap::new();
-    for finding in findings {
+    let findings: Vec<&Finding> = findings.iter().collect();
+    let groups = group_by(&findings, |finding| {
         let Finding { actual, expected, explanation, subject, .. } = finding;
         // The path of a module follows from its call.
         let is_shared_call = (finding.lock_name.is_some() || finding.needs_install)
             && subject.module_key().is_some();
         let location = (!is_shared_call).then(|| (subject.module_key(), path_in_root(finding)));
-        let key =
-            (kind_label(finding), subject_cells(finding), location, actual, expected, explanation);
+        (kind_label(finding), subject_cells(finding), location, actual, expected, explanation)
+    });
 
-        let index = *indices.entry(key).or_insert(groups.len());
-        match groups.get_mut(index) {
-            Some(group) => group.0.push(finding),
-            None => groups.push(FindingGroup(vec![finding])),
-        }
-    }
-
-    groups
+    groups.into_iter().map(FindingGroup).collect()
 }
 
 /// The summary line: how much was verified, and how many problems were found.

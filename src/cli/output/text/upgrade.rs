@@ -32,7 +32,8 @@ impl Report for UpgradeReport {
         match self.write_mode {
             WriteMode::Write => printer.summary(Lines::from_iter(result_lines(self))),
             WriteMode::DryRun => {
-                note_result(self, printer);
+                // Stdout is reserved for the diff.
+                printer.note_result(result_lines(self));
                 for file in &self.files {
                     print_diff(printer, file, &self.dir);
                 }
@@ -49,7 +50,7 @@ impl Report for UpgradeReport {
     /// Markdown is the only other format of `upgrade`.
     fn print_as(&self, _: Format, printer: &Printer) {
         print_blockers(self, printer);
-        note_result(self, printer);
+        printer.note_result(result_lines(self));
         printer.output(markdown_lines(&self.changes));
     }
 
@@ -83,11 +84,6 @@ fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
         .collect();
 
     Vec::from_iter(releases)
-}
-
-/// Prints the result on stderr, so that stdout has only the table or the diff.
-fn note_result(report: &UpgradeReport, printer: &Printer) {
-    printer.note_result(result_lines(report));
 }
 
 /// The changed versions and the edited files.
