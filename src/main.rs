@@ -2,8 +2,8 @@
 //! OpenTofu.
 //!
 //! Data flows one way: **arguments → requirements → resolution → download → verification →
-//! destination → report**. `docs/contributing/architecture.md` follows one provider and one module through the
-//! code.
+//! destination → report**. `docs/contributing/architecture.md` follows one provider and one module
+//! through the code.
 //!
 //! # Where things are
 //!

@@ -52,7 +52,8 @@ fn move_subcommand_first(words: &[OsString]) -> Vec<OsString> {
 
 /// Turns `--port`, which most other servers have, into `--listen` on loopback.
 ///
-/// A real option would read `PROVENDER_SERVE_PORT`, which Kubernetes sets for a service of that name.
+/// A real option would read `PROVENDER_SERVE_PORT`, which Kubernetes sets for a service of that
+/// name.
 fn translate_port(words: &[OsString]) -> Vec<OsString> {
     let listen = |port: &str| OsString::from(format!("--listen=127.0.0.1:{port}"));
     let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
@@ -105,7 +106,7 @@ fn translate_lock(rest: &[OsString]) -> Vec<OsString> {
     command.into_iter().chain(rest.iter().filter_map(translate_option)).collect()
 }
 
-/// The last argument is the target directory.
+/// Translates the arguments of `providers mirror`, the last of which is the target directory.
 fn translate_mirror(rest: &[OsString]) -> Vec<OsString> {
     let command =
         ["mirror", "--root=.", "--providers-only", "--lock-file=true"].map(OsString::from);

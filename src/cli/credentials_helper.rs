@@ -23,7 +23,7 @@ use provender_settings::{Environment, user_data_dir};
 use crate::exit_codes::exit_code;
 use crate::output::Printer;
 
-/// Far larger than any credentials object.
+/// The limit for standard input, which is far larger than any credentials object.
 const MAX_INPUT_BYTES: u64 = 1 << 20;
 
 /// Whether the program was called by the name of the helper, with or without a version suffix.
@@ -96,8 +96,9 @@ fn execute(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
     }
 }
 
-/// The tools call the helper for every host, and stop if it fails. So if the keyring is
-/// unavailable, fail only for hosts whose tokens are in it.
+/// Reads the token of `host` from the keyring. If the keyring is unavailable, fails only for hosts
+/// whose tokens are stored there, because the tools call the helper for every host and stop if it
+/// fails.
 fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnostic> {
     let token = match keyring::read_token(host) {
         Ok(token) => token,
@@ -111,7 +112,7 @@ fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnost
         Err(error) => return Err(error.into()),
     };
 
-    // Other programs may also have stored or deleted the token.
+    // Update the list of hosts, because other programs may have stored or deleted the token.
     let updated = match token {
         Some(_) => hosts.add(host),
         None => hosts.remove(host),
@@ -136,7 +137,8 @@ fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), Di
     Ok(stored?)
 }
 
-/// The tools pass the host name in punycode, which `Hostname` does not accept from users.
+/// Parses a host name from the tools. They pass it in punycode, which the parser of `Hostname`
+/// rejects.
 fn parse_host(text: &str) -> Result<Hostname, Diagnostic> {
     Hostname::lenient_display(text).parse().map_err(|_| {
         ErrorKind::Local.error(format!("`{}` is not a host name", sanitize_server_text(text)))

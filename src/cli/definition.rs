@@ -46,6 +46,10 @@ struct DerivedCli {
 }
 
 /// A parsed command line.
+///
+/// `run` parses the arguments of the process into a `Cli`, and a shim parses those of the
+/// `provender exec` that started it. Parsing folds `--json` into the output format, and rejects
+/// JSON for a command that has no report.
 #[derive(Debug)]
 pub struct Cli {
     pub(crate) global: GlobalArgs,
@@ -103,9 +107,9 @@ pub(super) fn innermost_command(mut matches: &ArgMatches) -> (String, &ArgMatche
 pub(crate) enum Command {
     /// Install providers and modules, as `terraform init` does
     ///
-    /// Without addresses, installs what `terraform init` or `tofu init` would, for the root module
-    /// in `--chdir`. Reads the configuration, a local state and the lock file, installs into
-    /// `.terraform/modules` and `.terraform/providers`, and writes `modules.json` and
+    /// Without addresses, installs the packages that `terraform init` or `tofu init` would, for the
+    /// root module in `--chdir`. Reads the configuration, a local state and the lock file, installs
+    /// into `.terraform/modules` and `.terraform/providers`, and writes `modules.json` and
     /// `.terraform.lock.hcl`. A later `init` then finds everything in place. With `--recursive`,
     /// does the same for every root module in `--chdir` and below.
     ///
@@ -126,12 +130,13 @@ pub(crate) enum Command {
     Install(InstallArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
-    /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
-    /// for the root module in `--chdir`. Locked versions are kept, and hashes are added but never
-    /// removed. A version that no longer fits is raised, within its major version if possible.
-    /// Packages come from the same sources as for `install`, or from their registries with
-    /// `--no-mirror`. Each package is downloaded once, into the package cache. If a version
-    /// is published for only some of the platforms, the others are skipped with a warning.
+    /// Providers: writes exactly the lock file that `terraform providers lock` or
+    /// `tofu providers lock` would, for the root module in `--chdir`. Locked versions are kept, and
+    /// hashes are added but never removed. A version that no longer fits is raised, within its
+    /// major version if possible. Packages come from the same sources as for `install`, or from
+    /// their registries with `--no-mirror`. Each package is downloaded once, into the package
+    /// cache. If a version is published for only some of the platforms, the others are skipped with
+    /// a warning.
     ///
     /// Modules, unless you name providers: records every module that is not local in
     /// `.provender.lock.hcl`, with its source, version, commit or archive digest, and file hash.
@@ -150,14 +155,14 @@ pub(crate) enum Command {
     /// it. It also keeps the checksums and signatures, so that every package can be verified again
     /// without the registry. Packages that are already there and intact are not downloaded again.
     ///
-    /// Select what to mirror with addresses, with `--root` or `--recursive`, and with `--lock`. You
-    /// can combine them. Without any of these, mirrors what the project file describes, and what
-    /// all root modules in `--chdir` and below require. Without a project file, mirrors the root
-    /// module in `--chdir`.
+    /// Select packages with addresses, with `--root` or `--recursive`, and with `--lock`. You
+    /// can combine them. Without any of these, mirrors the packages that the project file names,
+    /// and that all root modules in `--chdir` and below require. Without a project file, mirrors
+    /// the root module in `--chdir`.
     ///
     /// The mirror records `deny`, `allow` and `deprecate` blocks for all its clients only if
-    /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but rules.
-    /// The rules of other project files only select what this run adds.
+    /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but
+    /// rules. The rules of other project files only select the packages that this run adds.
     #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool"])]
     #[command(example = "mirror hashicorp/aws --to DIR")]
@@ -193,10 +198,10 @@ pub(crate) enum Command {
     /// Under Terragrunt, the unit's lock files apply. The shim also compares the downloaded source
     /// with the module lock, before `init`, `plan` and `apply`.
     ///
-    /// If a package cannot be downloaded or verified, or the project file denies it, the tool is not
-    /// started, and the shim exits with 1 like the tool.
-    /// A configuration that cannot be read is left to the tool with a
-    /// warning, unless there is a module lock, a mirror, a release policy or `--offline`.
+    /// If a package cannot be downloaded or verified, or the project file denies it, the tool is
+    /// not started, and the shim exits with 1 like the tool. A configuration that cannot be read is
+    /// left to the tool with a warning, unless there is a module lock, a mirror, a release policy
+    /// or `--offline`.
     ///
     /// Warns if the command bypasses the shims.
     #[command(args = no_report(), args = shared_options(SharedArgGroup::INSTALL))]
@@ -207,9 +212,9 @@ pub(crate) enum Command {
     ///
     /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
     /// protocol. Prints how to set up a client. Shows changes of the mirror without a restart. With
-    /// pull-through, stores what clients request. Ctrl-C or SIGTERM lets running downloads
-    /// finish. The certificate, the tokens and the rules are reloaded when their files change, and
-    /// on SIGHUP.
+    /// pull-through, stores the packages that clients request. Ctrl-C or SIGTERM lets running
+    /// downloads finish. The certificate, the tokens and the rules are reloaded when their files
+    /// change, and on SIGHUP.
     ///
     /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
     /// flag to `true` or `false`, and separate repeated values by commas.
@@ -218,13 +223,14 @@ pub(crate) enum Command {
     Serve(Box<ServeArgs>),
     /// Publish your own module or provider
     ///
-    /// Uploads it to the `provender serve` at the host of the address, with your token for that
-    /// host. A published version never changes: the same content succeeds again, and other content
-    /// fails.
+    /// Uploads the release to the `provender serve` at the host of the address, with your token for
+    /// that host. A published version never changes: the same content succeeds again, and other
+    /// content fails.
     ///
-    /// A module has the files that git tracks, or all files outside a repository, less those in
-    /// `.terraformignore`. What is left out is named, except for state and `.terraform`. A provider
-    /// needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in `dist`.
+    /// A module has the files that git tracks, or all files outside a repository, except for the
+    /// files in `.terraformignore`. Omitted files are listed, except for state and `.terraform`. A
+    /// provider needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in
+    /// `dist`.
     #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Hosts]))]
     #[command(short_help_adds = &["json"])]
     #[command(example = "publish tf.example.com/acme/vpc/aws@1.4.0 modules/vpc")]
@@ -234,8 +240,8 @@ pub(crate) enum Command {
     ///
     /// Prints a row for each provider and module that has a newer version: the current version, the
     /// newest that the constraints allow, the compatible one that `upgrade` selects, and the newest
-    /// of all. Says what holds a version back, and counts what cannot be checked. Works on a fresh
-    /// clone, and changes nothing in it.
+    /// of all. Says why a version is held back, and counts the module calls that cannot be checked.
+    /// Works on a fresh clone, and changes nothing in it.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
@@ -244,10 +250,11 @@ pub(crate) enum Command {
     Outdated(OutdatedArgs),
     /// Upgrade the versions in the configuration, and lock them
     ///
-    /// Edits the `version` of providers and modules, tags and commit pins in `?ref=`, and the sources
-    /// of Terragrunt units, and follows locked branches. Each constraint keeps its style, and nothing
-    /// else in a file changes. Takes the versions that `outdated` shows as compatible, unless you pass
-    /// `--major` or name a version. A blocker holds back one dependency, and the others move.
+    /// Edits the `version` of providers and modules, tags and commit pins in `?ref=`, and the
+    /// sources of Terragrunt units, and follows locked branches. Each constraint keeps its style,
+    /// and nothing else in a file changes. Takes the versions that `outdated` shows as compatible,
+    /// unless you pass `--major` or name a version. If one dependency cannot be upgraded, the
+    /// others still are.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
@@ -257,8 +264,9 @@ pub(crate) enum Command {
     /// Show the modules and providers of a root module as a tree
     ///
     /// Prints each module and provider with its selected version and its constraint. Versions come
-    /// from the lock files; what is not locked has the version that `install` would use. Modules
-    /// are read from the package cache or downloaded, and nothing in the root module changes.
+    /// from the lock files; a dependency that is not locked has the version that `install` would
+    /// use. Modules are read from the package cache or downloaded, and nothing in the root module
+    /// changes.
     ///
     /// With `--invert`, prints the modules that require one package, each with file and line, and
     /// marks the constraints that exclude its newest version.
@@ -266,7 +274,7 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["mirror", "chdir", "tool"])]
     #[command(example = "tree --invert hashicorp/aws")]
     Tree(TreeArgs),
-    /// List what is locked and installed, or print an SBOM
+    /// List locked and installed packages, or print an SBOM
     ///
     /// Reads only names and lock files, without hashing packages. Use
     /// `verify` to check them. For an SBOM, it resolves the configuration as `tree` does.
@@ -328,7 +336,8 @@ pub(crate) enum Command {
 impl Command {
     /// Turns positional arguments such as `./envs/prod` into `--root`.
     ///
-    /// Clap cannot tell paths from addresses, so this step also reports their conflicts with options.
+    /// Clap cannot tell paths from addresses, so this step also reports their conflicts with
+    /// options.
     pub(super) fn move_paths_to_roots(&mut self) -> Result<(), Diagnostic> {
         match self {
             Self::Install(args) => args.move_paths_to_roots(),
@@ -380,7 +389,8 @@ impl Command {
         }
     }
 
-    /// `false` for the commands with [`no_report`].
+    /// Whether the command has a result to print as JSON; `false` for the commands that are
+    /// declared with [`no_report`].
     fn has_report(&self) -> bool {
         if let Self::Auth(args) = self {
             return args.has_report();
@@ -388,7 +398,8 @@ impl Command {
         !matches!(self, Self::Serve(_) | Self::Exec(_) | Self::Completions(_) | Self::Man(_))
     }
 
-    /// How long the command may take to shut down after a signal; `None` if it is cancelled at once.
+    /// How long the command may take to shut down after a signal; `None` if it is cancelled at
+    /// once.
     pub(super) fn drain_timeout(&self) -> Option<Duration> {
         matches!(self, Self::Serve(_)).then_some(ServeArgs::DRAIN_TIMEOUT)
     }

@@ -60,7 +60,8 @@ impl HelpAttributes for Command {
     }
 }
 
-/// Copies the global options into `command`. Clap would do that too late for an attribute.
+/// Copies the global options into `command`. Clap propagates them only when it builds the command,
+/// which is too late for [`HelpAttributes::short_help_adds`].
 fn with_global_options(mut command: Command) -> Command {
     static GLOBAL: LazyLock<Command> =
         LazyLock::new(|| GlobalArgs::augment_args(Command::new("global")));
@@ -76,7 +77,7 @@ fn with_global_options(mut command: Command) -> Command {
 /// The definition of the command line, with the commands grouped under headings and a short `-h`.
 pub fn command_with_help() -> Command {
     let mut command = Cli::command();
-    // Adds `--version`. From here on, subcommands do not inherit changes to global options.
+    // Building adds `--version`. Afterwards, subcommands do not inherit changes to global options.
     command.build();
 
     let command = lay_out(group_commands(command));
@@ -135,7 +136,7 @@ fn lay_out(mut command: Command) -> Command {
     command.mut_args(shorten_option).mut_subcommands(lay_out)
 }
 
-/// Leaves `--version`, and defaults that need prose, to `--help`.
+/// Removes `--version` and hand-written `[default: …]` notes from `-h`. `--help` keeps both.
 fn shorten_option(arg: Arg) -> Arg {
     if arg.get_long() == Some("version") {
         return arg.hide_short_help(true);

@@ -23,14 +23,14 @@ pub(super) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 const FINAL_MESSAGE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// `timeout` sends its signal twice. Within this time, both count as one.
+/// Two signals within this time count as one, because `timeout(1)` sends its signal twice.
 const DEBOUNCE: Duration = Duration::from_millis(50);
 
 /// What SIGHUP does to a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum OnHangup {
     Stop,
-    /// A server reloads its files instead.
+    /// The command keeps running. `serve` reloads its files on SIGHUP.
     Continue,
 }
 
@@ -42,7 +42,8 @@ impl InterruptListener {
     /// hanging disk can block it. If the program does not end soon after the first interruption,
     /// calls `print_error` and ends the process. A second signal ends it immediately.
     ///
-    /// With a `drain_timeout`, the command has that long to stop by itself, or until another signal.
+    /// With a `drain_timeout`, the command has that long to stop by itself, or until another
+    /// signal.
     pub(super) fn spawn(
         drain_timeout: Option<Duration>,
         on_hangup: OnHangup,
@@ -99,8 +100,8 @@ impl InterruptListener {
     }
 }
 
-/// Runs `print_error` on its own thread with a timeout, because whatever blocks the program may also
-/// block its output.
+/// Runs `print_error` on its own thread with a timeout, because whatever blocks the program may
+/// also block its output.
 fn run_with_timeout(print_error: impl FnOnce() + Send + 'static) {
     let (sender, done) = mpsc::channel();
     let handle = thread::Builder::new().spawn(move || {
@@ -108,7 +109,7 @@ fn run_with_timeout(print_error: impl FnOnce() + Send + 'static) {
         sender.send(())
     });
 
-    // Logging a failure would block, too.
+    // Ignore a failure to print, because logging the failure could block, too.
     let _done = handle.map(|_| done.recv_timeout(FINAL_MESSAGE_TIMEOUT));
 }
 
@@ -118,7 +119,8 @@ fn exit_now() {
     std::process::exit(exit_code(ErrorKind::Interrupted).into());
 }
 
-/// Resolves at the first signal after its first poll.
+/// Waits for Ctrl-C, SIGTERM, SIGQUIT or, if `on_hangup` says so, SIGHUP. Signals from before the
+/// first poll are missed.
 #[cfg(unix)]
 pub(super) async fn wait_for_signal(on_hangup: OnHangup) {
     use tokio::signal::unix::{SignalKind, signal};

@@ -1,4 +1,6 @@
-//! The command line.
+//! The command line: parses arguments, calls the other crates, and prints their results.
+//!
+//! Start reading at `run.rs`, then follow one command, such as `commands/lock.rs`.
 //!
 //! `run` is the entry point and `definition` has the clap definition. Each command has a file in
 //! `commands` with its arguments and its `run`. Commands get their settings and clients from

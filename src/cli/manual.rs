@@ -25,7 +25,7 @@ pub struct Section {
 }
 
 /// The sections after the options, for the page of `command` (e.g. `cache-gc`), or for the main
-/// page if it is `None`. What applies to all commands is only on the main page.
+/// page if `command` is `None`. Sections that apply to all commands are only on the main page.
 pub fn sections(command: Option<&str>) -> Vec<Section> {
     match command {
         None => vec![

@@ -68,7 +68,8 @@ pub fn run(
         return finish(&printer, &cli.name, Err(error));
     }
 
-    // In two steps, so that a panic on another thread replaces the report instead of following it.
+    // Catch panics separately for running and printing, so that a panic on another thread replaces
+    // the report instead of following it.
     let result = catch_panics(|| execute(&cli, &args, environment, &printer));
     let finished = catch_panics(|| Ok(finish(&printer, &cli.name, result)));
     finished.unwrap_or_else(|panic| finish(&printer, &cli.name, Err(panic)))

@@ -14,13 +14,14 @@ use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
 
 use crate::output::{RunArguments, option};
 
-/// The arguments that only one command has.
+/// The arguments that are specific to the running subcommand. A hint repeats them if it suggests
+/// that subcommand again.
 #[derive(Default)]
 pub(crate) struct CommandArguments {
     subcommand: &'static str,
     words: Vec<String>,
     platforms: Vec<String>,
-    /// The directories of `mirror --root`, which the options of the run may lack.
+    /// The directories of `mirror --root`, which `RunOptions::roots` may lack.
     roots: Vec<PathBuf>,
 }
 
@@ -49,7 +50,8 @@ impl CommandArguments {
     }
 }
 
-/// Variables become options, because the machine that runs a hint may not have them.
+/// Collects the arguments that suggested commands repeat. Settings from environment variables such
+/// as `PROVENDER_CONFIG` become options, because the user may paste the command on another machine.
 pub(crate) fn run_arguments(
     own: &CommandArguments,
     options: &RunOptions<'_>,
@@ -57,7 +59,8 @@ pub(crate) fn run_arguments(
 ) -> RunArguments {
     let mut common = Vec::new();
     if own.subcommand == "exec" {
-        // A shim runs wherever its caller starts the tool, which the lock file then shows.
+        // A shim runs wherever its caller starts the tool, so make `--chdir` relative to the user's
+        // directory. `--tool` is not needed, because the lock file identifies the tool.
         let invocation = Invocation::from_environment(context.environment);
         let start = invocation.as_ref().map_or(None, Invocation::user_dir);
         common.extend(chdir_option(options, start.unwrap_or(options.working_dir)));
@@ -93,7 +96,8 @@ pub(crate) fn run_arguments(
     }
 }
 
-/// Also registers the tokens in the path of a URL, since the run may never contact the mirror.
+/// Whether a hint can show the mirror's `location` without revealing a secret. First registers the
+/// tokens in the path of a URL for masking, since the run may never contact the mirror.
 fn is_printable_mirror(location: &str) -> bool {
     let url = Url::parse(location).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     let Some(url) = url else { return is_printable_word(location) };
@@ -138,7 +142,7 @@ fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<S
     let names = variable.split(',').map(str::trim).filter(|name| !name.is_empty());
     let names = names.chain(options.allowed_env.iter().map(String::as_str));
 
-    // `NAME=VALUE` allows nothing, and may hold a secret.
+    // Drop a mistaken `NAME=VALUE`, which names no variable and may hold a secret.
     let names = names.filter(|name| !name.contains('='));
     files.chain(names.map(|name| option("allow-env", name))).collect()
 }
@@ -162,7 +166,8 @@ fn selection_options(
     words
 }
 
-/// The path is relative to `base` if possible, since the checkout may be elsewhere.
+/// Formats `--NAME PATH`. The path is relative to `base` if possible, since another machine may
+/// have the checkout elsewhere.
 fn path_option(name: &str, path: &Path, base: &Path) -> String {
     let path = to_slash_string(path.strip_prefix(base).unwrap_or(path));
     let path = path.strip_prefix("./").unwrap_or(&path);

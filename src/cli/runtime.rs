@@ -89,7 +89,7 @@ pub(super) fn with_session<T>(
     let interrupt = interrupt.map_err(|error| thread_start_error(&error))?;
 
     raise_open_file_limit();
-    // A server must not wait for a password while its clients wait for it.
+    // A server never prompts for a password, because the prompt would block its clients.
     let is_server = matches!(cli.command, Command::Serve(_));
     if can_prompt(environment) && !is_server {
         let printer = printer.clone();
@@ -126,7 +126,8 @@ pub(super) fn with_session<T>(
     result
 }
 
-/// A CI job may have a terminal that nobody watches, as with `docker run -t`.
+/// Whether a user can answer a password prompt. In CI, a controlling terminal is not enough,
+/// because nobody may be watching it, as with `docker run -t`.
 fn can_prompt(environment: &Environment) -> bool {
     is_interactive() || (is_in_foreground() && !is_ci(environment))
 }

@@ -34,7 +34,8 @@ pub(super) fn add_serve_variables(
         return Ok(args);
     }
 
-    // An option may require another one that a variable sets.
+    // Ignore errors here, because an option may require another option that only an environment
+    // variable sets.
     let matches = Cli::command().ignore_errors(true).try_get_matches_from(&args);
     let Ok(Some(("serve", given))) = matches.as_ref().map(ArgMatches::subcommand) else {
         return Ok(args);
@@ -55,7 +56,7 @@ pub(super) fn add_serve_variables(
     Ok(args)
 }
 
-/// The variables that have the prefix but name no option, usually by a typing error.
+/// The `PROVENDER_SERVE_*` variables that name no option, usually because of a typo.
 pub(super) fn unknown_serve_variables(environment: &Environment) -> Vec<&str> {
     let serve = serve_command();
     let is_known = |name: &str| {
@@ -84,7 +85,7 @@ fn variables(serve: &Command) -> impl Iterator<Item = OptionEnvVar<'_>> {
     })
 }
 
-/// The variable of one option.
+/// The environment variable that sets one option of `serve`.
 struct OptionEnvVar<'a> {
     name: String,
     long: &'a str,

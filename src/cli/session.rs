@@ -1,4 +1,4 @@
-//! `Session`: what a command gets, built from the parsed arguments.
+//! `Session`: the context in which a command runs, built from the parsed arguments.
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -18,13 +18,18 @@ use crate::output::{Abbreviations, Format, Printer, ProgressReporter, RunArgumen
 use crate::run_arguments::{CommandArguments, run_arguments};
 
 /// The settings and clients of a run, and its printer.
+///
+/// The runtime creates the session after parsing, and lends it to the command's `run`. It
+/// dereferences to [`MirrorContext`], so commands pass it directly to the other crates. Creating a
+/// session also sets the process-wide state for abbreviations and hints.
 pub(crate) struct Session<'e> {
     context: MirrorContext<'e>,
     pub(crate) printer: Printer,
 }
 
 impl<'e> Session<'e> {
-    /// Fails if the command does not support `--tool both`, or as [`MirrorContext::new`] does.
+    /// Loads the settings for a command. Fails if the command does not support `--tool both`, or if
+    /// [`MirrorContext::new`] fails.
     pub(crate) fn new(
         args: &GlobalArgs,
         command: &CommandOptions<'_>,
@@ -57,7 +62,8 @@ impl<'e> Session<'e> {
     }
 }
 
-/// The top of a recursive project, as in `lock --check .`, is easily taken for all of it.
+/// Prints a note if the user names the top directory of a recursive project, as in
+/// `lock --check .`. That selects one root module, but is easily taken for the whole project.
 fn note_disabled_recursion(options: &RunOptions<'_>, context: &MirrorContext<'_>) {
     let [root] = &context.settings.roots[..] else { return };
     if options.recursion != Recursion::IfConfigured || !context.project.is_recursive() {
@@ -105,13 +111,13 @@ impl Console for Printer {
 /// The options of a command that its session needs. The default suits a command without any.
 #[derive(Default)]
 pub(crate) struct CommandOptions<'a> {
-    /// What a hint repeats if it suggests the same command.
+    /// The subcommand's own arguments, which a hint repeats if it suggests the same subcommand.
     pub(crate) own: CommandArguments,
     /// Values for the variables of root modules.
     pub(crate) variables: &'a [VariableArg],
     /// The environment variables that Terragrunt units may read.
     pub(crate) allowed_env: &'a [String],
-    /// Where root modules have their tests, unless that is `tests`.
+    /// The directory of the root modules' test files; `None` for the default, `tests`.
     pub(crate) test_dir: Option<&'a str>,
     pub(crate) source: SourceArg<'a>,
     /// The platforms that replace those of the project files.

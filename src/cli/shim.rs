@@ -92,7 +92,8 @@ fn fail_like_tool(
     ErrorKind::Local
 }
 
-/// A call of the tool, with the options of `provender exec`.
+/// One intercepted invocation of `terraform` or `tofu`, with the options of the `provender exec`
+/// that set up the shim.
 struct Shim<'s> {
     tool: Tool,
     call: &'s ToolCall,
@@ -135,9 +136,11 @@ impl<'s> Shim<'s> {
         Ok(Some(Self { tool, call, cli, dir, environment, printer: printer.clone() }))
     }
 
-    /// Installs what the call needs.
+    /// Installs the modules and providers that this invocation of the tool needs, and decides
+    /// whether the real tool starts.
     fn install(&self) -> Result<NextStep, Diagnostic> {
-        // Terragrunt labels every line on stderr as an error.
+        // Hide progress if stderr is captured, because Terragrunt labels every line there as an
+        // error.
         let progress = if stderr().is_terminal() || self.printer.verbosity() > Verbosity::Normal {
             ShimProgress::Shown
         } else {
@@ -151,8 +154,8 @@ impl<'s> Shim<'s> {
         })
     }
 
-    /// Checks what the tool has added, even if it has failed. Returns an exit code to replace the
-    /// tool's.
+    /// Checks the packages that the real tool has installed, even if the tool has failed. If the
+    /// check fails, returns an exit code that replaces the tool's.
     fn finish(&self, checkpoint: InstallCheckpoint, status: ExitStatus) -> Option<u8> {
         let violations = checkpoint.audit().map_or(Ok(Vec::new()), |audit| {
             with_session(&self.cli, &self.environment, &self.printer, async |session| {

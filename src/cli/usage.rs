@@ -34,7 +34,8 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
     }
     suggest_whole_commands(&mut error, &command);
 
-    // A misplaced argument may be the URL of a mirror.
+    // A misplaced argument may be a mirror's URL with a token in its path, which the error must
+    // mask.
     let urls = args.iter().filter_map(|arg| Url::parse(arg.to_str()?).ok());
     urls.filter(Url::has_host).for_each(|url| register_path_tokens(&url));
 
@@ -78,7 +79,8 @@ fn may_repeat_token(args: &[OsString], error: &clap::Error) -> bool {
     has_token_option && error.kind() == ClapErrorKind::ValueValidation
 }
 
-/// Removes clap's tip to write an unknown option after `--`, where it would be an address or a path.
+/// Removes clap's tip to write an unknown option after `--`, where it would be an address or a
+/// path.
 fn remove_escape_tip(error: &mut clap::Error) {
     let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) else {
         return;

@@ -1,5 +1,5 @@
-//! [`ActivityRecorder`]: records in the mirror which entries clients use, for `mirror prune` and the size
-//! limit. The writes run in the background, so they never delay or fail a request.
+//! [`ActivityRecorder`]: records in the mirror which entries clients use, for `mirror prune` and
+//! the size limit. The writes run in the background, so they never delay or fail a request.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::mem;
@@ -25,7 +25,8 @@ const MAX_CONCURRENT_WRITES: usize = 8;
 /// How a server may change its mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ActivityMode {
-    /// The server writes nothing, because an untrusted project file named the mirror (promise 2).
+    /// The server writes nothing. An untrusted project file named the mirror, and could otherwise
+    /// direct writes to any location (promise 2).
     ReadOnly,
     /// The server records requests, while other processes fill the mirror.
     Record,
@@ -33,7 +34,8 @@ pub(crate) enum ActivityMode {
     PullThrough,
 }
 
-/// Collects the uses of entries until they are written. Clones share their state.
+/// Collects the times at which clients use catalog entries, and writes them to the mirror in the
+/// background. Clones share their state.
 #[derive(Debug, Clone)]
 pub(crate) struct ActivityRecorder(Arc<ActivityState>);
 
@@ -50,9 +52,10 @@ struct ActivityState {
 #[derive(Debug, Default)]
 struct UseLog {
     catalogs: HashMap<CatalogId, BTreeMap<EntryId, LastUse>>,
-    /// The catalogs to write.
+    /// The catalogs with times of use that are due to be written.
     pending: BTreeSet<CatalogId>,
-    /// How far a stored time may lag behind. The first use of a day is always written.
+    /// How far the stored time of an entry's last use may lag behind. The first use of a day is
+    /// always written.
     max_delay: Option<SignedDuration>,
 }
 
@@ -118,7 +121,7 @@ impl ActivityRecorder {
         }
     }
 
-    /// The last use of an entry on any server, as far as this one knows.
+    /// The latest use of an entry, according to the shared catalog and this server's own log.
     pub(super) fn last_use(&self, catalog: &CatalogId, entry: &Entry) -> Option<Timestamp> {
         let log = self.0.log.lock();
         let own = log.catalogs.get(catalog).and_then(|uses| uses.get(&entry.id()));
@@ -131,7 +134,7 @@ impl ActivityRecorder {
         self.0.log.lock().max_delay = Some(delay);
     }
 
-    /// Writes events as they come. Never returns.
+    /// Writes the recorded uses to the mirror as they become due. Never returns.
     pub(super) async fn keep_writing(self) {
         loop {
             self.0.has_pending.notified().await;
@@ -140,7 +143,7 @@ impl ActivityRecorder {
         }
     }
 
-    /// Writes all earlier events, including events that are not due yet.
+    /// Writes all recorded uses to the mirror, including uses that are not due yet.
     pub(super) async fn flush(&self) {
         {
             let mut log = self.0.log.lock();
@@ -160,7 +163,8 @@ impl ActivityRecorder {
 
         let pending = mem::take(&mut self.0.log.lock().pending);
         let write = |id: CatalogId| async move {
-            // Not a warning, since many servers may only read their mirror.
+            // A failure deserves no warning, since many servers have read-only access to their
+            // mirror.
             if let Err(error) = self.write_uses(&id).await {
                 tracing::debug!("cannot record requests in the mirror: {}", with_causes(&error));
             }

@@ -24,7 +24,11 @@ use crate::settings::BaseUrl;
 /// How many rendered documents are kept for each catalog.
 const MAX_DOCUMENTS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 
-/// Caches only the catalogs that exist, so that requests for unknown names take no memory.
+/// The parsed catalogs of the served mirror, with the release rules applied.
+///
+/// The server has one cache, from which handlers get their catalogs. Each lookup checks the stored
+/// revision, so changes by other processes show without a restart. Only existing catalogs are
+/// cached, so that requests for unknown names take no memory.
 #[derive(Debug)]
 pub(super) struct CatalogCache {
     mirror: Mirror,
@@ -37,7 +41,7 @@ pub(super) struct CatalogCache {
 struct CatalogSlot {
     snapshot: CatalogSnapshot,
     cached: Arc<CachedCatalog>,
-    /// When the last comparison with the mirror began.
+    /// When the server last began to check whether the stored catalog has changed.
     checked: Instant,
 }
 
@@ -45,9 +49,9 @@ struct CatalogSlot {
 #[derive(Debug)]
 pub(super) struct CachedCatalog {
     pub(super) catalog: Arc<Catalog>,
-    /// The entry with the latest stored use.
+    /// The entry that clients used most recently, according to the stored catalog.
     pub(super) last_used: Option<EntryId>,
-    view: CatalogWithPolicy,
+    with_policy: CatalogWithPolicy,
     documents: Mutex<LruCache<DocumentKey, Bytes>>,
 }
 
@@ -66,8 +70,8 @@ impl CatalogCache {
         Self { mirror, policy, notices, slots: Mutex::default() }
     }
 
-    /// The catalog as it is now. Concurrent requests share one comparison. If that fails, the last
-    /// good catalog is returned.
+    /// Returns the current catalog, or 404 if the mirror has none. Concurrent requests share one
+    /// check of the storage. If that check fails, returns the last good catalog.
     pub(super) async fn get(&self, id: &CatalogId) -> Result<Arc<CachedCatalog>, RequestError> {
         let requested_at = Instant::now();
         let known = self.slots.lock().get(id).cloned();
@@ -86,7 +90,7 @@ impl CatalogCache {
             return Err(RequestError::not_found());
         }
 
-        if !self.policy.is_current(&slot.cached.view) {
+        if !self.policy.is_current(&slot.cached.with_policy) {
             slot.cached = self.accept(&slot.snapshot);
         }
 
@@ -143,13 +147,13 @@ impl CatalogCache {
 
 impl CachedCatalog {
     fn new(stored: &Arc<Catalog>, policy: &ReloadablePolicy) -> Arc<Self> {
-        let view = policy.apply(stored);
+        let with_policy = policy.apply(stored);
         let last_used = stored.entries().max_by_key(|entry| entry.used).map(Entry::id);
 
         Arc::new(Self {
-            catalog: Arc::clone(&view.catalog),
+            catalog: Arc::clone(&with_policy.catalog),
             last_used,
-            view,
+            with_policy,
             documents: Mutex::new(LruCache::sparse(MAX_DOCUMENTS)),
         })
     }

@@ -10,6 +10,10 @@ use provender_mirror::{Catalog, Entry, EntryId, Status, index};
 
 /// An HTTP error status and its reason. The tools print either the reason phrase or the body, so
 /// the reason is sent as both.
+///
+/// Handlers return this type for a failed request. The client sees the reason, so the reason must
+/// not name the server's storage or a private URL. Converting a `Diagnostic` logs its details, and
+/// yields a generic 500.
 #[derive(Debug, Clone)]
 pub(super) struct RequestError {
     status: StatusCode,
@@ -25,7 +29,7 @@ impl RequestError {
         Self::new(StatusCode::NOT_FOUND, "not in this mirror")
     }
 
-    /// For a provider that the mirror has, but that the registry protocol cannot offer.
+    /// The 404 for a stored provider that is unsigned, which the registry protocol cannot offer.
     pub(super) fn unsigned() -> Self {
         Self::new(StatusCode::NOT_FOUND, "unsigned, so it needs a `network_mirror` block")
     }
@@ -65,7 +69,8 @@ impl RequestError {
         }
     }
 
-    /// Fails if the policy leaves no version. The tools do not print the warnings of an empty list.
+    /// Fails with 410 and the reasons if the rules block every version. An empty list would not do,
+    /// because the tools do not print its warnings.
     pub(super) fn unless_any_listed(catalog: &Catalog) -> Result<(), Self> {
         if catalog.entries().any(|entry| entry.status.is_listed()) {
             return Ok(());

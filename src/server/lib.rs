@@ -1,14 +1,18 @@
 //! The server of `provender serve`: serves a mirror to unmodified tools, from any backend.
 //!
+//! Start reading at `routing/routes.rs`, which lists all requests, and `routing/pipeline.rs`, which
+//! takes a request to its handler. An *own release* is a release from `provender publish`. A *pull*
+//! adds a package from an upstream to the mirror.
+//!
 //! A request never names a stored file: it selects a catalog, and the response is a document about
-//! that catalog or one of its listed packages (promise 9).
+//! that catalog or one of its listed packages. So a client cannot read other files (promise 9).
 //!
 //! - `startup` has `serve`, which decides on the mirror, pull-through and access.
 //! - `connection` accepts connections. `reload` follows changing files.
 //! - `routing` parses a request, applies `access`, and calls `protocol`, `settings` or `page`.
 //! - `protocol` answers the tools and git.
 //! - `sign_in` issues tokens to the users of an OIDC issuer.
-//! - `pull_through` adds what the mirror lacks, from the allowed upstreams.
+//! - `pull_through` adds missing packages from the allowed upstreams.
 //! - `upload` accepts own releases.
 //! - `capacity` keeps the mirror within its size limit, and finishes interrupted pulls.
 //! - `catalogs` keeps catalogs in memory, and is the only code that looks for them.

@@ -34,6 +34,6 @@ pub(crate) struct ServerOptions {
     pub(crate) tls: Option<Reloadable<ServerConfig>>,
     /// How long a client may take for the handshake or the headers, or pause in a body.
     pub(crate) timeout: Duration,
-    /// Runs git on private copies of repositories.
+    /// Runs git on the server's temporary clones of mirrored repositories.
     pub(crate) git: GitClient,
 }

@@ -14,7 +14,11 @@ use provender_foundation::task::run_blocking;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A value that is read from files. Clones share it.
+/// A value that is read from files, and read again when they change. Clones share it.
+///
+/// Startup loads the certificate, the tokens, the secrets and the rules this way, and fails if a
+/// file is invalid. Afterwards there is always a value: a failed reload keeps the old value, or
+/// uses the [`Fallback`].
 pub(crate) struct Reloadable<T>(Arc<ReloadState<T>>);
 
 struct ReloadState<T> {
@@ -27,10 +31,10 @@ struct ReloadState<T> {
     last_read: Mutex<LastRead>,
 }
 
-/// What replaces a value whose files have become invalid.
+/// Supplies a replacement for a value whose files have become invalid.
 pub(crate) struct Fallback<T> {
     pub(crate) make: Box<dyn Fn() -> T + Send + Sync>,
-    /// What the server has then done, e.g. `revoked the old signing secret`.
+    /// The effect of the replacement, for messages, e.g. `revoked the old signing secret`.
     pub(crate) effect: &'static str,
 }
 
@@ -39,10 +43,10 @@ struct LastRead {
     is_valid: bool,
 }
 
-/// A value whose files are invalid.
+/// Describes a setting that could not be reloaded, for the status on the home page.
 pub(crate) struct StaleValue {
     pub(crate) name: &'static str,
-    /// That of its [`Fallback`]; `None` if the server still uses the old value.
+    /// The effect of the setting's [`Fallback`]; `None` if the server still uses the old value.
     pub(crate) effect: Option<&'static str>,
 }
 
@@ -56,7 +60,8 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
         Self::load_with_fallback(name, paths, read, None)
     }
 
-    /// Like [`Self::load`], for a value that must not outlive a change of its files, such as a secret.
+    /// Like [`Self::load`], for a value that must not outlive a change of its files, such as a
+    /// secret.
     pub(crate) fn load_with_fallback(
         name: &'static str,
         paths: Vec<PathBuf>,
@@ -80,7 +85,7 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
         Arc::clone(&self.0.value.read())
     }
 
-    /// `None` while its files are valid.
+    /// Describes the failed reload; `None` if the last read of the files succeeded.
     pub(super) fn stale(&self) -> Option<StaleValue> {
         let effect = self.0.fallback.as_ref().map(|fallback| fallback.effect);
         let stale = StaleValue { name: self.0.name, effect };
@@ -108,7 +113,8 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
                 let current = run_blocking(move || file_states(&shared.paths)).await;
                 let has_changed =
                     watched.stale().is_some() || watched.0.last_read.lock().files != current;
-                // A file that is being written may be valid and still incomplete.
+                // Wait until two polls agree, because a half-written file may be valid but
+                // incomplete.
                 let is_stable = current == previous;
                 previous.clone_from(&current);
 
@@ -123,7 +129,7 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
 }
 
 impl<T> ReloadState<T> {
-    /// Reads the files again, which have this state. Blocks.
+    /// Reads the value again, with blocking I/O. `files` is the current metadata of its files.
     fn reload(&self, files: Vec<Option<FileState>>) -> ReloadOutcome {
         let result = (self.read)();
         let is_changed = self.last_read.lock().files != files;
@@ -143,7 +149,7 @@ impl<T> ReloadState<T> {
     }
 }
 
-/// What has become of the old value.
+/// Whether a reload has replaced the value, used the fallback, or left the value unchanged.
 enum ReloadOutcome {
     Replaced,
     FellBack { effect: &'static str, error: Diagnostic },
@@ -152,7 +158,8 @@ enum ReloadOutcome {
 }
 
 impl ReloadOutcome {
-    /// Calls `on_reload` first, so that a change is in effect when the log has it.
+    /// Logs the outcome. If the value has changed, first calls `on_reload`, so that the change is
+    /// in effect when it appears in the log.
     fn report(self, name: &str, on_reload: &impl Fn()) {
         match self {
             Self::Replaced => {

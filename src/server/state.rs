@@ -27,6 +27,10 @@ use crate::settings::BaseUrl;
 use crate::upload::PublishingOptions;
 
 /// The mirror, settings and caches of a running server.
+///
+/// `Server::bind` creates the state once, and all handlers and background tasks share it in an
+/// `Arc`. Everything that must survive a restart is stored in the mirror, so several servers can
+/// share one mirror.
 #[derive(Debug)]
 pub(super) struct ServerState {
     pub(super) access: ReloadableAccess,

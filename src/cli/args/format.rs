@@ -7,7 +7,7 @@ use crate::output::Format;
 
 pub(super) const FORMAT: &str = "format";
 
-/// Accepts `text`, `json` and `extra`.
+/// A parser for `--format` that accepts `text`, `json` and the command's `extra` format.
 pub(super) fn format_parser(extra: Option<Format>) -> impl TypedValueParser<Value = Format> {
     let formats = [Format::Text, Format::Json].into_iter().chain(extra);
     let values = formats.filter_map(|format| format.to_possible_value());

@@ -83,8 +83,8 @@ pub(crate) struct GlobalArgs {
 impl GlobalArgs {
     /// Applies `--json` to `format`.
     ///
-    /// Fails if they contradict each other, which clap would miss for an option that stands before
-    /// the command.
+    /// Fails if `--json` contradicts `--format`. Clap misses that conflict if one of the options
+    /// stands before the subcommand.
     pub(crate) fn resolve_format(&mut self, matches: &ArgMatches) -> Result<(), Error> {
         if self.json && self.format != Format::Json {
             if matches.value_source(FORMAT) == Some(ValueSource::CommandLine) {

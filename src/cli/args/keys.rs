@@ -16,11 +16,11 @@ pub(crate) struct KeyArgs {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ExpiredKeysPolicy {
-    /// Accept them
+    /// Accept the signatures
     Accept,
-    /// Accept them with a warning
+    /// Accept the signatures with a warning
     Warn,
-    /// Reject them
+    /// Reject the signatures
     Reject,
 }
 

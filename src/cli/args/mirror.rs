@@ -5,7 +5,7 @@ use clap::builder::NonEmptyStringValueParser;
 
 use provender_packages::context::SourceArg;
 
-// For commands that read packages. A mirror replaces registries and all other sources.
+// The options of commands that read packages. A mirror replaces registries and all other sources.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct SourceArgs {
     /// Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror`
@@ -28,7 +28,7 @@ impl SourceArgs {
     }
 }
 
-// For commands that work on a mirror.
+// The `--mirror` option of commands that work on the mirror itself.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct MirrorArg {
     /// The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]
@@ -39,7 +39,8 @@ pub(crate) struct MirrorArg {
     pub(crate) mirror: Option<String>,
 }
 
-// For commands whose only argument is a mirror.
+// The mirror's location as a positional argument or as `--mirror`, for commands that take no other
+// positional argument.
 #[derive(Debug, Clone, Default, Args)]
 #[command(mut_arg("mirror", |arg| arg.help("Same as LOCATION").long_help(None)))]
 pub(crate) struct MirrorOperand {

@@ -1,8 +1,8 @@
 //! Arguments that several commands share.
 //!
 //! `global` has the options of all commands. `shared` and `format` have the options for
-//! downloads and further formats, which a command declares by an attribute. The other modules are groups that commands
-//! flatten into their own arguments, which are in `cli::commands`.
+//! downloads and further formats, which a command declares by an attribute. The other modules are
+//! groups that commands flatten into their own arguments, which are in `cli::commands`.
 
 mod format;
 mod global;

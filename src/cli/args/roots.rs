@@ -61,7 +61,8 @@ impl RootModuleArgs {
 }
 
 /// Whether `word` is `.` or `..`, or starts with `./`, `../` or `/`. On Windows, backslashes and
-/// drive letters count, too. Only spelling decides, so an argument means the same in every directory.
+/// drive letters count, too. Only spelling decides, so an argument means the same in every
+/// directory.
 pub(crate) fn is_path(word: impl AsRef<Path>) -> bool {
     !matches!(word.as_ref().components().next(), None | Some(Component::Normal(_)))
 }

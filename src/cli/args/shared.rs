@@ -13,7 +13,8 @@ use provender_settings::parse_duration;
 
 use crate::args::size::parse_positive;
 
-/// An option that the command lacks has its default value.
+/// The options for downloads and the package cache. Each command accepts only some of these
+/// options; the other fields have their default values.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Download and cache options")]
 pub(crate) struct SharedArgs {
@@ -59,19 +60,20 @@ pub(crate) struct SharedArgs {
     #[arg(long, value_name = "PEM", requires = "client_cert", hide_short_help = true)]
     pub(crate) client_key: Option<PathBuf>,
 
-    /// Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable
+    /// Use your credentials and network for HOST or HOST/PATH, even if a third party links to it;
+    /// repeatable
     ///
-    /// `mirror` publishes what it downloads. So it requests URLs from registries, redirects and
-    /// downloaded modules without your credentials, and only on the public network. Allow your
-    /// organisation on a shared server with its path, as in `github.com/acme`.
+    /// Every user of a mirror can read its packages. So `mirror` requests URLs from registries,
+    /// redirects and downloaded modules without your credentials, and only on the public network.
+    /// Allow your organisation on a shared server with its path, as in `github.com/acme`.
     #[arg(long, value_name = "HOST[/PATH]", hide_short_help = true)]
     pub(crate) allow_host: Vec<AllowedHost>,
 
     /// Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)
     ///
-    /// The signed SHA256SUMS document lists archives by name. By default, a name must show the type,
-    /// version and platform of the package, so that a registry cannot pass off an old release as a
-    /// new version.
+    /// The signed SHA256SUMS document lists archives by name. By default, a name must show the
+    /// type, version and platform of the package, so that a registry cannot pass off an old release
+    /// as a new version.
     #[arg(long, hide_short_help = true)]
     pub(crate) trust_filenames: bool,
 }
@@ -91,13 +93,13 @@ pub(crate) enum SharedArgGroup {
 }
 
 impl SharedArgGroup {
-    /// For commands that select versions and read modules.
+    /// The option groups of commands that select versions and read modules.
     pub(crate) const RESOLVE: &[Self] =
         &[Self::Tls, Self::Jobs, Self::Cache, Self::Hosts, Self::MinAge];
-    /// For commands that also download providers.
+    /// The option groups of commands that download providers.
     pub(crate) const DOWNLOAD: &[Self] =
         &[Self::Tls, Self::Jobs, Self::Cache, Self::Hosts, Self::MinAge, Self::Filenames];
-    /// For commands that also install them.
+    /// The option groups of commands that download and install providers.
     pub(crate) const INSTALL: &[Self] = &[
         Self::Tls,
         Self::Jobs,
@@ -133,7 +135,8 @@ pub(crate) fn shared_options(groups: &[SharedArgGroup]) -> impl Iterator<Item = 
 }
 
 impl SharedArgs {
-    /// Reads the matches of the innermost command. The derived parser needs all options to exist.
+    /// Reads these options from the matches of the innermost subcommand. Clap's derived parser
+    /// cannot do that, because it requires the command to define every option.
     pub(crate) fn from_command(matches: &ArgMatches) -> Self {
         Self {
             min_age: values(matches, "min_age").pop(),

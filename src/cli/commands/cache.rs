@@ -24,7 +24,7 @@ pub(crate) struct CacheArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CacheCommand {
-    /// Show what the package cache contains, its location and its size
+    /// Show the contents, location and size of the package cache
     #[command(args = shared_options(&[SharedArgGroup::CacheDir]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache info --json")]
@@ -45,8 +45,8 @@ pub(crate) enum CacheCommand {
     Verify,
     /// Delete packages from the cache
     ///
-    /// Always deletes leftovers of killed runs, and the files that `install` and `lock` do not need,
-    /// such as the archive of an unpacked provider. Installed packages are not affected.
+    /// Always deletes leftovers of killed runs, and the files that `install` and `lock` do not
+    /// need, such as the archive of an unpacked provider. Installed packages are not affected.
     #[command(alias = "prune", args = shared_options(&[SharedArgGroup::CacheDir]))]
     #[command(short_help_adds = &["check", "cache-dir", "json"])]
     #[command(example = "cache gc --max-size 5GiB")]
@@ -61,7 +61,7 @@ pub(crate) enum CacheCommand {
 }
 
 #[derive(Debug, Args)]
-#[command(mut_arg("dry_run", |arg| arg.help("Print what would be deleted, without deleting it")))]
+#[command(mut_arg("dry_run", |arg| arg.help("List the packages to delete, and delete nothing")))]
 #[command(mut_arg("check", |arg| arg.help("Like `--dry-run`, but exit with 11 if a package would be deleted")))]
 pub(crate) struct CacheGcArgs {
     /// Delete the least recently used packages until the cache is at most SIZE, e.g. `5GiB`

@@ -21,7 +21,7 @@ pub(crate) struct ExecArgs {
 
     /// Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`
     ///
-    /// DIR must be empty or hold earlier shims. They take their settings from the project file
+    /// DIR must be empty or hold earlier shims. The shims take their settings from the project file
     /// and the environment.
     #[arg(long, value_name = "DIR")]
     #[arg(conflicts_with_all = ["command", "mirror", "no_mirror", "expired_keys"])]
@@ -46,7 +46,8 @@ impl ExecArgs {
         }
     }
 
-    /// Returns only with `--shims`, or if the command cannot start.
+    /// Runs the user's command with the shims on `PATH`. Returns only after writing the shims for
+    /// `--shims`, or if the command cannot start.
     pub(crate) fn run(
         &self,
         session: &Session<'_>,

@@ -19,7 +19,7 @@ use crate::run_arguments::CommandArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
-#[command(mut_arg("dry_run", |arg| arg.help("Show what would be downloaded and installed")))]
+#[command(mut_arg("dry_run", |arg| arg.help("List the packages to download and install")))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct InstallArgs {
     /// Providers to install into a filesystem mirror directory,
@@ -30,15 +30,15 @@ pub(crate) struct InstallArgs {
 
     /// Target directory; required with addresses
     #[arg(long, value_name = "DIR", requires = "addresses")]
-    // Addresses need this option, so these conflicts apply to addresses, too.
+    // Addresses require `--dir`, so the conflicts of `--dir` apply to addresses, too.
     #[arg(conflicts_with_all = ["recursive", "root", "upgrade", "locked", "dry_run", "check"])]
     #[arg(conflicts_with_all = ["providers_only", "modules_only"])]
     pub(crate) dir: Option<PathBuf>,
 
     /// Platform to install, e.g. `linux_amd64` [default: the current one]
     ///
-    /// It is locked in addition to the platforms of the project file. With addresses, you can name
-    /// several platforms, separated by commas.
+    /// This platform is locked in addition to the platforms of the project file. With addresses,
+    /// you can name several platforms, separated by commas.
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     pub(crate) platform: Vec<String>,
 
@@ -85,7 +85,8 @@ pub(crate) struct InstallArgs {
 }
 
 impl InstallArgs {
-    /// Fails if the arguments mix root modules with the installation of addresses.
+    /// Turns positional paths into `--root`. Fails if root modules are combined with addresses or
+    /// `--dir`.
     pub(crate) fn move_paths_to_roots(&mut self) -> Result<(), Diagnostic> {
         self.roots.take_paths(&mut self.addresses)?;
 
@@ -159,8 +160,8 @@ impl InstallArgs {
         }
     }
 
-    /// The target directory. It has no default, because an implied local mirror would hide the
-    /// registry from every project on the machine.
+    /// The value of `--dir`. There is no default, because a provider in the tools' implied local
+    /// mirror would hide its registry from every project on the machine.
     fn target_dir(&self, session: &Session<'_>) -> Result<&Path, Diagnostic> {
         if let Some(dir) = &self.dir {
             return Ok(dir);

@@ -16,7 +16,8 @@ use crate::session::{CommandOptions, Session};
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct LockArgs {
     /// Lock only these providers, `[HOST/]NAMESPACE/TYPE`; with `--upgrade`, also modules,
-    /// `[HOST/]NAMESPACE/NAME/SYSTEM`, sources as in the module lock, or module calls, e.g. `module.vpc`
+    /// `[HOST/]NAMESPACE/NAME/SYSTEM`, sources as in the module lock, or module calls, e.g.
+    /// `module.vpc`
     #[arg(value_name = "ADDRESS")]
     pub(crate) addresses: Vec<String>,
 
@@ -53,7 +54,7 @@ pub(crate) struct LockArgs {
     #[arg(requires = "like_tool", conflicts_with = "mirror")]
     pub(crate) oci_mirror: Option<RepositoryTemplate>,
 
-    /// Whether to write
+    /// Whether to preview the changes instead of writing them
     #[command(flatten)]
     pub(crate) preview: PreviewArgs,
 
@@ -83,7 +84,8 @@ pub(crate) struct LockArgs {
 }
 
 impl LockArgs {
-    /// Fails if an option conflicts with the addresses that remain.
+    /// Turns positional paths into `--root`. Fails if an option conflicts with the remaining
+    /// addresses.
     pub(crate) fn move_paths_to_roots(&mut self) -> Result<(), Diagnostic> {
         // The tools' `providers lock` takes only addresses.
         if !self.like_tool {
@@ -136,7 +138,8 @@ impl LockArgs {
     }
 }
 
-/// Unlike the CLI configuration, this option has `{type}` for `${type}`, and needs no placeholder.
+/// Parses the value of `-oci-mirror`. Unlike a template in the CLI configuration, the value may
+/// spell `${type}` as `{type}`, and needs no placeholder.
 fn parse_template(text: &str) -> Result<RepositoryTemplate, OciNameError> {
     RepositoryTemplate::parse(&text.replace("${", "{").replace('{', "${"), true)
 }

@@ -39,7 +39,8 @@ pub(crate) struct LoginArgs {
 }
 
 pub(crate) fn parse_host(text: &str) -> Result<Hostname, String> {
-    // Such a token is a valid host name, so it would be printed and sent to a DNS server.
+    // An HCP Terraform token parses as a host name, so it would be printed and sent to a DNS
+    // server.
     if has_hcp_token(text) {
         return Err("expected a host name, not a token".to_owned());
     }

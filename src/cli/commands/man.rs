@@ -15,7 +15,7 @@ use crate::manual::{Section, sections};
 use crate::output::stdout_error;
 use crate::session::Session;
 
-/// Ends the page of each command.
+/// The text of the SEE ALSO section on each subcommand's page.
 const MAIN_PAGE_REFERENCE: &str = "provender(1) describes the global options, addresses, exit \
      status, environment, files and the JSON document.";
 
@@ -135,7 +135,7 @@ fn append_section(roff: &mut Roff, section: &Section) {
     }
 }
 
-/// The commands with pages of their own; `help` has none.
+/// The COMMANDS section, which lists the manual pages of the visible subcommands.
 fn commands_section(command: &Command, name: Option<&str>) -> Section {
     let prefix = name.map(|name| format!("{name}-")).unwrap_or_default();
     let entry = |subcommand: &Command| {
@@ -162,14 +162,14 @@ fn append_see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
     roff.text([roman(pages.join(", "))]);
 }
 
-/// Uses clap's usage line, because the synopsis of `clap_mangen` reorders the options.
+/// Appends clap's usage line as the SYNOPSIS, because `clap_mangen` would reorder the options.
 fn append_synopsis(roff: &mut Roff, command: &Command) {
     let usage = command.clone().render_usage().to_string();
     roff.control("SH", ["SYNOPSIS"]);
     roff.text([roman(usage.trim_start_matches("Usage: "))]);
 }
 
-/// Literals in backticks become bold.
+/// Turns the literals in backticks in a line of roff into bold text.
 fn with_bold_literals(line: &str) -> String {
     let pieces: Vec<&str> = line.split('`').collect();
     if line.starts_with('.') || pieces.len().is_multiple_of(2) {

@@ -1,7 +1,7 @@
 //! One file or folder for each command, with its clap arguments and its `run`.
 //!
-//! `run` converts the arguments into a request, calls the library, and returns the command's report.
-//! `cli::run` prints the report and derives the exit code from it.
+//! `run` converts the arguments into a request, calls the library, and returns the command's
+//! report. `cli::run` prints the report and derives the exit code from it.
 
 mod auth;
 mod cache;

@@ -10,18 +10,19 @@ use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct OutdatedArgs {
-    /// Show only these providers, modules, repositories or calls, e.g. `hashicorp/aws` or `module.vpc`
+    /// Show only these providers, modules, repositories or calls, e.g. `hashicorp/aws` or
+    /// `module.vpc`
     #[arg(value_name = "ADDRESS")]
     pub(crate) addresses: Vec<String>,
 
     /// Exit with 11 if the constraints allow a newer version, or if a locked branch has moved
     ///
-    /// Without a lock entry, the installed version is compared. What is neither locked nor
-    /// installed is not outdated, because installing it selects the newest allowed version.
+    /// Without a lock entry, the installed version is compared. A dependency that is neither locked
+    /// nor installed is not outdated, because installing it selects the newest allowed version.
     #[arg(long)]
     pub(crate) check: bool,
 
-    /// Also list what is up to date or cannot be checked
+    /// Also list up-to-date and unchecked dependencies
     #[arg(long)]
     pub(crate) all: bool,
 

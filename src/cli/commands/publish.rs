@@ -31,9 +31,10 @@ pub(crate) struct PublishArgs {
 
     /// Publish all versions that this registry has, instead of a directory
     ///
-    /// Pass its host, or the whole address there if that differs. With `@VERSION`, only that version
-    /// moves. The files and signatures stay the same. To keep the host name, also pass `--mirror`.
-    /// ADDRESS may be a pattern, such as `HOST/**` for a whole registry.
+    /// Pass the source registry's host, or the package's whole address in that registry if it
+    /// differs. With `@VERSION`, only that version is copied. The files and signatures stay the
+    /// same. To keep the host name, also pass `--mirror`. ADDRESS may be a pattern, such as
+    /// `HOST/**` for a whole registry.
     #[arg(long, value_name = "HOST", conflicts_with_all = ["dir", "include", "key"])]
     from: Option<String>,
 

@@ -14,7 +14,7 @@ pub(crate) struct TreeArgs {
     #[arg(value_name = "PATH", value_parser = parse_root_path, hide_short_help = true)]
     pub(crate) paths: Vec<String>,
 
-    /// Show who requires this provider or module, and what holds it back
+    /// Show the modules that require and constrain this package
     ///
     /// Takes the address of a provider or a registry module, or the source of another module.
     #[arg(short, long, value_name = "ADDRESS")]

@@ -30,7 +30,7 @@ pub(crate) struct UpgradeArgs {
     #[arg(long)]
     pub(crate) major: bool,
 
-    /// Whether to write
+    /// Whether to preview the changes instead of writing them
     #[command(flatten)]
     pub(crate) preview: PreviewArgs,
 
@@ -84,7 +84,7 @@ impl UpgradeArgs {
 
         let mut named = Vec::new();
         for text in &self.addresses {
-            // The `@` after the user in a URL is followed by a path.
+            // An `@` that is followed by a path, as in `git@host:repo`, does not start a version.
             let parts = text.rsplit_once('@').filter(|(_, rest)| !rest.contains(['/', ':']));
             let Some((address, version)) = parts else {
                 named.push((text.clone(), default.clone()));

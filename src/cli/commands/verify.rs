@@ -42,7 +42,7 @@ pub(crate) struct VerifyArgs {
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     pub(crate) platform: Vec<String>,
 
-    /// Repair what can be repaired, then verify again; lock files are never changed
+    /// Repair problems if possible, then verify again; lock files are never changed
     ///
     /// Reinstalls providers and modules that are missing or have wrong hashes, at their locked
     /// versions, and makes plugins executable again.
@@ -107,7 +107,8 @@ impl VerifyArgs {
     }
 }
 
-/// An argument that is not a path is often the location of a mirror, so the error names that command.
+/// Parses the path of a root module. Any other argument is often the location of a mirror, so the
+/// error suggests `mirror verify`.
 fn parse_path(word: &str) -> Result<String, String> {
     parse_root_path(word)
         .map_err(|error| format!("{error}; for a mirror, use `provender mirror verify`"))

@@ -25,14 +25,14 @@ const DELIMITERS: [char; 6] = ['`', ' ', ',', ')', ':', ';'];
 static CURRENT: RwLock<Abbreviations> =
     RwLock::new(Abbreviations { search_dir: None, tool: None, is_verbose: false });
 
-/// What the output leaves out.
+/// The settings that decide how addresses, paths and lists are shortened in text output.
 #[derive(Debug)]
 pub(crate) struct Abbreviations {
     /// The directory that the names of root modules are relative to.
     pub(crate) search_dir: Option<PathBuf>,
     /// The tool whose default host is left out; `None` if the run has several tools.
     pub(crate) tool: Option<Tool>,
-    /// Whether lists are complete.
+    /// Whether `-v` is given, so that lists are printed in full.
     pub(crate) is_verbose: bool,
 }
 
@@ -48,18 +48,20 @@ impl Abbreviations {
     }
 }
 
-/// The text with short addresses. Mask its secrets before, and escape it afterwards.
+/// Removes the tool's default registry host from the addresses in `text`. The caller must mask
+/// secrets before this call, and escape the result.
 pub(super) fn abbreviate(text: &str) -> String {
     CURRENT.read().tool.map_or_else(|| text.to_owned(), |tool| strip_host(text, tool))
 }
 
-/// The text with the short spelling of the git sources in its literals. This is for results. Errors
-/// and warnings quote a source in full, because its protocol or spelling may be the problem.
+/// Shortens the git sources that `text` has in backticks. Use this only for results: errors and
+/// warnings quote a source in full, because its protocol or spelling may be the problem.
 pub(super) fn shorten_sources(text: &str) -> String {
     text.split('`').map(short_source).collect::<Vec<_>>().join("`")
 }
 
-/// A source that stands beside its version. One from git is short, and loses its query.
+/// Formats a module source for output that shows the version separately. A git source is shortened,
+/// and loses its query with the `ref`.
 pub(super) fn unversioned_source(source: &str) -> String {
     if source.starts_with("git::") {
         short_source(split_query(source).0)
@@ -83,7 +85,7 @@ pub(crate) fn format_list(texts: &[String]) -> String {
     join_at_most(texts, MAX_LIST_ITEMS)
 }
 
-/// Like [`format_list`], for a line whose purpose is to name the texts.
+/// Like [`format_list`], but shows up to ten texts, for a line that consists mainly of the list.
 pub(crate) fn format_long_list(texts: &[String]) -> String {
     join_at_most(texts, MAX_LONG_LIST_ITEMS)
 }

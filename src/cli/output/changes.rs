@@ -1,7 +1,7 @@
-//! What a run has changed, as sorted lines that start with `+`, `-` or `~`.
+//! The packages that a run has changed, as sorted lines that start with `+`, `-` or `~`.
 //!
-//! A provider version has one line for all its platforms and root modules. So has a module's
-//! package in a run over several root modules.
+//! A provider version has one line for all its platforms and root modules. In a run over several
+//! root modules, a module package also has only one line.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use provender_protocols::signature::Verdict;
 
 use crate::output::progress::describe_verdict;
 
-/// The package that a module call uses, without the directory in it.
+/// Identifies the package that a module call uses, ignoring the `//subdir` of the source.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ModulePackageKey {
     address: String,
@@ -33,11 +33,11 @@ impl ModulePackageKey {
     }
 }
 
-/// The changes so far.
+/// The package changes that a run has recorded, to be printed when it ends.
 #[derive(Default)]
 pub(super) struct PackageChanges(BTreeMap<PackageChange, ChangeLocations>);
 
-/// What a line is about, in the order of the lines.
+/// A change to one package, printed as one line. The order of the fields sorts the lines.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct PackageChange {
     is_module: bool,
@@ -52,7 +52,7 @@ struct PackageChange {
     verdict: Option<String>,
 }
 
-/// Where a change has happened.
+/// The platforms, root modules and number of module calls that a change affects.
 #[derive(Default)]
 struct ChangeLocations {
     platforms: BTreeSet<Platform>,
@@ -83,7 +83,8 @@ impl PackageChanges {
         locations.roots.extend(root.clone());
     }
 
-    /// With `is_recursive`, the calls of one package share a line.
+    /// Records the outcome for a module call. With `is_recursive`, the calls of one package share a
+    /// line.
     pub(super) fn add_module(&mut self, outcome: &ModuleOutcome, is_recursive: bool) {
         let package = ModulePackageKey::new(outcome);
         let version = outcome.version_label().unwrap_or_default();
@@ -98,7 +99,8 @@ impl PackageChanges {
             verdict: None,
         };
 
-        // `install` locks a module after installing it, and this line also has the old version.
+        // `install` locks a module after installing it. Keep only the line for locking, which also
+        // has the old version.
         if matches!(change.action, Action::Locked | Action::WouldLock) {
             self.0.retain(|other, _| {
                 !matches!(other.action, Action::Installed | Action::WouldInstall)
@@ -117,7 +119,8 @@ impl PackageChanges {
 }
 
 impl PackageChange {
-    /// `None` for what the summary only counts, and for failures, which have their errors.
+    /// The line for this change. Returns `None` for kept and verified packages, which the summary
+    /// only counts, and for failures, which are printed as errors.
     fn line(&self, locations: &ChangeLocations) -> Option<String> {
         let sign = match self.action {
             Action::Kept | Action::Verified | Action::Failed => return None,
@@ -154,7 +157,8 @@ impl PackageChange {
         Some(words.join(" "))
     }
 
-    /// What differs from the usual case: this machine's platform, one root module, and a signature.
+    /// The notes in parentheses at the end of the line. The usual case needs none: a signed package
+    /// for this machine's platform, in one root module.
     fn details(&self, locations: &ChangeLocations) -> Vec<String> {
         let mut details = Vec::new();
         if locations.platforms.iter().any(|platform| *platform != Platform::current()) {

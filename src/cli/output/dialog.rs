@@ -12,10 +12,11 @@ use provender_protocols::login::LoginDialog;
 use crate::output::printer::Printer;
 use crate::output::prompt;
 
-/// Far longer than any real answer.
+/// The limit for a line of standard input, which is far longer than any real answer.
 const MAX_LINE_BYTES: u64 = 64 << 10;
 
-/// Asks on the terminal. Without one, each line of standard input is an answer.
+/// Prompts the user on the terminal. Without a terminal, each line of standard input answers one
+/// prompt.
 #[derive(Clone)]
 pub(crate) struct TerminalDialog {
     printer: Printer,
@@ -65,8 +66,8 @@ impl LoginDialog for TerminalDialog {
     fn stdin_lines(&self) -> mpsc::Receiver<Secret> {
         let (sender, lines) = mpsc::channel(1);
 
-        // On a separate thread, because reading standard input cannot be interrupted. The program
-        // exits without waiting for it.
+        // Read on a separate thread, because reading standard input cannot be interrupted. The
+        // program exits without waiting for the thread.
         std::thread::spawn(move || {
             prompt::wait_for_foreground();
             let mut stdin = io::stdin().lock();

@@ -1,7 +1,7 @@
-//! Splits an error into its parts, so that text and JSON show the same.
+//! Splits an error into its message, causes and hints, so that text and JSON show the same parts.
 //!
-//! JSON has each error. Text has one for all errors with the same cause; `-v` shows each of those
-//! that differ in more than their root module.
+//! JSON lists every error. Text merges the errors that have the same cause; with `-v`, it merges
+//! only errors that differ in nothing but their root module.
 
 use std::collections::{BTreeSet, HashMap};
 use std::hash::Hash;
@@ -19,7 +19,8 @@ use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
 #[derive(Default)]
 pub(super) struct ErrorReport {
     pub(super) message: String,
-    /// Outermost first. A cause that repeats the end of the previous message is left out.
+    /// The messages of the causes, outermost first. A cause that repeats the end of the previous
+    /// message is left out.
     pub(super) causes: Vec<String>,
     /// The problems in a file, or the packages that have the error.
     pub(super) problems: Vec<Problem>,
@@ -28,7 +29,7 @@ pub(super) struct ErrorReport {
     pub(super) hints: Vec<String>,
 }
 
-/// Equal for the errors that are printed as one.
+/// The key by which errors are grouped. Errors with equal keys are printed as one error.
 #[derive(PartialEq, Eq, Hash)]
 enum ErrorGroupKey<'e> {
     Reason(&'e ReasonKind, ErrorKind, Option<&'e RequestFailure>),
@@ -77,7 +78,7 @@ fn without_root(error: &Diagnostic) -> &Diagnostic {
     root_name(error).and(error.chain().nth(1)).unwrap_or(error)
 }
 
-/// The items with equal keys, in order of first appearance.
+/// Groups the items that have equal keys. The groups are in order of first appearance.
 pub(super) fn group_by<T: Copy, K: Eq + Hash>(items: &[T], key: impl Fn(T) -> K) -> Vec<Vec<T>> {
     let mut groups: Vec<Vec<T>> = Vec::new();
     let mut indices = HashMap::new();
@@ -146,7 +147,8 @@ impl ErrorReport {
         report
     }
 
-    /// One report for each cause. Further calls of a module package that has failed are left out.
+    /// Merges `errors` into one report for each cause. If a module package has failed, the errors
+    /// of further calls to that package are left out.
     pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
         let (further_calls, errors): (Vec<_>, Vec<_>) = errors.into_iter().partition(|error| {
             error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
@@ -159,7 +161,8 @@ impl ErrorReport {
     fn for_group(errors: &[&Diagnostic]) -> Self {
         let has_variants = || group_by(errors, ErrorGroupKey::from_messages).len() > 1;
 
-        // A difference is the result of a check, so it is never reported as "cannot ...".
+        // A check that finds a difference has done its job, so use the reason's headline instead of
+        // "cannot ...".
         let report = match ErrorGroupKey::new(errors[0]) {
             ErrorGroupKey::Reason(kind, error_kind, _)
                 if error_kind == ErrorKind::Difference || has_variants() =>

@@ -1,5 +1,5 @@
-//! Spells the commands that hints suggest. A command for root modules repeats the directory, the
-//! selection and the source of the run, so that it can be pasted on another machine.
+//! Renders the commands that hints suggest. A command for root modules repeats the run's options
+//! for the directory, the root modules and the mirror, so that it can be pasted on another machine.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -16,7 +16,7 @@ static CURRENT: LazyLock<RwLock<RunArguments>> = LazyLock::new(RwLock::default);
 /// The arguments of a run that the commands in its hints repeat, quoted for a shell.
 #[derive(Debug, Default)]
 pub(crate) struct RunArguments {
-    /// E.g. `lock`.
+    /// The name of the running subcommand, e.g. `lock`.
     pub(crate) subcommand: &'static str,
     /// The arguments that only this subcommand takes, such as addresses, but not `--check`.
     pub(crate) own: Vec<String>,
@@ -75,8 +75,9 @@ impl RunArguments {
         format!("{command} with your `{}`", self.secret_options.join("` and `"))
     }
 
-    /// Repeats the selection of the run, unless the command would then change other root modules
-    /// than `roots`. The shim selects no root modules, so its hints name the unit.
+    /// The options that select root modules in a suggested command. These are the run's own
+    /// options, unless the command would then change root modules outside `roots`. A shim has no
+    /// such options, so its hints name the Terragrunt unit with `--root`.
     fn root_options(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> Vec<String> {
         // The error does not know which root module locks the package, so the user has to choose.
         let upgrades = matches!(suggestion, Suggestion::Lock(lock) if !lock.upgrades.is_empty());
@@ -107,7 +108,8 @@ impl RunArguments {
     }
 }
 
-/// Whether the command makes the changes that the run has found, and so needs the run's options.
+/// Whether the suggested command fixes the differences that this run has found, and so must repeat
+/// this run's options.
 fn is_repair(suggestion: &Suggestion) -> bool {
     matches!(
         suggestion,

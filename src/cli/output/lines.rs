@@ -2,7 +2,7 @@
 //! bars and requested tokens.
 //!
 //! Hostile input: nearly every message contains text from registries, mirrors or repositories, and
-//! a CI system may read the output (promise 1). The attacks and their defences:
+//! a CI system may take such text for a command (promise 1). The attacks and their defences:
 //! - *A line break that forges an error or a hint*: only [`Lines`] creates lines; a line break
 //!   within one is escaped.
 //! - *Characters that move the cursor, change colours or reorder text*: escaped.
@@ -22,6 +22,9 @@ const MAX_LINE_CHARS: usize = 16 << 10;
 const BUILDKITE_GROUP_PREFIXES: [&str; 4] = ["--- ", "+++ ", "~~~ ", "^^^ "];
 
 /// Lines of text. Each added string becomes exactly one line, whatever it contains.
+///
+/// Reports and tables build their output as `Lines`. Displaying the value masks the secrets in URLs
+/// and escapes control characters, so text from a registry cannot forge a line or a CI command.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Lines(Vec<String>);
 
@@ -84,12 +87,12 @@ pub(super) fn sanitize_line(text: &str) -> String {
     }
 }
 
-/// Whether a text is printed unchanged.
+/// Whether `text` needs no masking, escaping or truncation when it is printed.
 pub(crate) fn is_safe_line(text: &str) -> bool {
     sanitize_line(text) == text
 }
 
-/// A URL that the user has to open, including its secrets.
+/// Escapes a URL that the user has to open. Its secrets are not masked, or it would not work.
 pub(super) fn sanitize_url(url: &str) -> String {
     escape_unsafe(url, escape_character)
 }

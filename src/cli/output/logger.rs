@@ -66,7 +66,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
 
         let level = *event.metadata().level();
         if level <= Level::WARN {
-            // Without a label, so that a warning that several packages cause is printed once.
+            // Omit the span's label, so that a warning that several packages cause is printed once.
             return self.printer.warning(&text);
         }
         if level == Level::INFO && event.metadata().target().starts_with(SERVER_TARGET) {
@@ -90,7 +90,7 @@ pub(crate) fn install_logger(printer: &Printer) {
         Verbosity::Debug => Level::DEBUG,
     };
 
-    // The HTTP crates log headers, which may contain secrets (promise 5).
+    // Pass only our own events. The HTTP crates log headers, which could leak tokens (promise 5).
     let own_events = Targets::new()
         .with_target(OWN_TARGETS, level)
         .with_target(ACCESS_LOG_TARGET, Level::INFO)

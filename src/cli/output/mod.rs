@@ -4,7 +4,8 @@
 //! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text` and
 //! `json` format the results of commands, `error_report`, `reasons` and `snippet` format errors,
 //! and `progress` draws the bars. `abbreviation` and `wrap` make text fit the screen, and `table`
-//! aligns columns. `dialog` and `prompt` read input during a login. `hints` spells suggested commands.
+//! aligns columns. `dialog` and `prompt` read input during a login. `hints` spells suggested
+//! commands.
 
 mod abbreviation;
 mod changes;

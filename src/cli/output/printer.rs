@@ -77,13 +77,18 @@ pub(crate) struct PrinterOptions {
 }
 
 /// Writes all output of the program. Clones share the streams and the state.
+///
+/// `run` creates the printer from the global options, and the other crates reach it through
+/// `Console` and `tracing`. Results go to stdout; notes, warnings and errors go to stderr. Text is
+/// masked and escaped unless a method says otherwise. A failed write to stdout does not stop the
+/// command, but is kept for [`Self::take_write_error`].
 #[derive(Clone)]
 pub(crate) struct Printer {
     options: PrinterOptions,
     bars: Option<MultiProgress>,
     stdout: Arc<Mutex<dyn Write + Send>>,
     stderr: Arc<Mutex<dyn Write + Send>>,
-    /// Where messages on stderr wrap; `None` if it is not a terminal.
+    /// The column at which messages on stderr wrap; `None` if stderr is not a terminal.
     stderr_width: Option<usize>,
     has_timestamps: bool,
     write_error: Arc<Mutex<Option<io::Error>>>,
@@ -104,7 +109,7 @@ impl Printer {
         Self { stderr_width: stderr_width(), ..printer }
     }
 
-    /// A printer for other streams.
+    /// A printer that writes to the given streams, and does not wrap messages on `stderr`.
     pub(crate) fn with_streams(
         options: PrinterOptions,
         stdout: Arc<Mutex<dyn Write + Send>>,
@@ -133,7 +138,7 @@ impl Printer {
         Self { has_timestamps: true, stderr_width: None, ..self.clone() }
     }
 
-    /// A printer that writes nothing to stdout.
+    /// A copy of this printer that writes results to stderr instead of stdout.
     pub(crate) fn with_output_on_stderr(&self) -> Self {
         Self { stdout: Arc::clone(&self.stderr), ..self.clone() }
     }
@@ -180,12 +185,13 @@ impl Printer {
         self.result(wrapped.collect::<Lines>());
     }
 
-    /// Adds to what [`Self::print_changes`] prints.
+    /// Records a package change, which [`Self::print_changes`] prints later.
     pub(super) fn record_change(&self, add: impl FnOnce(&mut PackageChanges)) {
         add(&mut self.changes.lock());
     }
 
-    /// Prints the changes so far on stderr, unless `-q` is given. With `-v`, each has had its line.
+    /// Prints and clears the recorded package changes on stderr. Prints nothing with `-q`, or with
+    /// `-v`, which has already logged each change.
     pub(crate) fn print_changes(&self) {
         let changes = std::mem::take(&mut *self.changes.lock());
         if self.options.verbosity == Verbosity::Normal {
@@ -193,7 +199,7 @@ impl Printer {
         }
     }
 
-    /// Like [`Self::summary`], on stderr.
+    /// Prints lines in the style of a result on stderr, unless `-q` is given.
     pub(crate) fn note_result(&self, lines: impl IntoIterator<Item = String>) {
         if self.options.verbosity == Verbosity::Quiet {
             return;
@@ -217,7 +223,7 @@ impl Printer {
         self.write_stdout(&format!("{}\n", sanitize_json(&value.to_string())));
     }
 
-    /// Prints what a run has done on stdout, unless `-q` or another format than text is given.
+    /// Prints the summary of a run on stdout, unless `-q` or another format than text is given.
     pub(crate) fn summary(&self, lines: impl Into<Lines>) {
         if self.shows_summary() {
             let width = stdout_width();
@@ -295,7 +301,8 @@ impl Printer {
         }
     }
 
-    /// Prints what a question is about on stderr. Ignores `-q`, as the question does.
+    /// Prints the details that the user needs to answer a prompt, on stderr. Like the prompt, they
+    /// appear even with `-q`.
     pub(crate) fn prompt_details(&self, lines: &Lines) {
         self.write_stderr_line(lines.to_string().trim_end());
     }
@@ -349,8 +356,8 @@ impl Printer {
         self.errors([error]);
     }
 
-    /// Prints one error for each cause on stderr. If there are several, the blank lines stand between
-    /// them, so that each hint stays with its error.
+    /// Prints one error for each cause on stderr. If there are several, the blank lines stand
+    /// between them, so that each hint stays with its error.
     pub(crate) fn errors<'e>(&self, errors: impl IntoIterator<Item = &'e Diagnostic>) {
         let reports = ErrorReport::deduplicate(errors);
         let separator = if reports.len() == 1 { "\n\n" } else { "\n" };

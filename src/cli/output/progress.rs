@@ -26,7 +26,8 @@ pub(crate) struct ProgressReporter {
     tool: Tool,
     is_recursive: bool,
     bars: Option<ProgressBars>,
-    /// The lines about modules and packages so far. Several root modules share most of them.
+    /// The notes that were already printed. Several root modules often cause the same note, which
+    /// is repeated only with `-v`.
     printed: Mutex<BTreeSet<String>>,
 }
 
@@ -183,7 +184,7 @@ impl Reporter for ProgressReporter {
 
     fn on_download_resume(&self, id: &PackageId, bytes: u64) {
         self.on_download_progress(id, bytes);
-        // These bytes say nothing about the speed.
+        // Bytes kept from an earlier download would distort the estimate of the remaining time.
         self.with_active_bar(id, |bars, _| bars.total.reset_eta());
     }
 

@@ -10,7 +10,7 @@ use crate::output::abbreviation::{format_list, format_long_list, format_roots, i
 /// How many changes of one package are listed without `-v`.
 const MAX_CHANGES: usize = 5;
 
-/// The values of the facts that share a line, and their root modules.
+/// The versions, values and root modules of the error details that are merged into one line.
 #[derive(Default)]
 struct DetailValues<'e> {
     versions: BTreeSet<&'e String>,
@@ -46,13 +46,14 @@ fn describe_roots(roots: &BTreeSet<&str>) -> String {
     format_roots(&roots.iter().map(|root| format!("`{root}`")).collect::<Vec<_>>())
 }
 
-/// The facts of `errors`, which come with their root modules. A line names these unless it is about
-/// all of them.
+/// Formats the details of `errors`, each of which is paired with its root module. A line names its
+/// root modules unless it applies to all of them.
 pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> {
     let mut groups = BTreeMap::<_, BTreeMap<_, DetailValues<'_>>>::new();
     for (error, root) in errors {
         for fact in facts(error) {
-            // Two lists would not show which values belong together.
+            // Give each pair of old and new value its own line. Separate lists of old and new
+            // values would not show which belong together.
             let change = fact.version.as_ref().zip(fact.object.as_ref());
             let change = change.map(|(old, new)| (VersionSortKey::new(old), old, new));
 
@@ -94,7 +95,8 @@ fn fact_line(fact: ReasonDetail, values: DetailValues<'_>, all_roots: &BTreeSet<
     format!("{fact} (in {})", describe_roots(&values.roots))
 }
 
-/// One line with the packages of `errors`, or the messages of those that name none.
+/// One line that lists the packages that have failed. An error that names no package is listed by
+/// its message.
 pub(super) fn package_list(errors: &[&Diagnostic]) -> String {
     let name = |error: &&Diagnostic| {
         facts(error).first().map_or_else(|| error.to_string(), ToString::to_string)

@@ -10,9 +10,15 @@ use provender_packages::report::SummaryDocument;
 use crate::output::json::Envelope;
 use crate::output::printer::{Format, Printer};
 
-/// What a command returns. It serializes as the `result` of the JSON document.
+/// The result of a command. It serializes as the `result` of the JSON document.
+///
+/// The other crates return plain data, and `output::text` implements this trait for their types. A
+/// command that has partly failed still returns a report, with the failures in [`Self::errors`].
+/// [`Printer::report`] chooses the format and prints those errors, so the other methods must not
+/// print them.
 pub(crate) trait Report: Serialize {
-    /// Whether the result says what has changed, so that the lines about packages would repeat it.
+    /// Whether this report lists the changes itself, so that the printer omits its own `+`, `-` and
+    /// `~` lines.
     fn replaces_changes(&self) -> bool {
         false
     }
@@ -39,7 +45,7 @@ impl Report for () {
     fn print_text(&self, _printer: &Printer) {}
 }
 
-/// Any [`Report`]. `Serialize` keeps that trait from being used as `dyn Report`.
+/// A type-erased [`Report`]. The `Serialize` bound rules out `dyn Report`.
 pub(crate) struct AnyReport(Box<PrintReport>);
 
 type PrintReport = dyn FnOnce(&Printer, &str) -> Option<ErrorKind>;
@@ -57,7 +63,7 @@ impl AnyReport {
         Self::new(FailureReport { finished, error })
     }
 
-    /// See [`Printer::report`].
+    /// Prints the wrapped report with [`Printer::report`], and returns the most severe error kind.
     pub(crate) fn print(self, printer: &Printer, command: &str) -> Option<ErrorKind> {
         (self.0)(printer, command)
     }
@@ -66,7 +72,7 @@ impl AnyReport {
 #[derive(Serialize)]
 #[serde(transparent)]
 struct FailureReport {
-    /// The packages that were finished before the error. Text output has their lines.
+    /// The packages that were finished before the error, for the JSON document.
     finished: Option<SummaryDocument>,
     #[serde(skip)]
     error: Diagnostic,
@@ -92,7 +98,8 @@ impl Printer {
         }
 
         match self.format() {
-            // One command repairs such a run, so its hint comes last.
+            // If outdated lock files are the only problem, end with the error, whose hint has the
+            // command that updates them.
             Format::Text if errors.iter().all(Diagnostic::is_outdated_lock) => {
                 report.print_text(self);
                 report.print_summary(self);

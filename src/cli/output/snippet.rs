@@ -61,7 +61,7 @@ const ARGUMENTS: [&str; 18] = [
 
 const KEYWORDS: [&str; 6] = ["true", "false", "null", "for", "in", "if"];
 
-/// How references begin.
+/// The prefixes of HCL references, which are shown unmasked.
 const REFERENCES: [&str; 6] = ["var.", "local.", "module.", "data.", "each.", "path."];
 
 /// The lines to print below `message`, masked and escaped. There are none if the line is blank.
@@ -136,7 +136,8 @@ struct TokenFilter<'t> {
     message: &'t str,
     /// The last token that is not whitespace.
     previous: &'t str,
-    /// Whether strings are labels of [`BLOCKS`] or values of [`ARGUMENTS`] here.
+    /// Whether strings at the current position are shown unmasked, because they are labels of
+    /// [`BLOCKS`] or values of [`ARGUMENTS`].
     shows_strings: bool,
 }
 
@@ -152,7 +153,7 @@ impl<'t> TokenFilter<'t> {
         } else if token.starts_with('"') {
             self.mask_string(token, rest)
         } else if token.starts_with(is_separator) {
-            // Only a list of strings is a plain value.
+            // After any punctuation but that of an assignment or a list, strings are masked again.
             self.shows_strings &= "=:[,".contains(token);
             token.to_owned()
         } else {
@@ -174,7 +175,8 @@ impl<'t> TokenFilter<'t> {
             self.shows_strings = ARGUMENTS.contains(&content);
         }
 
-        // A template can have strings of its own, and a stray quote can cut a password in two.
+        // The token may be only part of a string: a template can nest strings, and a stray quote
+        // can cut a password in two.
         let is_whole = !content.contains("${") && rest.chars().next().is_none_or(is_separator);
         if is_name || content.is_empty() || (is_whole && self.shows_strings) || self.quotes(content)
         {
@@ -185,7 +187,8 @@ impl<'t> TokenFilter<'t> {
     }
 
     fn mask_word<'w>(&mut self, word: &'w str, rest: &str) -> &'w str {
-        // More text after a value without quotes may be the rest of a login.
+        // Show an unquoted value only if nothing follows it. Otherwise it may be the first part of
+        // `user:password`.
         let is_value =
             self.shows_strings && self.previous == "=" && ["", "}"].contains(&rest.trim());
         let is_block = self.previous.is_empty() && (BLOCKS.contains(&word) || rest.trim() == "{");

@@ -12,14 +12,14 @@ use crate::output::lines::sanitize_line;
 
 const TEMPLATE: &str = "{spinner} {wide_msg}";
 const TICK_INTERVAL: Duration = Duration::from_millis(100);
-/// A command that is faster shows no spinner.
+/// The time before the spinner first appears, so that fast commands show none.
 const DELAY: Duration = Duration::from_millis(400);
 
-/// Draws until it is dropped.
+/// A thread that draws the spinner until this value is dropped.
 pub(crate) struct Spinner(Option<(Sender<()>, JoinHandle<()>)>);
 
 impl Spinner {
-    /// Draws nothing without `bars`.
+    /// Starts the spinner's thread. Does nothing if `bars` is `None`.
     pub(crate) fn start(bars: Option<&MultiProgress>) -> Self {
         Self(bars.cloned().and_then(|bars| {
             let (stop, stopped) = channel();
@@ -40,7 +40,8 @@ impl Drop for Spinner {
     }
 }
 
-/// Removes the line whenever nothing is waited for, since the program may then ask a question.
+/// Shows the longest-running wait while `is_running` returns `true`. Removes the spinner whenever
+/// the program waits for nothing, since it may then prompt the user.
 fn draw(bars: &MultiProgress, is_running: impl Fn() -> bool) {
     let style =
         ProgressStyle::with_template(TEMPLATE).unwrap_or_else(|_| ProgressStyle::default_spinner());

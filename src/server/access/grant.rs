@@ -1,8 +1,10 @@
-//! The namespaces to which tokens may publish (promise 9).
+//! The namespaces to which a token may publish. A token without a grant can only read, so an
+//! ordinary client cannot plant a release (promise 9).
 
 use crate::access::{AccessControl, Token};
 
-/// Parses what follows a token on its line: nothing, or `publish=NAMESPACE,…`.
+/// Parses the text after a token in the token file: nothing, or `publish=NAMESPACE,…`. Returns the
+/// namespaces, or `None` if the text is invalid.
 pub(super) fn parse_grant(text: &str) -> Option<Vec<String>> {
     if text.is_empty() {
         return Some(Vec::new());

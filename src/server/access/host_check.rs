@@ -20,7 +20,7 @@ use crate::routing::routes::Route;
 use crate::settings::BaseUrl;
 use crate::state::ServerState;
 
-/// The names under which a server responds.
+/// The values of the `Host` header that a server accepts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HostCheck {
     AnyName,
@@ -30,7 +30,8 @@ pub(crate) enum HostCheck {
 
 impl HostCheck {
     pub(crate) fn accepts(self, request: &Parts, public_url: Option<&BaseUrl>) -> bool {
-        // Browsers always send the header, but some health checks do not.
+        // Accept a request without `Host`. Browsers always send the header, but some health checks
+        // do not.
         if self == Self::AnyName || !request.headers.contains_key(HOST) {
             return true;
         }
@@ -47,7 +48,8 @@ impl HostCheck {
     }
 }
 
-/// Responds to a request for another host, which may read only the archives that came from it.
+/// Responds to a request whose `Host` is not a name of this server. Such a request may read only
+/// the module archives that were mirrored from that host.
 pub(crate) async fn get_foreign(
     state: &Arc<ServerState>,
     route: Option<&Route>,

@@ -8,14 +8,14 @@ use crate::sign_in::{TokenPurpose, User};
 
 /// A client that has sent a valid token, or a token derived from a valid one.
 pub(crate) enum Identity<'a> {
-    /// A line of the token file.
+    /// A client with a token from the token file.
     Token(&'a Token),
     User(User<'a>),
 }
 
 impl Identity<'_> {
     /// The client's entry in the token file; `None` for a signed-in user. Only such an entry can
-    /// grant more than reading (promise 9).
+    /// allow publishing, so signing in never lets a user upload a release (promise 9).
     pub(crate) fn file_token(&self) -> Option<&Token> {
         match self {
             Self::Token(token) => Some(token),

@@ -1,6 +1,8 @@
-//! [`ReloadableAccess`]: the access rules that follow from the secret files as they are now.
+//! [`ReloadableAccess`]: access control that follows changes to the token file and the secret
+//! files.
 //!
-//! Each file is read by itself, so that an invalid one cannot keep another one from revoking.
+//! Each file is reloaded separately, so that one invalid file cannot block a revocation in another
+//! file.
 
 use std::sync::Arc;
 
@@ -13,19 +15,20 @@ use crate::access::{AccessControl, Token, TokenLine};
 use crate::reload::{Reloadable, StaleValue};
 use crate::sign_in::{Issuer, Keys, SignIn};
 
-/// What an [`AccessControl`] is made from.
+/// The reloadable tokens and secrets from which an [`AccessControl`] is built.
 #[derive(Debug)]
 pub(crate) struct AccessSources {
-    /// `None` without a token file.
+    /// The lines of the token file; `None` without `--token-file`.
     pub(crate) tokens: Option<Reloadable<Vec<TokenLine>>>,
-    /// Empty if the server has none.
+    /// The secret that signs logins and download URLs; empty if the server has none.
     pub(crate) signing_secret: Reloadable<Vec<u8>>,
     /// The issuer, and the client secret.
     pub(crate) sign_in: Option<(Arc<Issuer>, Reloadable<Secret>)>,
     pub(crate) opens_public_packages: bool,
 }
 
-/// Clones share the rules.
+/// The current [`AccessControl`], which is rebuilt whenever a token or secret file changes. Clones
+/// share it.
 #[derive(Debug, Clone)]
 pub(crate) struct ReloadableAccess {
     sources: Arc<AccessSources>,
@@ -42,7 +45,7 @@ impl ReloadableAccess {
         Arc::clone(&self.current.read())
     }
 
-    /// See [`Reloadable::watch`].
+    /// Starts the tasks that rebuild the access control when one of its files changes.
     pub(crate) fn watch(&self, tasks: &mut JoinSet<()>) {
         let update = || {
             let access = self.clone();
@@ -68,7 +71,8 @@ impl ReloadableAccess {
     }
 
     fn update(&self) {
-        // The lock comes first, or a slower task could bring back a revoked token.
+        // Take the lock before reading the sources, or a slower task could bring back a revoked
+        // token.
         let mut current = self.current.write();
         *current = Arc::new(self.sources.combine());
     }

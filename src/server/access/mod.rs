@@ -1,4 +1,5 @@
-//! Decides which clients may read the mirror (promise 9).
+//! Decides which clients may read the mirror, so that private packages do not reach a client
+//! without a valid token (promise 9).
 //!
 //! The tools send a token with JSON requests, but never with downloads (facts/serving 2.5). So the
 //! URLs of downloads in a response are signed, with a key that belongs to the request's token.
@@ -34,10 +35,14 @@ use crate::sign_in::{JwtError, SignIn, TokenPurpose, User};
 const EXPIRED_LOGIN: &str =
     "your login has expired; log in again, and download your settings again if they have tokens";
 
-/// Who may use the server.
+/// The tokens and sign-in settings that decide who may use the server.
+///
+/// [`ReloadableAccess`] builds a new value whenever a token or secret file changes; a value itself
+/// never changes. Every request passes [`Self::admit`] before it reaches a handler.
 #[derive(Debug)]
 pub(crate) struct AccessControl {
-    /// Follows from the options, so that a token file without tokens opens nothing (promise 9).
+    /// Whether clients must authenticate. This depends on the options and not on `tokens`, or
+    /// emptying the token file would open the server to everybody (promise 9).
     requires_token: bool,
     pub(super) tokens: Vec<Token>,
     pub(super) sign_in: Option<SignIn>,

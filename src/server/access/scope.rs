@@ -1,6 +1,8 @@
-//! Derived tokens, which grant access only to the packages of one registry (promise 5).
+//! Derived tokens, which grant access only to the packages of one registry. A client may send such
+//! a token to the real registry, which must not learn the full token (promise 5).
 //!
-//! The server stores none of them. So every replica accepts them, until their parent is removed.
+//! The server stores no derived tokens. Every replica accepts them until the token from which they
+//! were derived is removed.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

@@ -13,7 +13,8 @@ use provender_mirror::MirrorPath;
 use crate::access::Identity;
 use crate::routing::request::{decode_path, form_field};
 
-/// The tools ask for a URL right before they download it.
+/// How long a signed URL is valid. This can be short, because the tools ask for a URL right before
+/// they download it.
 const LIFETIME_SECS: i64 = 15 * 60;
 
 fn message(path: &MirrorPath, expires: i64) -> String {
@@ -59,7 +60,8 @@ pub(crate) struct UrlSigner<'a> {
 }
 
 impl<'a> UrlSigner<'a> {
-    /// `now` is in seconds since 1970.
+    /// Creates a signer whose URLs expire [`LIFETIME_SECS`] after `now`, which is in seconds since
+    /// 1970.
     pub(crate) fn new(identity: &'a Identity<'a>, now: i64) -> Self {
         Self { identity, expires: now + LIFETIME_SECS }
     }

@@ -36,11 +36,12 @@ pub(crate) struct TokenLine {
 /// The lines of a token file, each like `TOKEN [publish=NAMESPACE,…] [# COMMENT]`.
 pub(crate) struct TokenFile {
     pub(crate) lines: Vec<TokenLine>,
-    /// The problem of the first line that is left out.
+    /// The error of the first invalid line. Invalid lines are not in `lines`.
     pub(crate) error: Option<TokenFileError>,
 }
 
-/// Why a line is invalid. The messages never quote the file (promise 5).
+/// Why a line of the token file is invalid. The messages never quote the file, which would put
+/// tokens into the log (promise 5).
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TokenFileError {
     #[error("line {0} is not a token of {MIN_TOKEN_LEN} or more letters, digits or `-._~+/=`")]
@@ -50,7 +51,8 @@ pub(crate) enum TokenFileError {
 }
 
 impl Token {
-    /// `signing_secret` goes into the key that signs URLs, and may be empty.
+    /// Creates the token for a line of the token file. `signing_secret` goes into the key that
+    /// signs URLs, and may be empty.
     pub(super) fn new(line: &TokenLine, signing_secret: &[u8]) -> Self {
         let text = line.secret.expose();
         let signing_key = hmac::Key::new(hmac::HMAC_SHA256, signing_secret);
@@ -104,7 +106,7 @@ impl TokenFile {
     }
 }
 
-/// `None` for a line that is empty or a comment.
+/// Parses one line of the token file. Returns `None` for an empty line or a comment.
 fn parse_line(line: &str, number: usize) -> Result<Option<TokenLine>, TokenFileError> {
     let (text, comment) = line.split_once('#').unwrap_or((line, ""));
     let text = text.trim();
@@ -125,8 +127,8 @@ fn parse_line(line: &str, number: usize) -> Result<Option<TokenLine>, TokenFileE
     }))
 }
 
-/// The words of the comment after a token, joined by `-`, or else `line-NUMBER`. A word that may be
-/// another token is left out (promise 5).
+/// The name of a token in the log: the words of its comment joined by `-`, or else `line-NUMBER`. A
+/// word that may be another token is left out, so that it cannot leak into the log (promise 5).
 fn token_name(comment: &str, line_number: usize) -> String {
     let is_random = |word: &str| {
         let mut parts = word.split(['-', '_', '.', '@']);

@@ -8,14 +8,14 @@ use jiff::Timestamp;
 use provender_mirror::{Entry, EntryOrigin, Status};
 use provender_packages::report::format_bytes;
 
-/// Why an entry must stay.
+/// Why a catalog entry must not be evicted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum EvictionProtection {
     Published,
     Added,
-    /// Evicting the entry would also delete its denial.
+    /// The version is denied, and evicting its entry would also delete the denial.
     Denied,
-    /// The mirror may have the only copy.
+    /// The upstream has withdrawn or changed the release, so the mirror may have the only copy.
     ChangedUpstream,
     UpstreamDown,
     /// The upstream did not confirm that it still offers the entry.
@@ -26,7 +26,7 @@ pub(super) enum EvictionProtection {
 /// A stored entry, with all its platforms or bundles.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct EvictionCandidate {
-    /// In bytes.
+    /// The total size of the entry's packages, in bytes.
     pub(super) size: u64,
     pub(super) used: Option<Timestamp>,
     pub(super) protection: Option<EvictionProtection>,
@@ -41,7 +41,7 @@ pub(crate) struct InsufficientSpace {
 }
 
 /// The positions of the `candidates` to evict, least recently used first, so that `needed` more
-/// bytes fit within `limit`. Selects nothing unless that is enough.
+/// bytes fit within `limit`. Fails if evicting all unprotected candidates would not be enough.
 pub(super) fn select_evictions(
     candidates: &[EvictionCandidate],
     limit: u64,
@@ -74,7 +74,7 @@ pub(super) fn select_evictions(
 }
 
 impl EvictionProtection {
-    /// The reason that follows from the catalog alone.
+    /// The reason not to evict `entry` that its catalog records, if any.
     pub(super) fn from_entry(entry: &Entry) -> Option<Self> {
         if entry.is_published() {
             Some(Self::Published)

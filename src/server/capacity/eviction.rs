@@ -18,7 +18,8 @@ use crate::capacity::{entry_size, read_catalogs};
 use crate::pull_through::confirm_offered;
 use crate::state::ServerState;
 
-/// All pulls wait while an upstream is asked about an entry.
+/// How long an upstream may take to confirm that it still offers an entry before the eviction. All
+/// pulls wait during that time.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The space that a caller needs.
@@ -38,8 +39,8 @@ struct StoredEntries<'c> {
     candidates: Vec<EvictionCandidate>,
 }
 
-/// Evicts entries until `request` fits. If it cannot fit, returns the shortage, and stores it for the
-/// home page.
+/// Evicts entries until `request` fits. If it cannot fit, returns the shortage, and stores it for
+/// the home page.
 pub(super) async fn free_space(
     state: &Arc<ServerState>,
     request: SpaceRequest<'_>,
@@ -52,9 +53,9 @@ pub(super) async fn free_space(
     // package is counted in at least one of the two.
     let mut reserved = capacity.reserved.lock().clone();
     let catalogs = read_catalogs(state).await?;
-    let mut inventory = StoredEntries::new(state, &catalogs);
+    let mut stored = StoredEntries::new(state, &catalogs);
 
-    for file in inventory.files() {
+    for file in stored.files() {
         // A package that a catalog already lists is counted, so it needs no further space.
         if matches!(request, SpaceRequest::Package(package) if *package == file) {
             return Ok(None);
@@ -65,15 +66,15 @@ pub(super) async fn free_space(
     // The remaining reservations take up space, but cannot be evicted.
     for size in reserved.into_values() {
         let protection = Some(EvictionProtection::InUse);
-        inventory.candidates.push(EvictionCandidate { size, used: None, protection });
+        stored.candidates.push(EvictionCandidate { size, used: None, protection });
     }
 
     let needed = match request {
         SpaceRequest::Package(file) => file.size,
         SpaceRequest::Bytes(bytes) => bytes,
     };
-    inventory.set_activity_delay(state);
-    let insufficient_space = inventory.evict(state, limit, needed).await?;
+    stored.set_activity_delay(state);
+    let insufficient_space = stored.evict(state, limit, needed).await?;
 
     if let Some(insufficient_space) = &insufficient_space {
         if capacity.insufficient_space.lock().replace(insufficient_space.clone()).is_none() {
@@ -87,8 +88,8 @@ pub(super) async fn free_space(
     Ok(insufficient_space)
 }
 
-/// Clears the stored shortage if its package would fit now, and deletes the private copies of
-/// the repositories that any server has evicted.
+/// Clears the recorded [`InsufficientSpace`] if the refused package would fit now. Also deletes
+/// this server's temporary clones of the repositories that any server has evicted.
 pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
     let Some(limit) = state.capacity.limit else { return Ok(()) };
     let catalogs = read_catalogs(state).await?;
@@ -110,7 +111,7 @@ pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
 
 impl<'c> StoredEntries<'c> {
     fn new(state: &ServerState, catalogs: &'c [Arc<Catalog>]) -> Self {
-        let mut inventory = Self::default();
+        let mut stored = Self::default();
         for catalog in catalogs {
             for entry in catalog.entries() {
                 let size = entry_size(catalog, entry);
@@ -120,12 +121,12 @@ impl<'c> StoredEntries<'c> {
 
                 let used = state.activity.last_use(&catalog.id, entry);
                 let protection = find_protection(state, catalog, entry);
-                inventory.entries.push((catalog.as_ref(), entry));
-                inventory.candidates.push(EvictionCandidate { size, used, protection });
+                stored.entries.push((catalog.as_ref(), entry));
+                stored.candidates.push(EvictionCandidate { size, used, protection });
             }
         }
 
-        inventory
+        stored
     }
 
     fn files(&self) -> Vec<PackageFile> {
@@ -169,7 +170,7 @@ impl<'c> StoredEntries<'c> {
     }
 }
 
-/// What protects an entry, as far as the server knows without asking its upstream.
+/// The reason not to evict an entry, as far as the server knows without asking the upstream.
 fn find_protection(
     state: &ServerState,
     catalog: &Catalog,
@@ -186,7 +187,8 @@ fn find_protection(
     is_in_use.then_some(EvictionProtection::InUse)
 }
 
-/// Evicts an entry whose last known use was at `used`. Returns what protects it, if it stays.
+/// Evicts an entry whose last known use was at `used`. If the entry has to stay, returns the
+/// reason.
 async fn evict_entry(
     state: &Arc<ServerState>,
     catalog: &Catalog,

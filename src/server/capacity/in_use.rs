@@ -10,11 +10,12 @@ use provender_mirror::{CatalogId, EntryId};
 
 pub(super) type EntryKey = (CatalogId, EntryId);
 
-/// How many guards each entry has. Clones share them.
+/// The number of live [`UseGuard`]s for each catalog entry. Clones share the counts.
 #[derive(Debug, Clone, Default)]
 pub(super) struct UseCounts(Arc<Mutex<HashMap<EntryKey, usize>>>);
 
-/// Marks an entry as in use until it is dropped. The default marks nothing.
+/// Protects a catalog entry from eviction until the guard is dropped. The default guard protects
+/// nothing.
 #[derive(Debug, Default)]
 pub(crate) struct UseGuard(Option<(UseCounts, EntryKey)>);
 

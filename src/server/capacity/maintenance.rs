@@ -1,5 +1,6 @@
-//! The background work of a server that writes: it finishes interrupted pulls, uploads and evictions
-//! (promise 10), and applies the size limit when other writers have added packages.
+//! The background work of a server that writes to its mirror. It finishes interrupted pulls,
+//! uploads and evictions, which would otherwise leave stale files behind (promise 10). It also
+//! applies the size limit when other writers have added packages.
 
 use std::mem;
 use std::sync::Arc;
@@ -18,7 +19,7 @@ const MAX_PAUSE: Duration = Duration::from_secs(300);
 /// How often all catalogs are checked for work that a killed server left unfinished.
 const FULL_CHECK_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
-/// Runs until `stop` becomes true, and then leaves no eviction half done.
+/// Runs the maintenance loop until `stop` becomes true. A running eviction is finished first.
 pub(crate) async fn maintain(state: Arc<ServerState>, mut stop: watch::Receiver<bool>) {
     if state.pull_through.is_none() && !state.access.current().accepts_uploads() {
         return;
@@ -55,7 +56,8 @@ async fn queue_all(state: &ServerState) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Finishes the queued catalogs. A catalog that fails stays queued, unless it is damaged.
+/// Updates the index files of the queued catalogs, and deletes their evicted packages. A catalog
+/// that fails stays queued, unless it is damaged.
 async fn finish_catalogs(state: &ServerState, stop: &watch::Receiver<bool>) {
     let ids = mem::take(&mut *state.capacity.unfinished.lock());
     for id in ids {

@@ -39,25 +39,27 @@ const REUSE_PERIOD: Duration = Duration::from_secs(10);
 /// How long the page and the metrics wait for a measurement.
 const MEASURE_TIMEOUT: Duration = Duration::from_secs(3);
 const MAX_CONCURRENT_READS: usize = 16;
-/// Clients choose what is pulled, so the number of remembered sizes needs a limit.
+/// How many sizes of packages that did not fit are remembered. Clients choose the packages, so the
+/// number needs a limit.
 const MAX_REFUSED: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
 
 /// The state that coordinates pulls, downloads and evictions.
 #[derive(Debug)]
 pub(super) struct StorageCapacity {
-    /// In bytes.
+    /// The value of `--max-size`, in bytes.
     limit: Option<u64>,
     in_use: UseCounts,
     /// The sizes of the packages that running pulls may store.
     reserved: Mutex<HashMap<MirrorPath, u64>>,
     /// Held from measuring to reserving, so that two pulls do not reserve the same space.
     deciding: tokio::sync::Mutex<()>,
-    /// Held while files are deleted, so that no pull adopts them.
+    /// Held while evicted files are deleted, so that no pull reuses a file that is about to vanish.
     deleting: tokio::sync::Mutex<()>,
     insufficient_space: Mutex<Option<InsufficientSpace>>,
     /// The sizes of the packages that did not fit, so that a retry fails without a download.
     refused: Mutex<LruCache<EntryKey, u64>>,
-    /// The catalogs in which a pull or an eviction has failed.
+    /// The catalogs that the maintenance task must check, e.g. after an upload or a failed pull or
+    /// eviction.
     unfinished: Mutex<BTreeSet<CatalogId>>,
     needs_maintenance: Notify,
     /// The size in bytes, and when it was measured.
@@ -68,20 +70,20 @@ pub(super) struct StorageCapacity {
     evicted_bytes: AtomicU64,
 }
 
-/// The figures for the page and the metrics. Sizes are in bytes.
+/// The storage statistics for the home page and the metrics. Sizes are in bytes.
 #[derive(Debug, Clone)]
 pub(super) struct StorageUsage {
     pub(super) stored_bytes: u64,
     pub(super) limit: Option<u64>,
-    /// The packages that this server has evicted since its start.
+    /// The number of packages that this server has evicted since its start.
     pub(super) evictions: u64,
     pub(super) evicted_bytes: u64,
-    /// Why pulls fail, if they do.
+    /// The lack of space that currently makes pulls fail, if any.
     pub(super) insufficient_space: Option<InsufficientSpace>,
 }
 
 impl StorageCapacity {
-    /// `limit` is in bytes.
+    /// Creates the state for a mirror of at most `limit` bytes; `None` means no limit.
     pub(super) fn new(limit: Option<u64>) -> Self {
         Self {
             limit,
@@ -149,7 +151,8 @@ impl ServerState {
                 Ok(catalogs) => *measured = Some((total_size(&catalogs), Instant::now())),
                 Err(error) => {
                     tracing::warn!("cannot measure the mirror: {}", with_causes(&error));
-                    // Otherwise each waiting request would wait for the storage in turn.
+                    // Treat the old size as fresh, or each waiting request would try the failing
+                    // storage in turn.
                     *measured = Some((measured.map_or(0, |(bytes, _)| bytes), Instant::now()));
                 }
             }
@@ -165,7 +168,7 @@ impl ServerState {
     }
 }
 
-/// All catalogs as they are now. A damaged one is logged and left out, so that it stops no pull.
+/// Reads all current catalogs. A damaged catalog is logged and left out, so that it blocks no pull.
 async fn read_catalogs(state: &ServerState) -> Result<Vec<Arc<Catalog>>, Diagnostic> {
     let ids = state.mirror.backend().catalog_ids().await?;
 

@@ -1,4 +1,4 @@
-//! [`Pull`]: the access of one pull to the mirror.
+//! [`Pull`]: keeps one download from an upstream within the mirror's size limit.
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,7 +17,8 @@ use crate::capacity::in_use::{EntryKey, UseGuard};
 use crate::error::RequestError;
 use crate::state::ServerState;
 
-/// A running pull of one entry. Its space stays reserved until it is dropped.
+/// A running download of one catalog entry from its upstream. The entry's space in the mirror stays
+/// reserved until this value is dropped.
 pub(crate) struct Pull {
     state: Arc<ServerState>,
     key: EntryKey,
@@ -39,7 +40,8 @@ impl Pull {
         let in_use = capacity.protect(&catalog, &entry);
         let key = (catalog, entry);
 
-        // An eviction of this entry may have begun before it was protected.
+        // Wait for any running eviction, which may have selected this entry before it was
+        // protected.
         drop(capacity.deleting.lock().await);
 
         let known_size = capacity.refused.lock().get(&key).copied();

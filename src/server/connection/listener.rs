@@ -39,7 +39,7 @@ const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 /// Limits the head of a request, and how far a body is read ahead of a slow client.
 const MAX_BUFFER_LEN: usize = 64 << 10;
 
-/// A server that has its port, but does not respond yet.
+/// A server that has bound its port, but accepts no connections until [`Self::run`].
 pub(crate) struct Server {
     listener: TcpListener,
     url: BaseUrl,
@@ -56,7 +56,8 @@ struct Service {
 }
 
 impl Server {
-    /// Fails if the address is in use.
+    /// Binds the listening socket, and creates the server's state. Fails if the address cannot be
+    /// bound.
     pub(crate) async fn bind(mirror: Mirror, options: ServerOptions) -> Result<Self, Diagnostic> {
         let listen = options.listen;
         let timeout = options.timeout;
@@ -151,7 +152,8 @@ impl Service {
         Ok(self.respond(socket, peer, watcher).await?)
     }
 
-    /// Speaks only HTTP/1.1, since HTTP/2 has no reason phrases.
+    /// Serves the requests on one connection. Speaks only HTTP/1.1, because the tools show errors
+    /// by their reason phrase, which HTTP/2 lacks.
     async fn respond(
         self,
         socket: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,

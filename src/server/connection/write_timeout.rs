@@ -1,4 +1,5 @@
-//! Ends a connection whose client has stopped reading (promise 8).
+//! Ends a connection whose client has stopped reading, and would otherwise hold the server's
+//! resources forever (promise 8).
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -14,7 +15,7 @@ use tokio::time::{Sleep, sleep};
 pub(crate) struct WriteTimeout {
     socket: TcpStream,
     timeout: Duration,
-    /// Runs while writes are blocked.
+    /// The timer that runs while writes are blocked.
     timer: Option<Pin<Box<Sleep>>>,
 }
 

@@ -17,7 +17,7 @@ use crate::monitoring::metrics::CacheResult;
 use crate::routing::request::Connection;
 use crate::settings::BaseUrl;
 
-/// The `tracing` target of the lines. They are ASCII, and safe to print as they are.
+/// The `tracing` target of access log lines. The lines are ASCII, and need no further escaping.
 pub const ACCESS_LOG_TARGET: &str = concat!(module_path!(), "::line");
 
 const MAX_FIELD_LEN: usize = 1000;
@@ -37,7 +37,7 @@ pub enum LogFormat {
     Json,
 }
 
-/// A request whose line is not written yet.
+/// The fields of an access log line that are known before the response is sent.
 pub(crate) struct LogEntry {
     format: LogFormat,
     client: Option<IpAddr>,
@@ -57,7 +57,8 @@ pub(crate) fn record_token(request: &Parts, token: &Token) {
     }
 }
 
-/// Like [`record_token`], for a signed-in user. No token's name has an unescaped `:`.
+/// Adds `user:NAME` to the access log line of `request`. A token's name cannot imitate that,
+/// because its `:` would be escaped.
 pub(crate) fn record_user(request: &Parts, user: &str) {
     if let Some(TokenName(name)) = request.extensions.get() {
         name.get_or_init(|| format!("user:{}", escape_field(user)));

@@ -15,7 +15,8 @@ use serde::Serialize;
 
 use crate::capacity::StorageUsage;
 
-/// In seconds: from a cached list to the download of a large provider.
+/// The histogram buckets for request durations in seconds, from a cached list to the download of a
+/// large provider.
 const DURATION_BUCKETS: [f64; 10] = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0, 30.0, 120.0, 600.0];
 
 /// The metrics of one server. Clones share them.
@@ -51,7 +52,8 @@ pub(crate) fn mark_miss(mut response: Response) -> Response {
 }
 
 impl CacheResult {
-    /// `None` unless `response` is a download. Only stored packages accept ranges.
+    /// Classifies a download as a hit or a miss; `None` for other responses. `Accept-Ranges` marks
+    /// a hit, because only stored packages have that header.
     pub(crate) fn from_response(method: &Method, path: &str, response: &Response) -> Option<Self> {
         if method != Method::GET {
             return None;

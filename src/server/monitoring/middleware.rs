@@ -41,8 +41,8 @@ pub(crate) async fn around_request(
 
     let transfer = Transfer { metrics: state.metrics.clone(), began, log, status, cache, bytes: 0 };
     if method == Method::HEAD {
-        // The router takes an empty body for a length of zero, unless the response has a length
-        // (facts/serving 2.4).
+        // Use a body of unknown size. For an empty body, the router would add `Content-Length: 0`
+        // to a response that has no length (facts/serving 2.4).
         return response.map(|_| Body::from_stream(stream::empty::<std::io::Result<Bytes>>()));
     }
     response.map(|body| transfer.measure(body))

@@ -1,4 +1,5 @@
-//! [`OperatorNotices`]: the problems with packages that an operator should know, each with its remedy.
+//! [`OperatorNotices`]: the problems with packages that an operator should know, each with its
+//! remedy.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
@@ -13,13 +14,13 @@ use parking_lot::Mutex;
 use provender_foundation::secret::sanitize_server_text;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 
-/// Clients choose the names that fail, so their number needs a limit.
+/// How many failed pulls are remembered. Clients choose the packages, so the number needs a limit.
 const MAX_FAILURES: usize = 100;
 const MAX_NOTICES: usize = 200;
 const MAX_LOGGED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
 /// How many versions or tags one line names.
 const MAX_NAMES: usize = 10;
-/// How long a line is not logged again.
+/// How long repeats of a log line are suppressed.
 const LOG_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// A problem with a package. Clients may read notices, so they contain no upstream or storage URL.
@@ -35,7 +36,7 @@ pub(crate) struct Notice {
     pub(crate) since: Timestamp,
 }
 
-/// The notices of a server. Clones share them.
+/// The failed pulls and upstream changes that a server reports to its operator. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct OperatorNotices(Arc<NoticeState>);
 
@@ -109,7 +110,8 @@ impl OperatorNotices {
         notices
     }
 
-    /// Shows a failed pull until `entry` gains a package, or for `period`.
+    /// Records a notice about a failed pull. The notice ends after `period`, or when `entry` gains
+    /// a package.
     pub(crate) fn add_failure(
         &self,
         catalog: &Catalog,
@@ -212,7 +214,7 @@ fn count_files(catalog: &Catalog, entry: &EntryId) -> usize {
     catalog.get(entry).map_or(0, |entry| entry.files(&catalog.id).len())
 }
 
-/// How the origin of `entry` has changed, if it has.
+/// The notice for an entry that its origin has withdrawn or changed; `None` for other entries.
 fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
     let changes = &entry.upstream;
     if changes.is_empty() {

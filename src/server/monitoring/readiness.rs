@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use provender_foundation::diagnostic::with_causes;
 use provender_mirror::Mirror;
 
-/// Storage that takes longer counts as down.
+/// How long the storage may take to respond before it counts as down.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long the result for a remote mirror is reused. Anybody may ask, and buckets bill requests.

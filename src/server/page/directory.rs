@@ -1,5 +1,5 @@
-//! [`CatalogDirectory`]: the names of all catalogs. A search needs nothing else, so a page reads only the
-//! catalogs that it shows.
+//! [`CatalogDirectory`]: the names of all catalogs. A search needs nothing else, so a page reads
+//! only the catalogs that it shows.
 
 use std::collections::HashMap;
 
@@ -58,7 +58,8 @@ impl CatalogDirectory {
         NamedCatalog { id, name }
     }
 
-    /// A catalog that cannot be read is listed under its id.
+    /// The module source of a repository or archive catalog, or its id if the catalog cannot be
+    /// read.
     async fn source(&self, state: &ServerState, id: &CatalogId) -> String {
         if let Some(source) = self.sources.lock().get(id) {
             return source.clone();
@@ -82,7 +83,7 @@ fn rank(name: &str, query: &str) -> Option<usize> {
     query.split_whitespace().map(|word| name.contains(word).then(|| rank(word))).sum()
 }
 
-/// What a catalog describes.
+/// The kind of package that a catalog describes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum CatalogKind {
     Provider,

@@ -1,6 +1,6 @@
-//! The pages for people: what the mirror has, and how to use it.
+//! The web pages, which show the mirror's packages and how to use them.
 //!
-//! Catalogs have untrusted text. `maud` escapes them, and the content security policy allows
+//! Catalogs have untrusted text. `maud` escapes that text, and the content security policy allows
 //! only the server's own style and script. Links are relative, since a proxy may add a prefix.
 //!
 //! - `directory` searches the names of catalogs, and `home` shows the result.

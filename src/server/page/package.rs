@@ -60,7 +60,8 @@ pub(super) async fn get(
     Ok(layout::page(request, &catalog.name(), &page.render(&notices, &documentation)))
 }
 
-/// Adds the upstream's versions that are known to be blocked, and so were never stored.
+/// A copy of `catalog` that also has the upstream versions that are known to be denied or held
+/// back, and so were never stored.
 fn with_blocked_versions(catalog: &Catalog, policy: &ReloadablePolicy) -> Catalog {
     let mut all = catalog.clone();
     for id in policy.dated_versions(&catalog.id) {
@@ -89,7 +90,8 @@ pub(super) fn not_found(request: &Parts) -> Response {
 }
 
 impl<'a> PackagePage<'a> {
-    /// `None` if the catalog lacks the requested version.
+    /// Selects the entry that the request's `version` names, or the latest entry without that
+    /// parameter. Returns `None` if the catalog lacks the version.
     fn new(
         request: &'a Parts,
         policy: &'a ReloadablePolicy,
@@ -277,7 +279,8 @@ impl<'a> PackagePage<'a> {
         self.row(&id.version().unwrap_or_default(), page, &cells)
     }
 
-    /// The day of a move says nothing about the age of a release.
+    /// The release date of `entry`. For a release that `publish --from` copied from another
+    /// registry, the date of the copy does not count.
     fn released(&self, entry: &Entry) -> Option<Timestamp> {
         match &entry.provenance {
             Some(provenance) if provenance.source.moved_from.is_none() => Some(provenance.date),
@@ -342,7 +345,8 @@ impl<'a> PackagePage<'a> {
         }
     }
 
-    /// The blocks of the project file for this address. They also cover versions that are not stored.
+    /// Renders the project file's `allow`, `deny` and `deprecate` blocks for this package,
+    /// including blocks for versions that are not stored.
     fn rules(&self) -> Markup {
         let applies = |rule: &&Rule| match &self.catalog.id {
             CatalogId::Provider(addr) => rule.releases.names_provider(addr),

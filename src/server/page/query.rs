@@ -5,7 +5,7 @@ use url::form_urlencoded;
 
 use crate::routing::request::query_parameter;
 
-/// In characters. The rest of a query parameter is ignored.
+/// How many characters of a query parameter are used. The rest is ignored.
 const MAX_PARAMETER_LEN: usize = 200;
 
 /// The value of a query parameter; empty if there is none.

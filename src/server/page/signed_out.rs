@@ -8,7 +8,8 @@ use maud::html;
 use crate::page::layout;
 use crate::page::widgets::prose;
 
-/// Renders the page. `reason` is in lower case without a final period, and `link` starts a new login.
+/// Renders the page. `reason` is in lower case without a final period, and `link` starts a new
+/// login.
 pub(crate) fn signed_out(
     request: &Parts,
     status: StatusCode,

@@ -50,8 +50,8 @@ fn source_block(name: &str, source: &str) -> String {
     format!("module \"{}\" {{\n  source = {}\n}}", label(stem), quote(source))
 }
 
-/// Lets each tool use its own registry. With the host of the other tool, it would lock a provider
-/// twice.
+/// Removes a public registry's host from `address`, so that each tool uses its own registry. With
+/// the other tool's host, a tool would lock the provider twice.
 fn without_default_host(address: &str) -> &str {
     match address.split_once('/') {
         Some((host, rest)) if Tool::ALL.map(Tool::default_host).contains(&host) => rest,
@@ -66,7 +66,8 @@ fn label(name: &str) -> &str {
     if is_plain { name } else { "this" }
 }
 
-/// An HCL string. A source is untrusted, and must not add code where it is pasted.
+/// Quotes `text` as an HCL string, so that an untrusted source cannot inject code into a user's
+/// configuration.
 fn quote(text: &str) -> String {
     serde_json::Value::from(text).to_string().replace("${", "$${").replace("%{", "%%{")
 }

@@ -19,7 +19,7 @@ const PAGE_LEN: usize = 50;
 pub(super) struct Title<'a> {
     kind: CatalogKind,
     pub(super) host: &'a str,
-    /// Ends with `/`, unless it is empty.
+    /// The namespace or repository owner, with a final `/`; may be empty.
     owner: &'a str,
     name: &'a str,
 }
@@ -136,7 +136,8 @@ pub(super) fn code_block(label: &str, text: &str) -> Markup {
             figcaption { (label) button.copy type="button" aria-live="polite" hidden { "Copy" } }
             pre tabindex="0" {
                 code {
-                    // In an HCL file or a command, every second part is a string.
+                    // Highlight strings: after splitting at quotes, every second part is inside a
+                    // string.
                     @for (index, part) in text.trim_end().split('"').enumerate() {
                         @if index > 0 { "\"" }
                         @if index % 2 == 1 { span.string { (part) } } @else { (part) }

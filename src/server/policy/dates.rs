@@ -1,8 +1,8 @@
 //! The release dates of upstream versions, for the minimum age.
 //!
 //! One date takes up to four requests, a list can have 500 versions, and the tools wait 10 s. So a
-//! list assumes that a version is older than the higher ones of its [`VersionSeries`]. A request for one
-//! version assumes nothing.
+//! list assumes that a version is older than the higher ones of its [`VersionSeries`]. A request
+//! for one version assumes nothing.
 
 use std::collections::BTreeMap;
 
@@ -23,8 +23,9 @@ const MAX_CONCURRENT_SERIES: usize = 8;
 /// The most dates that are requested at once in one series.
 const MAX_BATCH_LEN: usize = 8;
 
-/// Versions that are released in ascending order: the patches of one minor version, or else the
-/// minor versions of one major version. Older lines get patches, too.
+/// A group of versions that are assumed to be released in ascending order: the patches of one minor
+/// version, or the `X.Y.0` releases of one major version. All versions together have no such order,
+/// because older minor versions get patches, too.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct VersionSeries {
     is_release: bool,
@@ -66,9 +67,10 @@ impl ReloadablePolicy {
         versions
     }
 
-    /// Decides whether a version may be pulled.
+    /// Decides whether a version may be pulled. The inner error says that it is denied or too new.
     ///
-    /// Fails if that depends on `date`, and `date` fails.
+    /// The outer error says that the release date is needed, and that its request, `date`, has
+    /// failed.
     pub(crate) async fn check_upstream(
         &self,
         catalog: &Catalog,
@@ -98,7 +100,8 @@ impl ReloadablePolicy {
         Ok(date)
     }
 
-    /// Goes through a series until a version is old enough, or the origin fails.
+    /// Requests the release dates of `series`, newest first, until a version is allowed or the
+    /// origin fails.
     async fn search<F>(&self, catalog: &Catalog, series: Vec<EntryId>, date: &impl Fn(EntryId) -> F)
     where
         F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
@@ -155,7 +158,7 @@ impl ReloadablePolicy {
         self.0.dates.lock().put((catalog.id.clone(), id.clone()), date);
 
         if catalog.get(id).is_some_and(|entry| entry.status != self.status(catalog, id, None)) {
-            self.expire_views();
+            self.invalidate_catalogs();
         }
     }
 }

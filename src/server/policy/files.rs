@@ -10,7 +10,7 @@ use provender_settings::{LoadedProjectFile, ProjectSettings};
 
 use crate::policy::rules::Rules;
 
-/// Where the rules come from.
+/// The project files, key files and options from which a server's rules are built.
 #[derive(Debug)]
 pub(crate) struct PolicyFiles {
     /// The nested project files, from the outermost to the innermost.

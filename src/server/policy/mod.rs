@@ -1,7 +1,9 @@
-//! [`ReloadablePolicy`]: the status that a version has now, under rules that can change at any time.
+//! [`ReloadablePolicy`]: the status that a version has now, under rules that can change at any
+//! time.
 //!
-//! The rules can only block or deprecate versions, and are never written to the mirror. So a denial that is
-//! stored in the mirror stays, while a denial in the project file ends when its block is removed.
+//! The rules can only block or deprecate versions, and are never written to the mirror. So a denial
+//! that is stored in the mirror stays, while a denial in the project file ends when its block is
+//! removed.
 //!
 //! - `files` reads the rules, and `rules` applies them to one version.
 //! - `dates` finds out when upstream versions were released.
@@ -30,7 +32,11 @@ use crate::reload::{Reloadable, StaleValue};
 /// How many dates are cached. They take about 20 MiB.
 const MAX_DATES: NonZeroUsize = NonZeroUsize::new(50_000).unwrap();
 
-/// The current rules of a server. Clones share them.
+/// The rules that deny, hold back or deprecate versions on a running server. Clones share them.
+///
+/// The server loads the rules at startup, and again when the project file or a key file changes.
+/// They apply only to catalogs in memory, and are never written to the mirror. After an invalid
+/// edit, the previous rules stay in effect.
 #[derive(Debug, Clone)]
 pub(crate) struct ReloadablePolicy(Arc<PolicyState>);
 
@@ -39,7 +45,8 @@ struct PolicyState {
     rules: Reloadable<Rules>,
     /// The release dates of upstream versions. A value is `None` if the origin reports no date.
     dates: Mutex<LruCache<(CatalogId, EntryId), Option<Timestamp>>>,
-    /// Grows with each new rule or date that can change a status.
+    /// A counter that invalidates each [`CatalogWithPolicy`]. It grows whenever new rules or a new
+    /// release date can change a status.
     generation: AtomicU64,
 }
 
@@ -53,7 +60,7 @@ pub(super) struct CatalogWithPolicy {
 }
 
 impl ReloadablePolicy {
-    /// Fails if one of the files is invalid.
+    /// Reads the rules from `files`. Fails if a file is invalid.
     pub(crate) fn load(files: PolicyFiles) -> Result<Self, Diagnostic> {
         let rules = Reloadable::load("rules", files.paths(), move || files.read())?;
         let dates = Mutex::new(LruCache::sparse(MAX_DATES));
@@ -66,13 +73,13 @@ impl ReloadablePolicy {
         self.0.rules.current()
     }
 
-    /// See [`Reloadable::watch`].
+    /// Starts the task that reloads the rules when their files change.
     pub(super) fn watch(&self, tasks: &mut JoinSet<()>) {
         let policy = self.clone();
-        self.0.rules.watch(tasks, move || policy.expire_views());
+        self.0.rules.watch(tasks, move || policy.invalidate_catalogs());
     }
 
-    /// See [`Reloadable::stale`].
+    /// Describes the failed reload if the rule files are currently invalid.
     pub(super) fn stale(&self) -> Option<StaleValue> {
         self.0.rules.stale()
     }
@@ -132,13 +139,14 @@ impl ReloadablePolicy {
         }
     }
 
-    /// Whether [`Self::apply`] would still give `view`.
-    pub(super) fn is_current(&self, view: &CatalogWithPolicy) -> bool {
-        view.generation == self.0.generation.load(Ordering::Acquire)
-            && view.expires.is_none_or(|expires| Timestamp::now() < expires)
+    /// Whether a result of [`Self::apply`] is still valid under the current rules and at the
+    /// current time.
+    pub(super) fn is_current(&self, applied: &CatalogWithPolicy) -> bool {
+        applied.generation == self.0.generation.load(Ordering::Acquire)
+            && applied.expires.is_none_or(|expires| Timestamp::now() < expires)
     }
 
-    fn expire_views(&self) {
+    fn invalidate_catalogs(&self) {
         self.0.generation.fetch_add(1, Ordering::Release);
     }
 }

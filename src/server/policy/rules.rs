@@ -61,7 +61,8 @@ impl Rules {
         find_deprecation(&catalog.id, id, &self.releases).or_else(stored).map(str::to_owned)
     }
 
-    /// The status of a stored version whose signer the lists of keys do not accept (promise 3).
+    /// Returns `Denied` for a stored provider version whose signer is not trusted. The server would
+    /// otherwise keep serving packages that a revoked key has signed (promise 3).
     fn untrusted(&self, catalog: &Catalog, entry: &Entry) -> Option<Status> {
         let CatalogId::Provider(addr) = &catalog.id else { return None };
         let checksums = provider_release(entry)?.checksums.as_ref();

@@ -1,7 +1,8 @@
 //! Module archives under their original URLs.
 //!
-//! The tools have no setting for these, so a request arrives only if the origin's name resolves to
-//! this server, or if this server is the client's `HTTP_PROXY`. Nothing is forwarded.
+//! The tools have no setting that redirects such URLs, so a request arrives only if the origin's
+//! name resolves to this server, or if this server is the client's `HTTP_PROXY`. Nothing is
+//! forwarded.
 
 use std::sync::Arc;
 
@@ -40,8 +41,9 @@ pub(crate) async fn get(
         return send_package(state, entry, &file, request).await;
     }
 
-    // The origin named another source. The mirror has a zip of the directory that it named, which
-    // the tools treat as the whole package (facts/modules 2.5). They send their login again.
+    // The original URL pointed to another source with `X-Terraform-Get`. The mirror has a zip of
+    // that source's directory, which the tools treat as the whole package (facts/modules 2.5). The
+    // URL needs no signature, because the tools send their credentials again.
     Ok([(MODULE_LOCATION, Urls::new(base, None).zip(&file.path))].into_response())
 }
 

@@ -2,8 +2,9 @@
 //! `TG_TF_DEFAULT_REGISTRY_HOST`, Renovate, and the tools if an address has the server's name.
 //!
 //! Their requests do not say which registry they mean. A namespace that the mirror has under the
-//! server's own name comes only from there (promise 9), and any other from a public registry.
-//! A server that accepts or has own releases does the latter only with `--public-fallback`.
+//! server's own name comes only from there, so that a public package cannot impersonate a private
+//! one (promise 9). Any other namespace comes from a public registry. A server that accepts or has
+//! published releases uses the public registries only with `--public-fallback`.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -106,7 +107,8 @@ pub(super) fn own_hosts(state: &ServerState, request: &Parts) -> Vec<Hostname> {
     hosts
 }
 
-/// Whether only the registry `host` may respond to `route`.
+/// Whether `route` must be resolved under the server's own name `host`, without falling back to a
+/// public registry.
 async fn is_own(
     state: &ServerState,
     host: &Hostname,
@@ -130,7 +132,8 @@ async fn is_own(
     Ok(state.namespaces.current(state).await?.names.contains(&name))
 }
 
-/// Whether a public registry may respond for `namespace`, under whichever name the server was reached.
+/// Whether a public registry may respond for `namespace`, under whichever name the server was
+/// reached.
 async fn may_fall_back(state: &ServerState, namespace: &str) -> Result<bool, RequestError> {
     if !state.publishing.has_public_fallback {
         return Ok(!is_publishing(state).await?);
@@ -143,7 +146,8 @@ async fn may_fall_back(state: &ServerState, namespace: &str) -> Result<bool, Req
     Ok(!is_published && !state.access.current().grants(namespace))
 }
 
-/// Whether the server accepts or has own releases. A catalog that cannot be read may have some.
+/// Whether the server accepts uploads, or stores releases from `provender publish`. An unreadable
+/// catalog counts, because it may contain such releases.
 pub(crate) async fn is_publishing(state: &ServerState) -> Result<bool, RequestError> {
     if state.access.current().accepts_uploads() {
         return Ok(true);
@@ -153,13 +157,14 @@ pub(crate) async fn is_publishing(state: &ServerState) -> Result<bool, RequestEr
     Ok(!list.published.is_empty() || !list.unreadable.is_empty())
 }
 
-/// The catalog for a request: that of `id`, or else that of an own module whose address differs
+/// The catalog `id`, or else the catalog of a module from `provender publish` whose address differs
 /// only in case. Empty if the mirror has neither.
 pub(crate) async fn find_catalog(
     state: &ServerState,
     id: &CatalogId,
 ) -> Result<Arc<CachedCatalog>, RequestError> {
-    // Where the file system ignores case, the first attempt fails.
+    // Do not return an error yet: on a case-insensitive file system, this lookup fails if only the
+    // case differs.
     let exact = state.catalogs.get_or_empty(id).await;
     let exists = exact.as_ref().is_ok_and(|stored| !stored.catalog.is_empty());
     if exists || !matches!(id, CatalogId::Module(_)) || !id.may_have_own_releases() {
@@ -173,7 +178,7 @@ pub(crate) async fn find_catalog(
     if stored.catalog.has_own_releases() { Ok(stored) } else { exact }
 }
 
-/// The namespaces of a mirror's providers and modules. Listing a bucket is too slow for each request.
+/// A cache of the namespaces in the mirror, because listing a bucket is too slow for each request.
 #[derive(Debug, Default)]
 pub(crate) struct Namespaces(Mutex<Option<Arc<NamespaceList>>>);
 
@@ -181,11 +186,12 @@ pub(crate) struct Namespaces(Mutex<Option<Arc<NamespaceList>>>);
 #[derive(Debug, Clone)]
 struct NamespaceList {
     names: HashSet<(Hostname, String)>,
-    /// The modules that may have own releases, by [`CatalogId::folded_name`].
+    /// The modules that may have releases from `provender publish`, by [`CatalogId::folded_name`].
     modules: HashMap<String, CatalogId>,
-    /// The namespaces with own releases. A namespace is never removed from this set.
+    /// The namespaces with releases from `provender publish`. A namespace is never removed from
+    /// this set.
     published: HashSet<String>,
-    /// The namespaces with an unreadable catalog, which may contain own releases.
+    /// The namespaces with an unreadable catalog, which may contain published releases.
     unreadable: HashSet<String>,
     expires: Instant,
 }
@@ -238,7 +244,8 @@ impl Namespaces {
     }
 }
 
-/// The namespace of a catalog with own releases, unless it is `known`.
+/// The namespace of the catalog `id`, if the catalog has releases from `provender publish` and the
+/// namespace is not `known` yet.
 async fn new_own_namespace(
     state: &ServerState,
     id: &CatalogId,

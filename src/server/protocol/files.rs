@@ -16,7 +16,7 @@ use crate::protocol::download::send_package;
 use crate::protocol::reply::Reply;
 use crate::state::ServerState;
 
-/// Responds with the public form of a catalog.
+/// Responds with `catalog.json`: the catalog without the record of who requested its entries.
 pub(crate) async fn get_catalog(
     state: &ServerState,
     id: &CatalogId,
@@ -24,7 +24,8 @@ pub(crate) async fn get_catalog(
     let stored = find_catalog(state, id).await?;
     state.activity.record_list(&stored);
 
-    // A client refuses a catalog that has another name than the one that it has asked for.
+    // A client refuses a catalog whose name differs from the requested name, even in case. So the
+    // response uses the requested spelling, and only the stored spelling is cached.
     let key = (stored.catalog.id == *id).then_some(DocumentKey::Catalog);
     let body = stored.document(key, |catalog| {
         if catalog.is_empty() {
@@ -37,7 +38,8 @@ pub(crate) async fn get_catalog(
     });
     let reply = body.map(Reply::List);
 
-    // The client learns even from a 404 that it can ask for a pull.
+    // Send the header even with a 404, so that the client knows that it can ask the server to pull
+    // the package.
     if state.pull_through.is_some() {
         return Ok(([(PULL_THROUGH_HEADER, "1")], reply).into_response());
     }

@@ -35,7 +35,7 @@ const SERVICE: &str = "git-upload-pack";
 /// The packet that precedes the list of refs in version 0 of the protocol.
 const SERVICE_LINE: &[u8] = b"001e# service=git-upload-pack\n0000";
 
-/// The private copies of the repositories that clients have asked for.
+/// The server's temporary clones of mirrored repositories, on which it runs `git upload-pack`.
 #[derive(Debug)]
 pub(crate) struct Repositories {
     git: GitClient,
@@ -49,7 +49,7 @@ impl Repositories {
         Self { git, copies: RepositoryCopies::default(), processes }
     }
 
-    /// Deletes the private copy of a repository, if there is one.
+    /// Deletes the server's temporary clone of a repository, if there is one.
     pub(crate) async fn discard_copy(&self, id: &CatalogId) {
         *self.copies.lock(id).await = None;
     }
@@ -109,7 +109,8 @@ async fn upload_pack(
     let catalog = find_repository(&state, address).await?;
 
     let kind = if request.is_some() { "result" } else { "advertisement" };
-    // The task goes on if the client hangs up, so that its next attempt finds the copy.
+    // The task continues if the client disconnects, so that a retry finds the repository already
+    // cloned.
     let body = tokio::spawn(async move { start_git(&state, &catalog, protocol, request).await });
     let body = body.await.expect("the task neither panics nor is cancelled")?;
 
@@ -121,7 +122,8 @@ async fn upload_pack(
 
 /// The catalog for `HOST/PATH`.
 pub(crate) fn parse_repository(address: &str) -> Result<CatalogId, RequestError> {
-    // `git@HOST:/PATH` arrives with two slashes, and some hosts have `%2F` in names.
+    // Validate the path, with two exceptions: `git@HOST:/PATH` arrives with two slashes, and some
+    // hosts have `%2F` in names.
     decode_path(&format!("/{}", address.replace("//", "/").replace("%2F", "/")))?;
 
     // Use `ssh`, because URL parsing would drop the default port of `https` from the name.
@@ -148,7 +150,7 @@ impl ServerState {
         let catalog = Arc::clone(catalog);
         let source = source.clone();
 
-        // As in `upload_pack`, the copy is finished even if the request ends.
+        // Use a separate task, so that cloning finishes even if the client disconnects.
         let task = tokio::spawn(async move {
             let Repositories { git, copies, .. } = &state.repositories;
             let mut slot = copies.lock(&catalog.id).await;

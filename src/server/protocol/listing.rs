@@ -2,7 +2,8 @@
 //!
 //! An offset is a position among the catalogs of the requested registry and namespace. So it says
 //! nothing about other registries (promise 9), and a page reads no catalog before it. Catalogs are
-//! never removed, so a change between two pages may repeat a name, but cannot make a client miss one.
+//! never removed, so a change between two pages may repeat a name, but cannot make a client miss
+//! one.
 
 use std::collections::HashSet;
 
@@ -22,14 +23,14 @@ use crate::routing::request::query_parameter;
 use crate::routing::routes::{LIMIT_PARAMETER, ListingRoute, OFFSET_PARAMETER, Service};
 use crate::state::ServerState;
 
-/// As in Terraform's registry.
+/// The default number of packages on a page, as in Terraform's registry.
 const DEFAULT_LIMIT: usize = 15;
 const MAX_LIMIT: usize = 100;
 
 #[derive(Default)]
 struct Page {
     packages: Vec<ListingEntry>,
-    /// `None` on the last page.
+    /// The offset of the next page; `None` on the last page.
     next_offset: Option<usize>,
 }
 
@@ -71,7 +72,8 @@ fn number(request: &Parts, name: &str) -> Result<Option<usize>, RequestError> {
     parsed.map_err(|_| RequestError::bad_request(&format!("`{name}` is not a number")))
 }
 
-/// Fails if the server pulls from `host`, since it stores only a part of what it offers.
+/// Fails with 501 if the server pulls from `host`. The mirror has only some of that registry's
+/// packages, so a listing would be incomplete.
 async fn refuse_upstream(state: &ServerState, host: &Hostname) -> Result<(), RequestError> {
     let is_upstream =
         state.pull_through.as_ref().is_some_and(|pull| pull.upstreams.has_registry(host));
@@ -105,8 +107,8 @@ fn select(stored: &[CatalogId], hosts: &[Hostname], route: &ListingRoute) -> Vec
     stored.iter().filter(is_selected).cloned().collect()
 }
 
-/// Reads `limit` catalogs, and then up to the next one that is listed. An unreadable catalog fails
-/// the page.
+/// Lists the packages among the `limit` catalogs at `offset`, and reads ahead to find the start of
+/// the next page. Fails if a catalog is unreadable.
 async fn read_page(
     state: &ServerState,
     ids: Vec<CatalogId>,

@@ -26,7 +26,8 @@ use crate::pull_through::modules::UpstreamModule;
 use crate::routing::routes::ModuleRoute;
 use crate::state::ServerState;
 
-/// The normalized versions of a module in its registry, with the dates that the list has.
+/// The normalized versions of a module in its upstream registry, each with its date if the
+/// registry's version list has dates.
 pub(crate) type UpstreamVersions = BTreeMap<ModuleVersion, Option<Timestamp>>;
 
 /// Responds from the mirror, or from the upstream if the mirror alone cannot serve `route`.

@@ -23,7 +23,8 @@ use crate::pull_through::providers::Provider;
 use crate::routing::routes::{ChecksumsRoute, ProviderList, ProviderRoute};
 use crate::state::ServerState;
 
-/// Responds from the upstream if it may add to the stored data, and from the mirror otherwise.
+/// Responds to a request for a provider. Asks the upstream if it may have more than the mirror, and
+/// otherwise uses the stored data.
 pub(crate) async fn get(
     state: &Arc<ServerState>,
     addr: &ProviderAddr,
@@ -143,7 +144,8 @@ pub(crate) fn package_response(
 pub(crate) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Reply, RequestError> {
     let id = EntryId::Provider(route.version.clone());
     let release = match (catalog.get(&id), catalog.evicted(&id)) {
-        // The client has read the metadata just before the eviction.
+        // Still serve the checksums of an evicted version, because the client may have read its
+        // metadata just before the eviction.
         (None, Some(EntryContents::Provider(evicted))) => evicted,
         _ => listed_release(catalog, &route.version)?,
     };

@@ -42,7 +42,8 @@ impl<'a> Urls<'a> {
         &self.base
     }
 
-    /// The address of the server, if the URLs depend on nothing else and so can be used again.
+    /// The server's base URL, as a cache key for responses. `None` if the URLs are signed for one
+    /// client, so that the response must not be cached.
     pub(crate) fn reusable_base(&self) -> Option<BaseUrl> {
         self.signer.is_none().then(|| self.base.clone())
     }

@@ -1,4 +1,5 @@
-//! Adopts what another program has listed of a provider, when a client asks for that provider.
+//! Records the provider packages that another program has stored in the mirror, when a client
+//! requests that provider.
 
 use std::time::Duration;
 
@@ -10,10 +11,10 @@ use crate::pull_through::cache::ResponseCache;
 
 /// How often the files of a provider are compared with its catalog.
 const INTERVAL: Duration = Duration::from_secs(60);
-/// How long a request waits. The work continues afterwards.
+/// How long a request waits for the adoption, which then continues in the background.
 const MAX_WAIT: Duration = Duration::from_secs(2);
 
-/// The providers that were compared recently.
+/// The providers that were recently checked for packages that another program has stored.
 #[derive(Debug)]
 pub(crate) struct RecentAdoptionChecks(ResponseCache<ProviderAddr, ()>);
 

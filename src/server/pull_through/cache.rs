@@ -20,7 +20,8 @@ type Fetch<V> = BoxFuture<'static, Result<V, RequestError>>;
 /// Caches responses, which stay fresh for a time to live. "Not found" is never cached.
 #[derive(Debug)]
 pub(super) struct ResponseCache<K: Eq + Hash, V> {
-    /// Reading does not count as a use, so a full cache drops the oldest response.
+    /// The cached responses. Reading does not update the LRU order, so a full cache drops the
+    /// oldest response.
     entries: Arc<Mutex<LruCache<K, Cached<V>>>>,
     requests: SharedTasks<K, Result<Arc<V>, RequestError>>,
     ttl: Duration,

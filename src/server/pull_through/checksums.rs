@@ -18,7 +18,8 @@ use crate::protocol::providers::package_response;
 use crate::protocol::urls::Urls;
 use crate::pull_through::cache::ResponseCache;
 
-/// The checksums that recent responses have named.
+/// The SHA256SUMS documents and signatures to which recent responses have linked, by package and
+/// digest.
 #[derive(Debug)]
 pub(crate) struct IssuedChecksums(ResponseCache<(PackageId, Sha256Digest), Checksums>);
 

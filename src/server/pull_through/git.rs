@@ -26,10 +26,11 @@ use crate::pull_through::{PullThrough, upstream_error, upstream_not_found, upstr
 use crate::state::ServerState;
 
 const MAX_FETCHES: usize = 8;
-/// A request for refs that hangs must end, or the origin's return would go unnoticed.
+/// The timeout for listing an origin's refs. Clients share the request, so one that hangs would
+/// hide that the origin has recovered.
 const REFS_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The fetches of repositories.
+/// The running fetches from git hosts, which concurrent requests share.
 #[derive(Debug)]
 pub(super) struct GitUpstream {
     fetches: SharedTasks<(CatalogId, Option<CommitId>), FetchState>,
@@ -50,8 +51,9 @@ impl GitUpstream {
     }
 }
 
-/// Prepares the mirror for a request of git for the repository `HOST/PATH`. Only the first request
-/// of a fetch has no `body`. Returns whether it was a miss.
+/// Fetches the refs or commits that a git client needs from the origin of `HOST/PATH`. Only the
+/// first request of a `git fetch` has no `body`. Returns whether that first request found the
+/// repository missing from the mirror.
 pub(crate) async fn prepare(
     state: &Arc<ServerState>,
     address: &str,
@@ -66,7 +68,7 @@ pub(crate) async fn prepare(
     if let Some(reference) =
         stored_repository(&catalog).and_then(|stored| unknown_reference(body, stored))
     {
-        // Git itself tells the client what is missing.
+        // Ignore a failure, because git itself tells the client which ref or object is missing.
         let _logged = update(state, address, Some(reference)).await;
     }
 
@@ -98,7 +100,8 @@ pub(super) async fn update(
     let Some(upstream) = &state.pull_through else { return Ok(false) };
     let Some(source) = upstream_source(upstream, address, reference) else { return Ok(false) };
 
-    // A repository that is not stored yet has no status.
+    // Check the rules directly, because a repository that is not stored yet has no catalog entry
+    // that could be denied.
     let checked = state.policy.current().releases.check_source(&source.url);
     checked.map_err(|denied| RequestError::new(StatusCode::GONE, denied.to_string()))?;
 
@@ -162,7 +165,8 @@ pub(super) fn parse_host(address: &str) -> Option<Hostname> {
     address.split_once('/')?.0.parse().ok()
 }
 
-/// The origin of `HOST/PATH`, if clients may name its host (promise 9).
+/// The git source for `HOST/PATH`. Returns `None` unless the host is an upstream, or clients could
+/// make the server contact any host (promise 9).
 fn upstream_source(
     upstream: &PullThrough,
     address: &str,
@@ -184,7 +188,8 @@ fn upstream_source(
     let query = encode_pairs(&[("ref".to_owned(), reference.unwrap_or_default().to_owned())]);
     let url = format!("https://{}/{}?{query}", host.for_comparison(), path.trim_matches('/'));
 
-    // A client's request is as untrusted as a source in a third party's module (promise 6).
+    // Treat the request like a source in a third party's module, or a client could read private
+    // repositories with the server's credentials (promise 6).
     Some(GitSource { specified_by: SpecifiedBy::ThirdParty, ..GitSource::parse(&url).ok()? })
 }
 

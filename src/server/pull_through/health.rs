@@ -23,7 +23,8 @@ pub(crate) enum UpstreamState {
     },
 }
 
-/// The requests for a package that fail separately, since they can go to different hosts.
+/// The kinds of upstream request for a package. Their failures are tracked separately, since they
+/// can go to different hosts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum RequestKind {
     /// The package's versions or refs.
@@ -58,7 +59,7 @@ struct Outage {
 }
 
 impl RequestKind {
-    /// How long a failure counts, unless a success follows.
+    /// How long this kind of request counts as failing after a failure, unless a success follows.
     fn failure_period(self) -> Duration {
         match self {
             Self::List | Self::Details => Duration::from_secs(60),
@@ -116,7 +117,8 @@ impl UpstreamHealth {
         if let Some(Some(_)) = self.hosts.lock().insert(host.clone(), None) {
             tracing::info!("the upstream `{host}` is up again");
 
-            // Failures from the outage would keep the size limit from evicting for minutes.
+            // Forget the failures from the outage, which would block the eviction of these packages
+            // for minutes.
             self.packages.lock().retain(|(id, _), _| match id {
                 CatalogId::Provider(addr) => addr.hostname() != host,
                 CatalogId::Module(addr) => addr.hostname() != host,

@@ -1,4 +1,4 @@
-//! Packages that a catalog lists, but that something else has deleted.
+//! Downloads a package again if its catalog lists it, but its file is missing.
 
 use std::sync::Arc;
 
@@ -11,7 +11,8 @@ use crate::pull_through::{git, packages};
 use crate::state::ServerState;
 
 /// Pulls a missing package, which has to match its catalog. Does nothing unless its host is an
-/// upstream (promise 9). A repository gets a new bundle, which may have another name.
+/// upstream, so that clients cannot make the server contact other hosts (promise 9). A repository
+/// gets a new bundle, which may have another name.
 pub(crate) async fn pull_again(
     state: &Arc<ServerState>,
     file: &PackageFile,

@@ -5,13 +5,13 @@
 //!
 //! - `upstreams` are the hosts that clients may name, and `origins` the clients that ask them.
 //! - `tasks` runs the work that requests share, and `cache` keeps the responses of upstreams.
-//! - `monitor` records what requests show about an upstream, in `health` and in the catalogs.
+//! - `monitor` records the outages and changes of upstreams, in `health` and in the catalogs.
 //! - `version_lists` asks registries for versions, and `checksums` keeps signed documents together.
 //! - `providers` and `provider_lists` speak the provider protocols.
 //! - `packages` downloads a provider package, and sends it to clients while it arrives.
 //! - `modules` speaks the module registry protocol, and `git` fetches repositories.
 //! - `pull` is for `provender` as a client, and `lost` replaces deleted packages.
-//! - `adoptions` takes over what another program has stored of a requested provider.
+//! - `adoptions` records the provider packages that another program has stored.
 
 mod adoptions;
 mod cache;
@@ -67,11 +67,16 @@ pub(crate) struct PullThroughOptions {
     /// The limit for all packages in the mirror, in bytes.
     pub(crate) max_size: Option<u64>,
     pub(crate) origins: OriginFactory,
-    /// The origins for the two public registries, if clients get their packages without a token.
+    /// The clients for the two public registries with `--open-public-packages`. They have no access
+    /// to private sources.
     pub(crate) open_origins: Option<OriginFactory>,
 }
 
 /// The state that all requests to a pull-through server share.
+///
+/// It exists only if pull-through is on, as part of `ServerState`. Clients can make the server pull
+/// only from the hosts in `upstreams`. Concurrent requests for a package share one download, which
+/// continues if the clients disconnect.
 #[derive(Debug)]
 pub(super) struct PullThrough {
     pub(super) upstreams: Upstreams,
@@ -101,8 +106,9 @@ impl PullThrough {
         }
     }
 
-    /// Creates new clients for the packages of `host`, which have no cached responses. Who has
-    /// asked does not matter, since everybody can get an open package once it is stored.
+    /// Creates new clients, without cached responses, for the packages of `host`. Their access
+    /// depends only on `host` and not on the requester's token, because anybody can download a
+    /// stored package that needs no token.
     fn origins(&self, host: &Hostname) -> OriginClients {
         self.origin_factory(host).create()
     }
@@ -117,7 +123,8 @@ impl PullThrough {
     fn module_origins(&self, addr: &ModuleAddr) -> ModuleResolver {
         let mut origins = self.origins(addr.hostname()).modules;
 
-        // `terraform` reads a location only from the header (facts/modules 2.3).
+        // Act as `tofu` for its registry, because `terraform` reads a module's location only from
+        // the `X-Terraform-Get` header (facts/modules 2.3).
         if addr.hostname().for_comparison() == Tool::Tofu.default_host() {
             origins.getter.tool = Tool::Tofu;
         }
@@ -150,7 +157,8 @@ fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Reque
         return upstream_not_found();
     }
 
-    // The hints for a refused package name options that `serve` lacks. Its notice has the remedy.
+    // Omit the hints of a verification error, which name options that `serve` lacks. The notice for
+    // the operator has the remedy.
     let hints = if kind == ErrorKind::Verification { Vec::new() } else { error.hints() };
     let problem = hint!("{subject}: ").text(with_causes(error));
     hints.into_iter().fold(problem, Hint::and).warn();

@@ -57,7 +57,7 @@ impl ModuleUpstream {
     }
 }
 
-/// Adds a version to the mirror. Returns whether it was a miss.
+/// Adds a module version to the mirror. Returns whether the version had to be downloaded.
 pub(super) async fn pull(
     state: &Arc<ServerState>,
     addr: &ModuleAddr,
@@ -83,7 +83,8 @@ pub(crate) struct UpstreamModule<'m> {
 }
 
 impl<'m> UpstreamModule<'m> {
-    /// Returns `None` unless the module's host is an allowed upstream (promise 9).
+    /// Returns `None` unless the module's host is an allowed upstream, or clients could make the
+    /// server contact any host (promise 9).
     pub(crate) async fn new(
         state: &'m Arc<ServerState>,
         addr: &'m ModuleAddr,
@@ -129,7 +130,7 @@ impl<'m> UpstreamModule<'m> {
             ModuleRoute::Release(version) => {
                 let date = tokio::time::timeout(LIST_TIMEOUT, self.date(version)).await;
                 match date.unwrap_or_else(|_| Err(upstream_timeout())) {
-                    // An outage must not block a stored version. The client says that it has no date.
+                    // An outage must not block a stored version, so report its date as unknown.
                     Err(_) if self.has_package(version) => Ok(Reply::ReleaseDate(None)),
                     date => date.map(Reply::ReleaseDate),
                 }
@@ -166,7 +167,7 @@ impl<'m> UpstreamModule<'m> {
         UpstreamMonitor::new(self.state, self.addr.hostname(), &self.catalog)
     }
 
-    /// The versions of the registry and of the mirror.
+    /// Renders the `versions` document from the upstream's versions and the stored versions.
     async fn list(&self) -> Result<Bytes, RequestError> {
         let deadline = Instant::now() + LIST_TIMEOUT;
         let versions = match self.versions(None).await {

@@ -1,4 +1,4 @@
-//! [`UpstreamMonitor`]: records what the requests for one package show about its upstream.
+//! [`UpstreamMonitor`]: records the outages, withdrawals and changes that upstream requests reveal.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -19,9 +19,10 @@ use crate::pull_through::providers::Provider;
 use crate::pull_through::{PullThrough, git, upstream_error};
 use crate::state::ServerState;
 
-/// A request counts as failed after this time, until it succeeds. Clients wait a little longer.
+/// An upstream request counts as failed after this time, until it succeeds. Clients wait a little
+/// longer for it.
 const SLOW_RESPONSE: Duration = Duration::from_secs(6);
-/// How often an upstream that is down is asked without a client's request.
+/// How often the server checks in the background whether an upstream that is down has recovered.
 const PROBE_INTERVAL: Duration = Duration::from_secs(15);
 
 /// How long the page shows a failed download.
@@ -142,7 +143,7 @@ impl UpstreamMonitor {
         response
     }
 
-    /// Logs and shows a problem that stays until somebody acts.
+    /// Logs why a package was refused, and shows that on the web pages for [`REFUSAL_PERIOD`].
     pub(super) fn report_refusal(&self, entry: &EntryId, problem: String, remedy: String) {
         let notice = Notice::new(&self.catalog, entry, problem, remedy);
 
@@ -160,7 +161,7 @@ impl UpstreamMonitor {
         .await;
     }
 
-    /// Marks an entry whose origin has other content.
+    /// Records in the catalog that the origin now serves other content for the entry `replaced`.
     pub(super) async fn record_replaced(&self, replaced: &EntryId) {
         self.record_changes(|entry, changes| changes.replaced |= entry == replaced).await;
     }

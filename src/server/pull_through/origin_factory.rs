@@ -15,8 +15,9 @@ use provender_settings::InstallationMethodKind;
 
 use crate::pull_through::{OriginClients, OriginFactory, Upstreams};
 
-/// Reads the CLI configuration once. Upstreams may be on a private network, and the locations
-/// that they name may not (promise 6).
+/// Builds the factory for upstream clients, reading the CLI configuration once. Upstreams may be on
+/// a private network. Other hosts that they link to may not, or a package could expose internal
+/// services through the mirror (promise 6).
 pub(crate) fn origin_factory(
     context: &RunContext<'_>,
     upstreams: &Upstreams,
@@ -27,8 +28,9 @@ pub(crate) fn origin_factory(
     Ok(build_factory(context, sources, upstreams))
 }
 
-/// The clients for packages that need no token. Anybody can publish such a package, and let it name
-/// any location. So these clients have no login, and know no private upstream (promise 6).
+/// Builds the factory for the packages that clients get without a token. Anybody can publish such a
+/// package, and point it at any location. So these clients send only registry tokens and trust no
+/// private upstream, or a package could expose private sources (promise 6).
 pub(crate) fn open_origin_factory(context: &RunContext<'_>) -> Result<OriginFactory, Diagnostic> {
     let rules = FetchRules {
         credentials: SentCredentials::RegistryTokens,

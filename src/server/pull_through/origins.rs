@@ -14,8 +14,9 @@ use provender_protocols::http::{Client, RetryPolicy};
 use provender_protocols::registry::DiscoveryClient;
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
-/// Clients for origins. They apply no release rules, and use a login only on a host that
-/// `--allow-host` names (promise 6).
+/// The clients that download from upstreams. They apply no release rules. They send credentials
+/// only to hosts that `--allow-host` names, since every client of the server can read the downloads
+/// (promise 6).
 #[derive(Debug)]
 pub(crate) struct OriginClients {
     pub(crate) source: Box<dyn PackageSource>,
@@ -35,7 +36,8 @@ pub(crate) struct OriginFactory {
 }
 
 impl OriginClients {
-    /// Creates a fetcher without the package cache, which may hold packages that clients must not get.
+    /// Creates a downloader without the package cache, which may hold packages that clients must
+    /// not get.
     pub(super) fn downloader<'r>(&'r self, reporter: &'r dyn Reporter) -> ProviderDownloader<'r> {
         ProviderDownloader {
             http: &self.http,

@@ -1,7 +1,8 @@
-//! One download for all clients of a provider package. Each reads the file while it grows.
+//! One download for all clients of a provider package. Each client reads the file while it grows.
 //!
 //! A client gets the end of the file only once the package is verified and stored. If that fails,
-//! or the download starts over, its connection is cut (promise 3).
+//! or the download starts over, the connection is cut, so no client can install an unverified
+//! package (promise 3).
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -36,7 +37,8 @@ use crate::pull_through::providers::Provider;
 use crate::pull_through::tasks::wait_for;
 use crate::state::ServerState;
 
-/// How much of the end is held back until the package is verified. A zip file is unreadable without it.
+/// How many bytes at the end of a package clients get only after its verification. A zip file is
+/// unreadable without its end.
 const HELD_BACK_BYTES: u64 = 64 << 10;
 /// How much is read for a client at once, and how much has to arrive before clients are woken.
 const CHUNK_BYTES: u64 = 64 << 10;
@@ -48,7 +50,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub(super) struct Progress {
     /// The download's file. The handle stays readable after the file is moved or removed.
     file: Option<Arc<Mutex<File>>>,
-    /// How often the file was emptied.
+    /// How often the download has started over with an empty file.
     restarts: u32,
     /// The bytes kept from an interrupted download. They count once the origin resumes it.
     resumed: u64,
@@ -140,8 +142,8 @@ fn join_download(provider: &Provider<'_>, id: &PackageId) -> Result<Download, Re
     })
 }
 
-/// Does what `mirror` does for one package, and returns its size. The URLs in cached metadata may
-/// have expired, so the registry is asked again.
+/// Downloads, verifies and stores one package as `provender mirror` does, and returns its size. The
+/// URLs in cached metadata may have expired, so the registry is asked again.
 async fn download(
     state: &Arc<ServerState>,
     id: &PackageId,
@@ -218,7 +220,8 @@ impl Reader {
             let offset = self.offset;
             let chunk = run_blocking(move || read_at(&file, offset, len)).await?;
 
-            // A restart is announced before its first byte is written.
+            // Check again after the read. A restart is announced before it writes to the file, so
+            // this rejects a chunk from a later attempt.
             self.check(self.download.borrow().as_ref())?;
             if !chunk.is_empty() {
                 self.offset += chunk.len() as u64;
@@ -278,7 +281,7 @@ impl ProgressSender {
 }
 
 impl Reporter for ProgressSender {
-    /// If the file cannot be opened, clients wait for the stored package.
+    /// Opens the download's file for streaming. If that fails, clients wait for the stored package.
     fn on_download_start(&self, _: &PackageId, path: &Path) {
         let file = File::open(path).inspect_err(|error| tracing::debug!("{error}"));
         self.update(|progress| progress.file = file.ok().map(|file| Arc::new(Mutex::new(file))));

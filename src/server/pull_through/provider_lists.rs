@@ -1,4 +1,5 @@
-//! The versions of a provider: those of its upstream that the rules allow, and the stored ones.
+//! The version list of a provider: the upstream versions that the rules allow, and the stored
+//! versions.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -22,7 +23,7 @@ use crate::pull_through::providers::Provider;
 use crate::pull_through::version_lists::{OUTAGE_WARNING, has_packages};
 use crate::routing::routes::ProviderList;
 
-/// How long a request may take until it has the dates for the minimum age.
+/// How long a request for a version list waits for the release dates that the minimum age needs.
 const DATES_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// How long a rendered list is reused. A version that reaches the minimum age can appear this much
@@ -40,7 +41,7 @@ struct RecentList {
     body: Bytes,
 }
 
-/// What a list depends on, apart from the time and the dates of versions.
+/// The inputs of a rendered version list, apart from the current time and the release dates.
 #[derive(Debug)]
 struct ListInputs {
     upstream: Arc<AvailableVersions>,
@@ -98,7 +99,8 @@ impl RecentList {
     }
 }
 
-/// The list while the upstream is down. A client may select an older version, so it is told why.
+/// Renders only the stored versions, for when the upstream is down. A warning explains why the
+/// client may select an older version.
 fn render_stored(provider: &Provider<'_>, format: ProviderList) -> Result<Bytes, RequestError> {
     let warnings = vec![OUTAGE_WARNING.to_owned()];
     let upstream = AvailableVersions { warnings, ..AvailableVersions::default() };
@@ -158,7 +160,8 @@ async fn fetch_release_dates(
     provider.state.policy.fetch_release_dates(&provider.catalog, ids, deadline, date).await;
 }
 
-/// Leaves out the releases that neither tool can run, as `mirror` does. The server cannot pull them.
+/// Leaves out the releases that neither tool can run, as `mirror` does. The server cannot pull
+/// them.
 fn supported_versions(upstream: &AvailableVersions) -> impl Iterator<Item = &AvailableVersion> {
     upstream.versions.iter().filter(|offered| !offered.is_unsupported())
 }

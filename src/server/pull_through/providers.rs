@@ -1,4 +1,4 @@
-//! The provider registry and network mirror protocols for what the mirror lacks.
+//! The provider registry and network mirror protocols for packages that the mirror lacks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,9 +45,10 @@ const MAX_DOWNLOADS: usize = 16;
 /// does not have.
 const MAX_PLATFORM_ATTEMPTS: usize = 3;
 
-/// The tools give up on a JSON request after ten seconds (facts/serving 2.1).
+/// How long a metadata request waits for the upstream. The tools give up on a JSON request after
+/// ten seconds (facts/serving 2.1).
 const TIMEOUT: Duration = Duration::from_millis(7500);
-/// How long a request waits for details that the mirror can do without.
+/// How long a request for a stored package waits for optional metadata from the upstream.
 const DETAILS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The cached responses of provider registries, and the running downloads.
@@ -89,7 +90,8 @@ impl ProviderUpstream {
 }
 
 impl<'a> Provider<'a> {
-    /// `None` unless the server pulls from the provider's host (promise 9).
+    /// Returns `None` unless the provider's host is an allowed upstream, or clients could make the
+    /// server contact any host (promise 9).
     pub(crate) async fn new(
         state: &'a Arc<ServerState>,
         addr: &'a ProviderAddr,
@@ -146,7 +148,8 @@ impl<'a> Provider<'a> {
             && release.checksummed().any(|(platform, _)| *platform == id.platform)
     }
 
-    /// Whether the catalog lacks the reported hashes that `tofu` locks (facts/providers 3.11).
+    /// Whether the catalog lacks the hashes that OpenTofu's registry reports for all platforms,
+    /// which `tofu` writes to lock files (facts/providers 3.11).
     fn lacks_reported(&self, id: &PackageId) -> bool {
         is_from_opentofu(self.addr)
             && find_package(&self.catalog, id)
@@ -183,7 +186,8 @@ impl<'a> Provider<'a> {
         reply.unwrap_or_else(|_| Err(upstream_timeout()))
     }
 
-    /// Like [`Self::respond`] for a stored version, so it does not wait for an upstream that is down.
+    /// Like [`Self::respond`] for a stored version, so it does not wait for an upstream that is
+    /// down.
     async fn respond_with_details(
         &self,
         route: &ProviderRoute,
@@ -195,11 +199,13 @@ impl<'a> Provider<'a> {
         if health.expects_failure(self.addr.hostname(), &self.catalog.id)
             || health.has_failed(&self.catalog.id, RequestKind::Details)
         {
-            // One poll finds what is cached, or starts its request in the background.
+            // Poll once, which returns a cached response or starts the upstream request in the
+            // background.
             return reply.now_or_never().unwrap_or_else(|| Err(upstream_timeout()));
         }
 
-        // Without the list of archives, clients cannot install the other platforms.
+        // The list of archives gets the full timeout, because clients need it to install the
+        // platforms that are not stored.
         let is_optional = matches!(route, ProviderRoute::Metadata(_));
         let timeout = if is_optional { DETAILS_TIMEOUT } else { TIMEOUT };
 
@@ -266,7 +272,8 @@ impl<'a> Provider<'a> {
         self.pull.providers.metas.get(id.clone(), Box::pin(fetch)).await
     }
 
-    /// SHA256SUMS or its signature, if they are not the stored ones.
+    /// Responds with the upstream's SHA256SUMS or signature, when the mirror does not store the
+    /// requested file.
     async fn checksums(&self, route: &ChecksumsRoute) -> Result<Reply, RequestError> {
         let id = route.package(self.addr).ok_or_else(RequestError::not_found)?;
         self.check_status(&id.version, None)?;
@@ -275,7 +282,7 @@ impl<'a> Provider<'a> {
             return Ok(Reply::Checksums(index::checksums_file(&issued, route.part).into()));
         }
 
-        // Another server may have made the URL.
+        // Another replica may have issued the URL, so get the checksums from the upstream.
         let meta = self.meta(&id).await?;
         let preview = self.verify(&meta)?;
         if !has_digest(&preview, &id, route.digest) {
@@ -374,7 +381,8 @@ impl<'a> Provider<'a> {
         let catalog = if self.has_checksums(id) { &*self.catalog } else { &preview };
         let mut response = self.pull.checksums.issue(catalog, id, urls)?;
 
-        // The reported hashes belong to the upstream's SHA256SUMS, so add them only if we serve that.
+        // The reported hashes belong to the upstream's SHA256SUMS, so add them only if we serve
+        // that.
         let document = |catalog| find_checksums(catalog, id).map(|sums| &sums.document);
         if let ExpectedChecksums::Registry { packages, .. } = &meta.checksums
             && document(catalog) == document(&preview)
@@ -385,7 +393,8 @@ impl<'a> Provider<'a> {
         Ok(response)
     }
 
-    /// The stored archives of a version, and those in its SHA256SUMS (facts/serving 6.4).
+    /// The network mirror's `VERSION.json`: the stored archives, and the archives in the upstream's
+    /// SHA256SUMS (facts/serving 6.4).
     async fn archives(
         &self,
         version: &Version,

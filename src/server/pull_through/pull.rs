@@ -1,4 +1,5 @@
-//! The request with which `provender` reports a miss ([`PullTarget`]).
+//! The request with which a `provender` client asks the server to pull a missing package
+//! ([`PullTarget`]).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +14,8 @@ use crate::monitoring::metrics::mark_miss;
 use crate::pull_through::{git, modules, providers};
 use crate::state::ServerState;
 
-/// Less than the ten seconds that a client waits for a response.
+/// How long the server waits for a pull before it responds with 202. A client gives up after ten
+/// seconds.
 const MAX_WAIT: Duration = Duration::from_secs(6);
 
 /// Responds with 204 when the mirror is up to date, and with 202 if the client has to ask again.
@@ -29,7 +31,7 @@ pub(crate) async fn get(
     Ok(if is_miss? { mark_miss(response) } else { response })
 }
 
-/// Adds `target` to the mirror. Returns whether it was a miss.
+/// Adds `target` to the mirror. Returns whether the metrics count the request as a cache miss.
 async fn pull(state: &Arc<ServerState>, target: PullTarget) -> Result<bool, RequestError> {
     match target {
         PullTarget::Provider(id) => providers::pull_package(state, &id).await.map(|()| true),

@@ -15,7 +15,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const OUTAGE_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl PullThrough {
-    /// `None` if the upstream `host` is down, or its response is invalid.
+    /// Runs service discovery on the upstream `host`. Returns `None` if the host is down, or its
+    /// response is invalid.
     pub(crate) async fn services(&self, host: &Hostname) -> Option<Arc<Services>> {
         let timeout = if self.health.is_down(host) { OUTAGE_TIMEOUT } else { TIMEOUT };
 

@@ -15,7 +15,8 @@ use crate::pull_through::upstream_timeout;
 /// The most tasks that run or wait. Clients choose the keys, so their number needs a limit.
 const MAX_TASKS: usize = 1024;
 
-/// The tools give up after ten seconds, and their retry finds the response (facts/serving 2.1).
+/// How long a client normally waits for a task. The tools give up after ten seconds; the task
+/// continues, so their retry finds its result (facts/serving 2.1).
 const FULL_WAIT: Duration = Duration::from_secs(7);
 const BRIEF_WAIT: Duration = Duration::from_millis(500);
 
@@ -30,7 +31,8 @@ pub(super) enum UpstreamWait {
 
 type Tasks<K, V> = Arc<Mutex<HashMap<K, watch::Receiver<Option<V>>>>>;
 
-/// At most one task for each key.
+/// Runs at most one background task for each key. Concurrent callers with the same key share its
+/// result.
 #[derive(Debug)]
 pub(crate) struct SharedTasks<K, V> {
     tasks: Tasks<K, V>,
@@ -77,7 +79,7 @@ where
 
     /// How long a client waits for the task `key`.
     ///
-    /// Fails with status 504 if it does not wait.
+    /// Fails with status 504 for a brief wait if the task is already running.
     pub(super) fn timeout(&self, key: &K, wait: UpstreamWait) -> Result<Duration, RequestError> {
         match wait {
             UpstreamWait::Full => Ok(FULL_WAIT),

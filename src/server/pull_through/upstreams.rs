@@ -1,4 +1,5 @@
-//! The hosts from which clients can make the server fetch (promise 9).
+//! The hosts from which clients can make the server fetch. Without this list, a client could reach
+//! any host through the server (promise 9).
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,8 @@ pub(crate) struct Upstreams {
 }
 
 impl Upstreams {
-    /// Each of the `named` hosts may be a registry and a git server.
+    /// The default upstreams and the `named` hosts, each of which may be both a registry and a git
+    /// server.
     pub(crate) fn new(named: &[Hostname]) -> Self {
         let with_defaults = |defaults: &[&str]| {
             let defaults = defaults.iter().map(|host| host.parse().expect("a valid hostname"));

@@ -33,7 +33,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(2);
 
 type Request<V> = BoxFuture<'static, Result<V, Diagnostic>>;
 
-/// A registry's list. The default is empty.
+/// The versions that a registry offers for one provider or module. The default value is empty.
 pub(super) trait VersionList: Default + Send + Sync + 'static {
     const SERVICE: ServiceId;
 
@@ -135,8 +135,9 @@ async fn fetch<V: VersionList>(
     Ok(list)
 }
 
-/// The list is empty if the registry has withdrawn all versions of a stored package. A registry
-/// that responds to everything with 404 has withdrawn nothing, so that is an error.
+/// Awaits a version list, and treats 404 for a stored package as the withdrawal of all its
+/// versions. A registry that responds to everything with 404 has withdrawn nothing, so that is an
+/// error.
 async fn list_or_empty<V: VersionList>(
     monitor: &UpstreamMonitor,
     request: Request<V>,

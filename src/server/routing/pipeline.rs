@@ -44,7 +44,8 @@ async fn respond(
 
     let access = state.access.current();
     if !state.host_check.accepts(&request, state.public_url.as_ref()) {
-        // Another host can only ask for an archive, which is not public under any route.
+        // A request for another host can only get a module archive. Check access without the route,
+        // which might need no token.
         access.admit(None, &request)?;
 
         let route = route.as_ref().ok();
@@ -85,7 +86,8 @@ async fn respond(
     }
 }
 
-/// Calls the handler of a route. Rare ones are boxed, to keep the future of every request small.
+/// Calls the handler of a route. Rarely used handlers are boxed, to keep the future of every
+/// request small.
 async fn dispatch(
     state: &Arc<ServerState>,
     route: &Route,
@@ -144,8 +146,8 @@ async fn dispatch(
 
 /// Parses the route, and strips the public URL's path prefix from `request` if the proxy left it.
 ///
-/// The prefix may equal the start of a route, as `/modules` does. So it counts as a prefix only if a
-/// route follows it.
+/// The prefix may equal the start of a route, as `/modules` does. So it counts as a prefix only if
+/// a route follows it.
 fn parse_route(public_url: Option<&BaseUrl>, request: &mut Parts) -> Result<Route, RequestError> {
     let Some(stripped) = public_url.and_then(|url| strip_prefix(url, &request.uri)) else {
         return Route::parse(&request.method, &request.uri);
@@ -170,7 +172,8 @@ fn path_prefix(public_url: &BaseUrl) -> Option<&str> {
     public_url.as_url().path().strip_suffix('/').filter(|prefix| !prefix.is_empty())
 }
 
-/// Adds the final `/` to a bare prefix, since the links of the home page are relative.
+/// Redirects `/PREFIX` of the public URL to `/PREFIX/`, since the links of the home page are
+/// relative.
 fn redirect_to_home(state: &ServerState, uri: &Uri) -> Option<Response> {
     let url = state.public_url.as_ref()?;
     let is_bare_prefix = path_prefix(url)? == uri.path();

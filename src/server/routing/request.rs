@@ -12,7 +12,8 @@ use provender_mirror::MirrorPath;
 use crate::error::RequestError;
 use crate::settings::BaseUrl;
 
-/// Leaves room for a suffix in the 255 bytes that file systems allow for a name.
+/// The longest path segment. It leaves room for a suffix in the 255 bytes that file systems allow
+/// for a name.
 const MAX_SEGMENT_LEN: usize = 240;
 const MAX_PATH_LEN: usize = 900;
 /// The longest name in DNS, with a port.

@@ -18,7 +18,8 @@ use crate::error::RequestError;
 use crate::routing::request::{decode_path, form_field};
 use crate::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 
-/// Replaces `HOST` in the paths that service discovery returns. No host has this name.
+/// The placeholder for `HOST` in the paths that the server's own discovery document returns. No
+/// real host has this name.
 pub(crate) const DEFAULT_HOST: &str = "_default";
 /// The query parameter for [`ChecksumsRoute::platform`].
 pub(crate) const PLATFORM_PARAMETER: &str = "platform";
@@ -30,6 +31,9 @@ pub(crate) const LIMIT_PARAMETER: &str = "limit";
 pub(crate) const OFFSET_PARAMETER: &str = "offset";
 
 /// A parsed request. A URL without a route may still be the original URL of a module archive.
+///
+/// The pipeline parses each request with [`Self::parse`]. Both the access check and the choice of
+/// handler use that one value, so they cannot interpret a path differently.
 #[derive(Debug)]
 pub(crate) enum Route {
     Health,
@@ -51,11 +55,11 @@ pub(crate) enum Route {
     Listing(ListingRoute),
     /// `git/HOST/PATH/…`, with `HOST/PATH` as the client has spelled it.
     Git(String, GitRoute),
-    /// `…/catalog.json`, for `provender`.
+    /// `…/catalog.json`: a catalog, which only `provender` clients read.
     Catalog(CatalogId),
     /// `git/DIGEST/FILE` or `archives/DIGEST/FILE`: a bundle or an archive.
     SourceFile(CatalogId, MirrorPath),
-    /// `pull?QUERY`, for `provender`.
+    /// `pull?QUERY`: a `provender` client asks the server to add a package from its upstream.
     Pull(PullTarget),
     /// `…/VERSION/upload?host=HOST` below a provider or module, for `provender publish`.
     Upload(ReleaseId),
@@ -65,7 +69,7 @@ pub(crate) enum Route {
 #[derive(Debug)]
 pub(crate) enum ProviderRoute {
     List(ProviderList),
-    /// `VERSION`, with the release date.
+    /// `VERSION`: the release date of a version.
     Release(Version),
     /// `VERSION.json` of a network mirror.
     Archives(Version),
@@ -80,9 +84,9 @@ pub(crate) enum ProviderRoute {
 /// The formats of a provider's version list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum ProviderList {
-    /// `versions`
+    /// The `versions` document of the registry protocol.
     Registry,
-    /// `index.json`
+    /// The `index.json` document of the network mirror protocol.
     NetworkMirror,
 }
 
@@ -91,22 +95,24 @@ pub(crate) enum ProviderList {
 pub(crate) struct ChecksumsRoute {
     pub(crate) version: Version,
     pub(crate) part: ChecksumsPart,
-    /// Selects the upstream's document, which can differ by platform. `None` for the stored one.
+    /// The platform whose upstream SHA256SUMS is requested, since platforms can have different
+    /// documents. `None` for the stored document.
     pub(crate) platform: Option<Platform>,
-    /// Selects the document and the signature that belong to the key which the client has.
+    /// The digest of the SHA256SUMS and signature that match the signing key from the client's
+    /// earlier response.
     pub(crate) digest: Option<Sha256Digest>,
 }
 
 /// The module registry protocol. Versions have their normal form.
 #[derive(Debug)]
 pub(crate) enum ModuleRoute {
-    /// `versions`
+    /// `versions`: the list of the module's versions.
     Versions,
-    /// `VERSION`, with the release date.
+    /// `VERSION`: the release date of a version.
     Release(ModuleVersion),
-    /// `VERSION/download`
+    /// `VERSION/download`: the location of a version's package.
     Location(ModuleVersion),
-    /// `VERSION/module.zip`
+    /// `VERSION/module.zip`: the package itself.
     Package(ModuleVersion),
 }
 
@@ -127,7 +133,7 @@ pub(crate) enum PageRoute {
     Style,
     Script,
     Icon,
-    /// `None` if the path is not the name of a catalog.
+    /// The page of one package; `None` if the path is not the name of a catalog.
     Package(Option<CatalogId>),
 }
 
@@ -157,9 +163,9 @@ pub(crate) struct UnqualifiedRoute {
 #[derive(Debug)]
 pub(crate) struct ListingRoute {
     pub(crate) service: Service,
-    /// `None` for [`DEFAULT_HOST`].
+    /// The registry to list; `None` for [`DEFAULT_HOST`], which means this server itself.
     pub(crate) host: Option<Hostname>,
-    /// In lower case. `None` for the whole registry.
+    /// The namespace to list, in lower case; `None` for the whole registry.
     pub(crate) namespace: Option<String>,
 }
 
@@ -436,7 +442,8 @@ impl UnqualifiedRoute {
 }
 
 impl ListingRoute {
-    /// `path` is the decoded path of `uri`.
+    /// Parses a request for a listing; `None` for other requests. `path` is the decoded path of
+    /// `uri`.
     fn parse(path: &str, uri: &Uri) -> Option<Self> {
         let segments: Vec<&str> = path.split('/').collect();
         let (service, host, rest) = match segments.as_slice() {

@@ -64,7 +64,8 @@ fn network_mirror_comment(url: &BaseUrl) -> String {
     )
 }
 
-/// The block replaces service discovery, so it names both services (facts/modules 6.2).
+/// Renders the `host` block that redirects a registry to the mirror. The block replaces service
+/// discovery, so it names both services (facts/modules 6.2).
 fn host_block(host: &Hostname, url: &BaseUrl) -> String {
     let providers = Service::Providers.path(host.for_comparison());
     let modules = Service::Modules.path(host.for_comparison());

@@ -58,8 +58,9 @@ impl ClientSettings {
         text
     }
 
-    /// Git sends the header only to URLs of the mirror. The empty value clears earlier ones: git
-    /// reads the file twice where one download directory is inside another.
+    /// Renders the git configuration that sends the client's token, only to URLs of the mirror. The
+    /// empty `extraHeader` clears earlier values, because git reads the file twice where one
+    /// download directory is inside another.
     pub(super) fn git_credentials(url: &BaseUrl, identity: &Identity<'_>) -> String {
         let login = STANDARD.encode(format!("token:{}", identity.secret().expose()));
 
@@ -70,8 +71,8 @@ impl ClientSettings {
     }
 }
 
-/// Explains how to give Terragrunt's provider cache a token. It is only a comment, because the
-/// hostname without the port may belong to another service (promise 5).
+/// Explains how to give Terragrunt's provider cache a token. A real `credentials` block for the
+/// hostname without its port could send the token to another service (promise 5).
 fn provider_cache_comment(url: &BaseUrl) -> Option<String> {
     let port = url.as_url().port()?;
     let name = url.as_url().host_str()?;
@@ -82,7 +83,8 @@ fn provider_cache_comment(url: &BaseUrl) -> Option<String> {
     ))
 }
 
-/// The tools refuse `login` for a host that has a `credentials` block.
+/// The comment that replaces the server's own `credentials` block, because the tools refuse `login`
+/// for a host that has such a block.
 fn login_comment(host: &Hostname) -> String {
     format!(
         "# A token for the server itself would block `terraform login {host}`.\n\

@@ -70,7 +70,7 @@ impl GitRules {
             lines.push(format!("\n[url \"{url}git/{host}/\"]\n"));
             lines.extend(prefixes.iter().map(|prefix| format!("  insteadOf = {prefix}\n")));
 
-            // Otherwise pushes would go to the mirror, too.
+            // Without `pushInsteadOf`, pushes would go to the mirror, too.
             lines.extend(prefixes.iter().map(|prefix| keep_rule("pushInsteadOf", prefix)));
         }
 
@@ -83,7 +83,8 @@ impl GitRules {
     }
 }
 
-/// A rule that replaces `prefix` by itself.
+/// A git rule that rewrites `prefix` to itself, which exempts it from the redirection to the
+/// mirror.
 fn keep_rule(key: &str, prefix: &str) -> String {
     format!("[url \"{prefix}\"]\n  {key} = {prefix}\n")
 }

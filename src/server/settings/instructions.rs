@@ -33,7 +33,7 @@ impl<'u> ClientSetup<'u> {
         Self { url, requires_token: access.requires_token(), has_sign_in: access.sign_in.is_some() }
     }
 
-    /// `None` if the server has no sign-in.
+    /// The step that runs `terraform login`; `None` if the server has no sign-in.
     pub(crate) fn login_step(&self) -> Option<SetupStep> {
         self.has_sign_in.then(|| SetupStep {
             title: "Sign in with `terraform`, `tofu` or `provender`",
@@ -69,7 +69,8 @@ impl<'u> ClientSetup<'u> {
         }
     }
 
-    /// The settings never apply to a user's checkout, which needs its origin and the user's login.
+    /// The step that redirects git to the mirror, only in the directories where modules are
+    /// downloaded. A user's own checkout still needs its origin and the user's credentials.
     pub(crate) fn git_step(&self) -> SetupStep {
         let mut commands = vec![self.download(GIT_CONFIG_PATH, GIT_CONFIG_FILE)];
         commands.extend(DOWNLOAD_DIRS.map(|dir| {

@@ -41,7 +41,7 @@ pub(super) const GIT_CONFIG_PATH: &str = "settings/gitconfig";
 pub(crate) struct ClientSettings {
     /// The hosts of providers and registry modules.
     registries: BTreeMap<Hostname, HostKind>,
-    /// The providers that the tools may refuse to take from a registry.
+    /// The providers with unsigned versions, which the tools may refuse to take from a registry.
     unsigned: BTreeSet<ProviderAddr>,
     git: GitRules,
     /// The locations of modules that are in a subdirectory of their package, by `download` file.
@@ -52,8 +52,8 @@ pub(crate) struct ClientSettings {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum HostKind {
     Registry,
-    /// It also offers services that the block would hide (facts/modules 6.2), and that need the
-    /// user's own token.
+    /// The host also offers services, such as remote state, that a `host` block would hide
+    /// (facts/modules 6.2), and that need the user's own token.
     OtherServices,
     /// An upstream that has not responded, and of which the mirror has nothing.
     Unknown,

@@ -102,8 +102,8 @@ impl ClientSettings {
         Ok(settings)
     }
 
-    /// Runs service discovery on the private upstreams. An upstream that is down keeps the kind that
-    /// its catalogs record.
+    /// Runs service discovery on the private upstreams. An upstream that is down keeps the kind
+    /// that its catalogs record.
     pub(crate) async fn discover_upstreams(&mut self, state: &ServerState) {
         let Some(pull) = &state.pull_through else { return };
 
@@ -136,7 +136,7 @@ impl ClientSettings {
         } else if is_registry {
             self.registries.insert(host.clone(), HostKind::Registry);
         } else if self.registries.get(host) == Some(&HostKind::Unknown) {
-            // It is only a git host.
+            // The upstream offers no registry service, so it is only a git host.
             self.registries.remove(host);
         }
     }

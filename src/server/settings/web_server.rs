@@ -17,7 +17,7 @@ const EXAMPLE_ROOT: &str = "/srv/mirror";
 /// Which file `mirror settings` generates, for a mirror that a static web server serves.
 #[derive(Debug)]
 pub struct SettingsRequest<'a> {
-    /// `None` for the configured mirror.
+    /// The mirror's location; `None` for the configured mirror.
     pub mirror: Option<&'a str>,
     /// Where the web server has the mirror's files.
     pub url: &'a BaseUrl,

@@ -1,5 +1,5 @@
-//! Sign-in for the pages. The server acts as the OAuth client, and keeps first the PKCE verifier and
-//! then the user's token in cookies.
+//! Sign-in for the pages. The server acts as the OAuth client, and keeps first the PKCE verifier
+//! and then the user's token in cookies.
 
 use std::time::Duration;
 
@@ -24,7 +24,8 @@ use crate::sign_in::{
 };
 
 const SESSION_COOKIE: &str = "provender-session";
-/// The URL of the requested page is part of the OAuth `state`, whose length issuers limit.
+/// The longest URL to return to after a login. The URL is part of the OAuth `state`, whose length
+/// issuers limit.
 const MAX_PAGE_URL_LEN: usize = 800;
 
 impl SignIn {
@@ -136,7 +137,8 @@ fn page_url(base: &BaseUrl, path: &str) -> String {
     }
 }
 
-/// Each login has its own cookie, so that several tabs can sign in at once.
+/// The name of the cookie with a login's PKCE verifier. Each login has its own cookie, so that
+/// several tabs can sign in at once.
 fn verifier_cookie(login: &PendingLogin) -> String {
     format!("provender-login-{:.8}", login.challenge)
 }
@@ -151,8 +153,8 @@ fn set_cookie(base: &BaseUrl, name: &str, value: &str, lifetime: Duration) -> St
     format!("{name}={value}; Path={path}; Max-Age={max_age}; HttpOnly; SameSite=Lax{secure}")
 }
 
-/// The values of the cookies called `name` (RFC 6265, 4.2.1). Other sites of the domain may have set
-/// cookies that are not text.
+/// The values of the cookies called `name` (RFC 6265, 4.2.1). Other sites of the domain may have
+/// set cookies that are not text.
 fn cookies<'r>(request: &'r Parts, name: &str) -> impl Iterator<Item = &'r str> {
     let headers = request.headers.get_all(COOKIE).into_iter();
     let pairs = headers.flat_map(|header| header.as_bytes().split(|byte| *byte == b';'));

@@ -96,9 +96,10 @@ impl Claims {
         self.get(name)?.as_str().filter(|text| !text.is_empty())
     }
 
-    /// A name with dots is the path of a nested claim, unless a claim has exactly that name.
+    /// Looks up a claim. A name with dots is the path of a nested claim, unless a claim has exactly
+    /// that name.
     fn get(&self, name: &str) -> Option<&Value> {
-        // Some issuers let users enter any address.
+        // Ignore an unverified email address, because some issuers let users enter any address.
         if name == "email" && !contains(&self.0["email_verified"], "true") {
             return None;
         }
@@ -118,7 +119,7 @@ fn contains(claim: &Value, expected: &str) -> bool {
     }
 }
 
-/// All that the issuer says about one user.
+/// The issuer's claims about one user, from the ID token and the `userinfo` endpoint.
 pub(super) struct Account {
     pub(super) id_token: Claims,
     pub(super) userinfo: Option<Claims>,
@@ -138,9 +139,9 @@ impl Account {
         name.map_or_else(|| self.subject(), sanitize_server_text)
     }
 
-    /// Requires one of the values for each name in `required`.
+    /// Checks that the user has one of the accepted values for each claim name in `required`.
     ///
-    /// Fails with the reason for the user.
+    /// Fails with a message for the user.
     pub(super) fn check(&self, required: &[RequiredClaim]) -> Result<(), String> {
         for RequiredClaim { name, .. } in required {
             let found: Vec<_> = self.sources().filter_map(|claims| claims.get(name)).collect();
@@ -153,7 +154,7 @@ impl Account {
 
             let accepted = accepted.join("` or `");
             let reason = match (name.as_str(), found.is_empty()) {
-                // The accepted addresses are personal data.
+                // Do not list the accepted email addresses, which are personal data.
                 ("email", false) => "this email address is not allowed".to_owned(),
                 ("email", true) => "the issuer sent no verified email address".to_owned(),
                 (_, false) => format!("the claim `{name}` must have `{accepted}`"),

@@ -41,7 +41,8 @@ struct Metadata {
     token_endpoint_auth_methods_supported: Option<Vec<String>>,
 }
 
-/// A URL to which secrets may be sent (promise 5).
+/// A URL of the issuer that uses https or loopback, so that no secret crosses the network
+/// unencrypted (promise 5).
 #[derive(Debug)]
 struct Endpoint(Url);
 
@@ -54,7 +55,7 @@ struct Tokens {
     error_description: Option<String>,
 }
 
-/// An authorization code of the issuer, with what is needed to redeem it.
+/// An authorization code of the issuer, with the PKCE verifier and redirect URL that redeem it.
 pub(super) struct Grant<'a> {
     pub(super) code: &'a str,
     pub(super) verifier: &'a PkceVerifier,
@@ -156,7 +157,8 @@ impl Issuer {
             PostRequest { url, fields: &fields, client_login, max_size: MAX_RESPONSE_SIZE };
         let response = self.http.post_form(&request).await.context("cannot reach the issuer")?;
 
-        // The user sees an error's description, which may repeat the request.
+        // Mask the client secret, because the user sees an error's description, which may repeat
+        // the request.
         let body = client_secret.redact_bytes(response.body.clone());
         let tokens: Tokens = serde_json::from_slice(&body).unwrap_or_default();
         if tokens.error.is_none() {

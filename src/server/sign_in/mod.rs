@@ -1,6 +1,6 @@
 //! Sign-in with an OIDC issuer, for `terraform login` and for browsers.
 //!
-//! The server is a broker without state: what it must remember travels in a signed token, so
+//! The server is stateless: the state of a login travels in a signed token, so
 //! replicas share only the signing secret.
 //!
 //! 1. `authorize` (for tools) or `start` (for browsers) redirects to the issuer, with the
@@ -109,7 +109,7 @@ impl From<Diagnostic> for SignInError {
     }
 }
 
-/// Fails with 404 if the server has no issuer.
+/// Responds to one step of a login. Fails with 404 if the server has no OIDC issuer.
 pub(super) async fn respond(
     state: &ServerState,
     route: SignInRoute,

@@ -21,9 +21,9 @@ use crate::sign_in::issuer::Grant;
 use crate::sign_in::jwt::{TokenPurpose, expiry};
 use crate::sign_in::{LoginClient, PendingLogin, SignIn, SignInError, User};
 
-/// The maximum that RFC 6749, 4.1.2 recommends.
+/// How long an authorization code is valid: the maximum that RFC 6749, 4.1.2 recommends.
 const CODE_LIFETIME: Duration = Duration::from_secs(10 * 60);
-/// A SHA-256 digest in base64url.
+/// The length of a PKCE challenge, which is a SHA-256 digest in base64url.
 const CHALLENGE_LEN: usize = 43;
 const MAX_STATE_LEN: usize = 512;
 const MAX_FORM_LEN: usize = 64 << 10;
@@ -36,7 +36,7 @@ pub(super) struct Listener {
     state: String,
 }
 
-/// The content of the code that a tool gets.
+/// The signed content of the authorization code that this server gives to `terraform login`.
 #[derive(Serialize, Deserialize)]
 struct AuthorizationCode {
     callback: String,
@@ -173,7 +173,7 @@ fn local_port(uri: &str) -> Option<u16> {
     (uri == redirect_uri(port)).then_some(port)
 }
 
-/// The response of RFC 6749, 5.2.
+/// An OAuth error response (RFC 6749, 5.2).
 fn oauth_error(error: &str, description: &str) -> Response {
     let document = json!({ "error": error, "error_description": description });
     (StatusCode::BAD_REQUEST, Reply::Metadata(to_json(&document))).into_response()

@@ -44,7 +44,8 @@ struct SecretSource {
     variable: Secret,
 }
 
-/// Fails if a file is missing or invalid, or if sign-in lacks a secret.
+/// Loads the tokens and secrets. Fails if a file is missing or invalid, or if sign-in lacks a
+/// secret.
 pub(super) fn load_access(
     context: &RunContext<'_>,
     request: AccessRequest,
@@ -73,7 +74,8 @@ pub(super) fn load_access(
     }))
 }
 
-/// After a change, only the valid lines of the file count, so that a typo keeps no revoked token.
+/// Loads the token file. If an edit makes a line invalid, the server uses the remaining valid
+/// lines, so that a typo cannot keep a revoked token alive.
 fn load_tokens(path: &Path, has_sign_in: bool) -> Result<Reloadable<Vec<TokenLine>>, Diagnostic> {
     let read = {
         let path = path.to_owned();
@@ -123,7 +125,8 @@ fn issuer(context: &RunContext<'_>, options: SignInOptions) -> Result<Arc<Issuer
     Ok(Arc::new(Issuer::new(options, context.http_client()?)))
 }
 
-/// A random secret replaces one that has become invalid, so that every change ends all logins.
+/// Loads the signing secret. If its file later becomes invalid, a random secret takes over, so that
+/// every change of the secret ends all logins.
 fn load_signing_secret(
     source: SecretSource,
     has_sign_in: bool,

@@ -63,8 +63,8 @@ pub(super) async fn check_serving(mirror: &Mirror, environment: &Environment) {
     }
 }
 
-/// Warns if own releases are stored under another host name than that of the server at `url`. Clients
-/// that use the server's name do not find them.
+/// Warns if releases from `provender publish` are stored under another host name than that of
+/// `url`. Clients that use the server's name do not find those releases.
 pub(super) async fn check_own_hosts(mirror: &Mirror, url: &BaseUrl) -> Result<(), Diagnostic> {
     let Some(own) = parse_host(url.as_url().authority()) else { return Ok(()) };
 

@@ -11,8 +11,9 @@ use crate::pull_through::Upstreams;
 use crate::settings::BaseUrl;
 use crate::startup::request::ServeRequest;
 
-/// Fails if the server is unsafe to start (promises 5 and 6). Otherwise returns the host names
-/// under which it may respond.
+/// Fails if clients would send tokens without TLS (promise 5), or if other machines could read
+/// private sources without a token (promise 6). Otherwise returns the host names under which the
+/// server may respond.
 pub(super) async fn check_exposure(
     context: &RunContext<'_>,
     request: &ServeRequest,
@@ -29,7 +30,8 @@ pub(super) async fn check_exposure(
                 .hint("add `--tls-cert` and `--tls-key`, or name a proxy that has TLS with `--public-url https://HOST`"));
         }
 
-        // Open packages are pulled without private access, see `open_origin_factory`.
+        // Packages that need no token are pulled without access to private sources; see
+        // `open_origin_factory`.
         return Ok(HostCheck::AnyName);
     }
 
@@ -65,7 +67,8 @@ async fn find_private_access(context: &RunContext<'_>, request: &ServeRequest) -
     None
 }
 
-/// A name that does not resolve now may lead to a private address later.
+/// Whether `host` may be on a private network. A name that does not resolve counts, because it may
+/// lead to a private address later.
 async fn may_be_private(host: &str) -> bool {
     let Ok(url) = Url::parse(&format!("https://{host}/")) else { return true };
     let addresses = resolve_host(&url).await;

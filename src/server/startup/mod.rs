@@ -1,5 +1,5 @@
 //! Starts a server. `options` resolves the `request` with its `access` options, `exposure` refuses
-//! what is unsafe, and `checks` warns about what will not work.
+//! unsafe settings, and `checks` warns about settings that will not work.
 
 mod access;
 mod checks;
@@ -26,7 +26,7 @@ pub struct ServerStart {
     pub mirror: String,
     /// Where a client on this machine reaches the server.
     pub url: BaseUrl,
-    /// The hosts that it pulls from; empty without pull-through.
+    /// The hosts that the server pulls from; empty without pull-through.
     pub upstreams: Vec<String>,
     pub project_file: Option<PathBuf>,
     /// The steps that set up a client, as plain text.
@@ -65,7 +65,7 @@ pub async fn serve(
     let hosts = options.pull_through.iter().flat_map(|pull| pull.upstreams.hosts());
     let upstreams = hosts.map(ToString::to_string).collect();
 
-    // On other addresses, clients may know the server by any name.
+    // Without a public URL, clients may know a server that is not on loopback by any name.
     let knows_name = public_url.is_some() || options.listen.ip().is_loopback();
 
     let server = Server::bind(mirror.clone(), options).await?;

@@ -13,7 +13,7 @@ use crate::startup::access::AccessRequest;
 
 /// The arguments of `serve`.
 pub struct ServeRequest {
-    /// The location as the user wrote it. Without one, the settings decide.
+    /// The mirror's location as the user wrote it; `None` for the configured or default mirror.
     pub mirror: Option<String>,
     pub listen: SocketAddr,
     pub tls: Option<TlsFiles>,
@@ -23,7 +23,7 @@ pub struct ServeRequest {
     pub access_log: Option<LogFormat>,
     /// The file with the signing keys of providers, relative to `--chdir`.
     pub keys: Option<PathBuf>,
-    /// In bytes.
+    /// The largest release that a client may publish, in bytes.
     pub max_upload_size: u64,
     pub has_public_fallback: bool,
     pub pull: PullThroughRequest,
@@ -33,16 +33,17 @@ pub struct ServeRequest {
 pub struct PullThroughRequest {
     /// Whether `--pull-through` is given.
     pub is_explicit: bool,
-    /// The hosts besides the default ones.
+    /// The hosts that `--upstream` names.
     pub upstreams: Vec<Hostname>,
     pub has_default_upstreams: bool,
     pub list_ttl: Option<Duration>,
-    /// In bytes.
+    /// The limit for the total size of the mirror's packages, in bytes.
     pub max_size: Option<u64>,
 }
 
 impl PullThroughRequest {
-    /// Whether a named mirror is to be filled. The default mirror always is.
+    /// Whether the options turn on pull-through. The default mirror in the user's data directory
+    /// gets pull-through without any option.
     pub(super) fn is_enabled(&self) -> bool {
         self.is_explicit || !self.upstreams.is_empty()
     }

@@ -29,14 +29,16 @@ use crate::settings::is_public_registry;
 use crate::state::ServerState;
 use crate::upload::receive::receive;
 
-/// The settings for own releases.
+/// The settings for releases that clients upload with `provender publish`.
 #[derive(Debug)]
 pub(crate) struct PublishingOptions {
-    /// In bytes.
+    /// The largest accepted upload, in bytes.
     pub(crate) max_upload_size: u64,
-    /// Whether public packages are served under the server's name even if it has own releases.
+    /// Whether public packages are served under the server's name even if it hosts published
+    /// releases.
     pub(crate) has_public_fallback: bool,
-    /// False if only a file in a checkout has named the mirror (promise 2).
+    /// Whether uploads may be stored. `false` if only an untrusted project file names the mirror,
+    /// since that file could direct writes to any location (promise 2).
     pub(crate) is_writable: bool,
     pub(crate) temp_dir: PathBuf,
 }
@@ -52,9 +54,10 @@ impl ServerState {
         }
     }
 
-    /// Whether this server is the origin of `catalog`, so that no upstream may add to it (promise 9).
-    /// The catalog is checked first, because the listing of the mirror may be stale. If listing
-    /// fails, the result is `true`.
+    /// Whether this server is the origin registry of `catalog`. No upstream may then add to the
+    /// catalog, or its packages could pass for releases published here (promise 9). The catalog is
+    /// checked first, because the listing of the mirror may be stale. If listing fails, the result
+    /// is `true`.
     pub(super) async fn is_origin_of(&self, host: &Hostname, catalog: &Catalog) -> bool {
         catalog.id.may_have_own_releases()
             && self.is_own_name(host)

@@ -1,4 +1,5 @@
-//! Writes the body of an upload to temporary files, within the size limit (promise 8).
+//! Writes the body of an upload to temporary files. A size limit keeps one upload from filling the
+//! disk (promise 8).
 
 use axum::body::{Body, BodyDataStream};
 use axum::http::StatusCode;
@@ -15,9 +16,11 @@ use provender_packages::report::format_bytes;
 use crate::error::RequestError;
 use crate::upload::{PublishingOptions, cannot_store};
 
-/// Enough for SHA256SUMS, its signature and a key of the largest size.
+/// The limit for the JSON line that starts an upload. It fits SHA256SUMS, its signature and a key
+/// of the largest size.
 const MAX_HEADER_LEN: usize = 1 << 20;
-/// Go has about 50 platforms.
+/// The most archives in one upload. A provider has one for each platform, and Go has about 50
+/// platforms.
 const MAX_ARCHIVES: usize = 128;
 const BUFFER_LEN: usize = 256 << 10;
 
@@ -27,8 +30,9 @@ struct BodyReader {
     unread: Bytes,
 }
 
-/// Fails with 413 before it writes anything if the upload is too large, and with 422 if its body is
-/// broken. The files are deleted after a failure, or else with the release.
+/// Writes an upload to temporary files, which are deleted after a failure or when the release is
+/// dropped. Fails with 413 before writing anything if the upload is too large, and with 422 if its
+/// body is malformed.
 pub(super) async fn receive(
     id: &ReleaseId,
     token: &str,

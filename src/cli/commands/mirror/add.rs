@@ -28,8 +28,8 @@ pub(super) struct AddArgs {
     /// `HOST/NAMESPACE/**` match both providers and modules. In a public registry, a pattern must
     /// name its namespace. Quote patterns, so that the shell does not expand them.
     ///
-    /// One path such as `./mirror` is short for `--to`, if no mirror is named elsewhere, and it is
-    /// new, empty or a mirror.
+    /// One path such as `./mirror` is short for `--to`, if no mirror is named elsewhere, and the
+    /// directory is new, empty or a mirror.
     ///
     /// `--root` and `--lock` take all values up to the next option, as in `--root envs/*`. Write
     /// addresses and that path before them, or after `--`.
@@ -58,8 +58,8 @@ pub(super) struct AddArgs {
     #[arg(long, hide_short_help = true)]
     include_prereleases: bool,
 
-    /// Take provider packages from this mirror instead of their registries: a directory, a bucket such
-    /// as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror
+    /// Take provider packages from this mirror instead of their registries: a directory, a bucket
+    /// such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror
     ///
     /// To take everything that a mirror has, also its modules, use `mirror copy`.
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
@@ -141,7 +141,8 @@ impl AddArgs {
             .hint("remove the option, or name the root module with `--root DIR` instead"))
     }
 
-    /// With several values, `--root` and `--lock` may have swallowed an address.
+    /// Fails if `--root` and `--lock` have several values, and a value does not exist on disk.
+    /// These options take all following words, so that value may be a misplaced address.
     fn check_paths(&self, session: &Session<'_>) -> Result<(), Diagnostic> {
         let MirrorTargets { roots, lock_files, .. } = self.targets.targets();
         if roots.len() + lock_files.len() < 2 {

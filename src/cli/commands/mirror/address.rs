@@ -27,7 +27,8 @@ pub(super) fn parse_address(text: &str) -> Result<String, &'static str> {
 
 /// The hint for a `mirror` command line with a word that is neither a subcommand nor an address.
 pub(crate) fn mirror_address_hint(args: &[OsString]) -> Option<String> {
-    // Clap reports an unknown option before such a word, so its error may not name the word.
+    // Parse again to find the invalid operand. Clap reports unknown options first, so its error may
+    // not name the operand.
     let mut parser = Cli::command().ignore_errors(true).mut_subcommand("mirror", |mirror| {
         mirror.mut_arg(OPERANDS, |arg| arg.value_parser(value_parser!(String)))
     });

@@ -16,15 +16,16 @@ use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
 use crate::run_arguments::CommandArguments;
 use crate::session::CommandOptions;
 
-// What `mirror` stores, `mirror verify` requires and `mirror prune` keeps.
-// Unlike `RootModuleArgs`, these select nothing by default, so there is no `--no-recursive`.
+// Selects the packages that `mirror` stores, `mirror verify` requires and `mirror prune` keeps.
+// Unlike `RootModuleArgs`, these options select nothing by default, so there is no
+// `--no-recursive`.
 #[derive(Debug, Args)]
 pub(super) struct TargetArgs {
-    /// Mirror what the project file and all root modules require
+    /// Mirror the dependencies of the project file and all root modules
     #[arg(short, long)]
     recursive: bool,
 
-    /// Mirror what the root modules in these directories require, at their locked versions
+    /// Mirror the dependencies of these root modules, at their locked versions
     #[arg(long, value_name = "DIR", num_args = 1..)]
     root: Vec<PathBuf>,
 
@@ -82,8 +83,8 @@ impl TargetArgs {
 #[derive(Debug, Args)]
 pub(super) struct DestinationArgs {
     /// Mirror to add to: a directory, created if it does not exist, a bucket such as
-    /// `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in
-    /// the project file]
+    /// `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror`
+    /// in the project file]
     #[arg(long, visible_alias = "mirror", value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
     to: Option<String>,
 
@@ -108,12 +109,12 @@ pub(super) struct DestinationArgs {
     #[arg(long, hide_short_help = true)]
     replace: bool,
 
-    /// File that lists the signing keys of providers; those of further providers are added
+    /// File that lists the signing keys of providers; keys of new providers are added to it
     ///
-    /// The file has one line per provider: address, fingerprints, date. Packages of a provider in it
-    /// must be signed by one of these keys. For other providers, the keys that their registries use
-    /// in this run are added, never those that only a mirror names. Check a
-    /// mirror against it with `provender mirror verify --keys FILE`. With `--from`, the file must exist.
+    /// The file has one line per provider: address, fingerprints, date. Packages of a listed
+    /// provider must be signed by one of these keys. For other providers, the keys that their
+    /// registries use in this run are added, never keys that only a mirror names. Check a mirror
+    /// against it with `provender mirror verify --keys FILE`. With `--from`, the file must exist.
     #[arg(long, value_name = "FILE", hide_short_help = true)]
     keys: Option<PathBuf>,
 

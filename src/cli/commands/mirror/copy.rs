@@ -12,7 +12,8 @@ use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct CopyArgs {
-    /// Mirror to copy: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`
+    /// Mirror to copy: a directory, a bucket such as `s3://BUCKET/PREFIX`, or
+    /// `oci://REGISTRY/PREFIX`
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
     from: String,
 

@@ -22,8 +22,8 @@ pub(super) struct ImportArgs {
 
     /// Digest that `mirror export` has printed [default: show it and ask, on a terminal]
     ///
-    /// Carry it by another route than the file. It protects the packages, and the keys that have
-    /// signed them.
+    /// Carry the digest by another route than the file. The digest protects the packages, and the
+    /// keys that have signed them.
     #[arg(long, value_name = "sha256:HEX", value_parser = parse_digest)]
     digest: Option<Sha256Digest>,
 

@@ -43,37 +43,38 @@ enum MirrorCommand {
     #[command(short_help_adds = &["json"])]
     #[command(example = "mirror list DIR")]
     List(list::ListArgs),
-    /// Verify a mirror, or check that it has what lock files need
+    /// Verify a mirror, or check that it has the locked packages
     ///
     /// Checks every package against its catalog and the publisher's signature, and every index file
     /// against the catalog. Asks no registry, and changes nothing without `--fix`.
     ///
-    /// With `--lock`, `--root` or `--recursive`, checks instead that the mirror has what `mirror`
-    /// would store: each provider for each platform, and each module, with the locked hashes. This
-    /// also works for the https URL of a network mirror.
+    /// With `--lock`, `--root` or `--recursive`, checks instead that the mirror has the packages
+    /// that `mirror` would store: each provider for each platform, and each module, with the locked
+    /// hashes. This also works for the https URL of a network mirror.
     #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Cache, SharedArgGroup::Filenames, SharedArgGroup::Hosts]))]
     #[command(short_help_adds = &["lock", "json"])]
     #[command(example = "mirror verify DIR")]
     Verify(verify::VerifyArgs),
     /// Remove unused versions from a mirror
     ///
-    /// Keeps what the project file, the root modules and the `--lock` files need. Without any of
-    /// these, it needs `--unused-for`. It also keeps what was mirrored, or downloaded from
-    /// `provender serve`, in the last 90 days. Other clients leave no record.
+    /// Keeps the versions that the project file, the root modules and the `--lock` files need.
+    /// Without any of these, it needs `--unused-for`. It also keeps the versions that were
+    /// mirrored, or downloaded from `provender serve`, in the last 90 days. Other clients leave no
+    /// record.
     ///
-    /// Shows the rest and asks before it removes them; without a terminal, it needs `--yes`. Removes
-    /// nothing if the needs of a root module are unknown.
+    /// Lists the other versions and asks before it removes them; without a terminal, it needs
+    /// `--yes`. Removes nothing if the dependencies of a root module are unknown.
     ///
-    /// A removed version is no longer listed, but its files stay for two weeks. Until then, mirroring
-    /// it again needs no download. Published versions always stay.
+    /// A removed version is no longer listed, but its files stay for two weeks. Until then,
+    /// mirroring it again needs no download. Published versions always stay.
     #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs]))]
     #[command(short_help_adds = &["lock", "check", "json"])]
     #[command(example = "mirror prune DIR --recursive")]
     Prune(prune::PruneArgs),
     /// Delete a published version, or the files of a denied package
     ///
-    /// Use it after a leaked secret, or for malware. The number of a published version cannot be
-    /// used again, and a denied package stays denied. Other mirrors keep their copies.
+    /// Use this command after a leaked secret, or for malware. The number of a published version
+    /// cannot be used again, and a denied package stays denied. Other mirrors keep their copies.
     #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror delete tf.example.com/acme/vpc/aws@1.4.0 --mirror DIR")]
@@ -95,7 +96,7 @@ enum MirrorCommand {
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror import update.tar --mirror DIR")]
     Import(import::ImportArgs),
-    /// Write a list of what a mirror has, for `export --since`
+    /// List a mirror's packages in a file, for `export --since`
     #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs]))]
     #[command(short_help_adds = &["mirror"])]
     #[command(example = "mirror receipt receipt.json")]

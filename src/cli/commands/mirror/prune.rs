@@ -19,12 +19,13 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 #[derive(Debug, Args)]
 #[command(
     mut_arg("recursive", |arg| arg.help(
-        "Keep what all root modules in this directory and below require [default: if there is a project file]"
+        "Keep the dependencies of all root modules here and below [default: if there is a project file]"
     )),
-    mut_arg("root", |arg| arg.help("Keep what the root modules in these directories require")),
+    mut_arg("root", |arg| arg.help("Keep the dependencies of these root modules")),
     mut_arg("lock", |arg| arg.help("Keep the providers in these lock files")),
     mut_arg("providers_only", |arg| arg.help("Remove only providers, and keep all modules")),
-    // A version stays with all of its platforms. This lets one set of options serve all commands.
+    // `prune` keeps a version with all of its platforms. It still accepts `--platform`, so that a
+    // script can pass the same options to `mirror` and `mirror prune`.
     mut_arg("platform", |arg| arg.hide(true))
 )]
 pub(super) struct PruneArgs {
@@ -34,10 +35,10 @@ pub(super) struct PruneArgs {
     #[command(flatten)]
     keep: TargetArgs,
 
-    /// Keep what was mirrored or served within this period [default: 90d]
+    /// Keep versions mirrored or served within this period [default: 90d]
     ///
-    /// Required if no root module, lock file or project file says what to keep. A mirror records use
-    /// by day, so this is at least `1d`, or `0` to ignore all use.
+    /// Required if no root module, lock file or project file selects versions to keep. A mirror
+    /// records use by day, so this is at least `1d`, or `0` to ignore all use.
     #[arg(long, value_name = "DURATION", value_parser = parse_unused_for)]
     unused_for: Option<Duration>,
 
@@ -48,7 +49,8 @@ pub(super) struct PruneArgs {
 
     /// Also remove unused versions that another program has added
     ///
-    /// Other teams may use such versions. A mirror learns of that only through `provender serve`.
+    /// Other teams may use such versions. A mirror records their use only through
+    /// `provender serve`.
     #[arg(long, hide_short_help = true)]
     include_adopted: bool,
 

@@ -16,9 +16,9 @@ use crate::session::{CommandOptions, Session};
 #[command(
     group(ArgGroup::new("locks").args(["lock", "root", "recursive"]).multiple(true)),
     mut_arg("recursive", |arg| arg.help(
-        "Check that the mirror has what the project file and all root modules need"
+        "Check for the dependencies of the project file and all root modules"
     )),
-    mut_arg("root", |arg| arg.help("Check that the mirror has what the root modules in these directories need")),
+    mut_arg("root", |arg| arg.help("Check that the mirror has the dependencies of these root modules")),
     mut_arg("lock", |arg| arg.help("Check that the mirror has the providers in these lock files")),
     mut_arg("platform", |arg| arg.requires("locks")),
     mut_arg("providers_only", |arg| arg.help("Do not require modules").requires("locks")),
@@ -42,7 +42,7 @@ pub(super) struct VerifyArgs {
     #[arg(long, value_name = "FILE", conflicts_with = "locks", hide_short_help = true)]
     keys: Option<PathBuf>,
 
-    /// Repair what can be repaired, then verify again
+    /// Repair problems if possible, then verify again
     ///
     /// Downloads damaged and missing packages again, and rewrites index files. Deletes leftovers of
     /// interrupted runs, and damaged packages that it cannot download. Never changes lock files.

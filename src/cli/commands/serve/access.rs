@@ -17,20 +17,20 @@ pub(super) struct AccessArgs {
     /// Require one of the tokens in this file, one per line; needs https or a loopback address
     ///
     /// A comment names a token in the access log, as in `TOKEN # ci`. With
-    /// `TOKEN publish=acme,platform`, it may also publish to these namespaces.
+    /// `TOKEN publish=acme,platform`, the token may also publish to these namespaces.
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     token_file: Option<PathBuf>,
 
     /// File with a secret that signs logins and the URLs of downloads (or the secret in
-    /// `PROVENDER_SERVE_SIGNING_SECRET`); all replicas need the same
+    /// `PROVENDER_SERVE_SIGNING_SECRET`); all replicas need the same secret
     #[arg(long, value_name = "FILE", requires = "tokens", help_heading = HEADING)]
     #[arg(hide_short_help = true)]
     signing_secret_file: Option<PathBuf>,
 
     /// Require no token for the providers and modules of the two public registries
     ///
-    /// The server pulls them without its logins, and never from the hosts of `--upstream` on a
-    /// private network.
+    /// The server pulls these packages without its logins, and never from the hosts of `--upstream`
+    /// on a private network.
     #[arg(long, requires = "tokens", help_heading = HEADING, hide_short_help = true)]
     open_public_packages: bool,
 

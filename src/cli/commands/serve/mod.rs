@@ -61,8 +61,9 @@ pub(crate) struct ServeArgs {
 
     /// Serve public packages under this server's name, except in your own namespaces
     ///
-    /// For Terragrunt's `TG_TF_DEFAULT_REGISTRY_HOST`. A server that neither accepts nor has own
-    /// releases always does this. A typo in a namespace can then lead to a public package.
+    /// For Terragrunt's `TG_TF_DEFAULT_REGISTRY_HOST`. A server that neither accepts nor stores
+    /// releases from `provender publish` always does this. A typo in a namespace can then lead to a
+    /// public package.
     #[arg(long, help_heading = "Own releases", hide_short_help = true)]
     public_fallback: bool,
 

@@ -13,13 +13,13 @@ use crate::args::parse_size;
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Pull-through")]
 pub(super) struct PullThroughArgs {
-    /// Add what clients request to the mirror, from the two public registries and `github.com`
+    /// Add requested packages to the mirror, from the two public registries and `github.com`
     #[arg(long)]
     pull_through: bool,
 
     /// Also pull from this registry or git server; implies `--pull-through`
     ///
-    /// It may be on a private network. It gets this machine's token or login only with
+    /// The host may be on a private network. It gets this machine's token or login only with
     /// `--allow-host`. Can be repeated.
     #[arg(long, value_name = "HOST[:PORT]")]
     upstream: Vec<Hostname>,
@@ -33,7 +33,7 @@ pub(super) struct PullThroughArgs {
     list_ttl: Option<Duration>,
 
     /// Keep the mirror's packages within SIZE, e.g. `50GiB`, by evicting the least recently used
-    /// ones that were pulled [default: no limit]
+    /// pulled packages [default: no limit]
     #[arg(long, value_name = "SIZE", value_parser = parse_size, hide_short_help = true)]
     max_size: Option<u64>,
 }

@@ -35,8 +35,8 @@ pub(super) struct SignInArgs {
     #[arg(long, value_name = "NAME=VALUE", requires = "oidc_issuer", hide_short_help = true)]
     oidc_claim: Vec<RequiredClaim>,
 
-    /// Scope to request besides `openid`; can be repeated [default: `email`, `profile` and the names
-    /// of the claims, if the issuer lists them]
+    /// Scope to request besides `openid`; can be repeated [default: `email`, `profile` and the
+    /// names of the claims, if the issuer lists them]
     #[arg(long, value_name = "SCOPE", requires = "oidc_issuer", hide_short_help = true)]
     oidc_scope: Vec<String>,
 

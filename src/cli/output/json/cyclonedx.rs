@@ -18,7 +18,7 @@ use provender_project::{InventoryReport, PackageInventory, UsedProvider};
 
 use crate::output::{Printer, Report};
 
-/// The `bom-ref` of what the document describes.
+/// The `bom-ref` of the top-level component, which stands for the whole configuration.
 const SUBJECT: &str = "subject";
 
 /// The packages of root modules, printed as an SBOM.
@@ -31,7 +31,7 @@ impl Serialize for SbomReport {
 }
 
 impl Report for SbomReport {
-    /// The document is the only form of this report.
+    /// Prints the JSON document, because an SBOM has no text form.
     fn print_text(&self, printer: &Printer) {
         if self.0.failures.is_empty() {
             printer.json(self);
@@ -49,7 +49,7 @@ impl Report for SbomReport {
 struct Sbom {
     components: BTreeMap<String, Component>,
     dependencies: BTreeMap<String, BTreeSet<String>>,
-    /// The components that may have further dependencies.
+    /// The `bom-ref`s of the components whose dependencies are not all known.
     incomplete: BTreeSet<String>,
 }
 
@@ -85,7 +85,8 @@ struct Property {
 }
 
 impl Sbom {
-    /// The document for these root modules. A root module without a name is itself the subject.
+    /// Builds the SBOM for these root modules. A root module without a name is itself the top-level
+    /// component.
     fn new(inventories: &[PackageInventory]) -> Self {
         let mut sbom = Self::default();
         for inventory in inventories {
@@ -132,7 +133,7 @@ impl Sbom {
     }
 
     fn add(&mut self, dependent: &str, mut component: Component) {
-        // Root modules may have locked different platforms.
+        // Merge the hashes, because root modules may have locked different platforms of a provider.
         if let Some(known) = self.components.remove(&component.id) {
             component.hashes.extend(known.hashes);
             component.properties.extend(known.properties);
@@ -207,7 +208,7 @@ impl Component {
             PackageIdentity::Directory => {}
         }
 
-        // The tool only decides the default host, and locked sources have a host.
+        // Either tool will do: it only decides the default host, and locked sources have a host.
         match ModuleSource::parse(locked.source.as_str(), Tool::Terraform) {
             Ok(ModuleSource::Registry(module)) => {
                 component.add_location("distribution", &module.addr.hostname().url("/"));

@@ -8,7 +8,7 @@ use crate::exit_codes::exit_code;
 use crate::output::error_report::ErrorReport;
 use crate::output::json::exit_codes::with_exit_codes;
 
-/// Later versions may add fields, but do not remove any.
+/// The top-level object of the JSON output. Later versions may add fields, but do not remove any.
 #[derive(Serialize)]
 pub(crate) struct Envelope<'a, R: Serialize> {
     format_version: &'static str,
@@ -35,13 +35,13 @@ struct ErrorRow {
     kind: &'static str,
     exit_code: u8,
     message: String,
-    /// Outermost first, followed by the problems in a file.
+    /// The messages of the causes, outermost first, followed by the problems found in a file.
     causes: Vec<String>,
     hints: Vec<String>,
 }
 
 impl ErrorRow {
-    /// An error has the same parts in JSON as in text.
+    /// Splits `error` into the same message, causes and hints as the text output.
     fn new(error: &Diagnostic) -> Self {
         let ErrorReport { message, mut causes, problems, hints, .. } = ErrorReport::new(error);
         causes.extend(problems.into_iter().map(|problem| problem.message));
@@ -51,7 +51,7 @@ impl ErrorRow {
     }
 }
 
-/// The most severe errors come first, since they explain the exit code.
+/// Converts `errors` for JSON. The most severe errors come first, since they explain the exit code.
 fn error_rows(errors: &[Diagnostic]) -> Vec<ErrorRow> {
     let kind = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));
     let (most_severe, others): (Vec<_>, Vec<_>) =

@@ -83,7 +83,8 @@ fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     let findings: Vec<&Finding> = findings.iter().collect();
     let groups = group_by(&findings, |finding| {
         let Finding { actual, expected, explanation, subject, .. } = finding;
-        // The path of a module follows from its call.
+        // Ignore the path when merging findings across module calls, because each call has its own
+        // directory.
         let is_shared_call = (finding.lock_name.is_some() || finding.needs_install)
             && subject.module_key().is_some();
         let location = (!is_shared_call).then(|| (subject.module_key(), path_in_root(finding)));
@@ -162,7 +163,7 @@ fn verdict_counts(summary: &Summary) -> Vec<String> {
         .collect()
 }
 
-/// Strongest first.
+/// The labels for how a package was verified, from the strongest verification to the weakest.
 const VERDICTS: [&str; 4] =
     ["signed", "signed by an expired key", "checksum only", "unauthenticated"];
 
@@ -180,8 +181,8 @@ fn subject_cells(finding: &Finding) -> [String; 3] {
         .map(Option::unwrap_or_default)
 }
 
-/// The path of a finding, relative to its root module if the finding names one. The hashes in the
-/// path of a working copy become `*`, so that units can share a row.
+/// The path of a finding, relative to its root module if the finding names one. The hashed
+/// directory names in `.terragrunt-cache` become `*`, so that Terragrunt units can share a row.
 fn path_in_root(finding: &Finding) -> Option<PathBuf> {
     let path = finding.path.as_deref()?;
     let root = finding.lock_name.as_deref().and_then(root_module_dir);
@@ -205,7 +206,8 @@ impl FindingGroup<'_> {
         (!values.is_empty()).then(|| format_list(&Vec::from_iter(values)))
     }
 
-    /// Whether there is nothing to investigate, so that paths and calls are left out.
+    /// Whether paths and module calls are left out, because the user only needs to run `install`.
+    /// `-v` shows them anyway.
     fn is_brief(&self) -> bool {
         self.0[0].needs_install && !is_verbose()
     }

@@ -11,12 +11,14 @@ use crate::output::lines::Lines;
 use crate::output::text::source_order::SourceSortKey;
 use crate::output::text::tree::{Node, draw, package_label};
 
-/// What the root modules of a group have in common: everything but files and lines.
+/// An inverted tree without its files and line numbers. Root modules with equal shapes share one
+/// printed tree.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct TreeShape {
     order: (SourceSortKey, VersionSortKey),
     heading: String,
-    /// For each requirement of the package: itself, and then the calls up to the root module.
+    /// One path for each requirement of the package: that requirement, followed by the module calls
+    /// up to the root module.
     paths: Vec<Vec<RequirementStep>>,
 }
 
@@ -34,7 +36,8 @@ struct RootModuleGroup {
     locations: BTreeMap<(usize, usize), BTreeSet<String>>,
 }
 
-/// Each version of the target, with up to `depth` levels of the modules that require it.
+/// Draws a tree for each version of the package that `--invert` names, with up to `depth` levels of
+/// the modules that require it.
 pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lines {
     let mut groups: BTreeMap<TreeShape, RootModuleGroup> = BTreeMap::new();
     for tree in trees {
@@ -73,7 +76,8 @@ fn paths_to_root<'t>(
 }
 
 impl TreeShape {
-    /// `targets` are the requirements of one version. It must not be empty.
+    /// Builds the shape for one package version. `targets` are the requirements of that version,
+    /// and must not be empty.
     fn new(
         tree: &DependencyTree,
         targets: &[&DependencyEdge],
@@ -103,7 +107,7 @@ impl RequirementStep {
         }
     }
 
-    /// Names the first of `locations`, or with `-v` all of them.
+    /// The text of this step, with the first of its source `locations`, or with `-v` all of them.
     fn label(&self, locations: &BTreeSet<String>) -> String {
         let locations: Vec<&str> = locations.iter().map(String::as_str).collect();
         let locations = match locations.as_slice() {

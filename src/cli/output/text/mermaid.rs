@@ -16,8 +16,8 @@ const PROVIDER: NodeShape = ("([", "])");
 
 #[derive(Default)]
 struct Flowchart {
-    /// The numbers of the nodes, by caller and label. Only local modules have a caller in their key,
-    /// because their paths are relative.
+    /// The numbers of the nodes, by caller and label. Only local modules have a caller in their
+    /// key, because their paths are relative.
     nodes: BTreeMap<(Option<usize>, String), usize>,
     lines: Vec<String>,
 }
@@ -64,7 +64,7 @@ impl Flowchart {
     }
 }
 
-/// Labels come from untrusted modules, and must not become Mermaid, Markdown or HTML.
+/// Escapes a label, so that text from an untrusted module cannot inject Mermaid, Markdown or HTML.
 fn escape(label: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || " ./-_,=>~?!+".contains(c);
     let escape = |c| if is_plain(c) { c.to_string() } else { format!("#{};", u32::from(c)) };

@@ -26,7 +26,8 @@ use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};
 use crate::output::wrap::message_lines;
 use crate::output::{Printer, Report, TerminalDialog, format_list, stdout_width};
 
-/// A catalog has one date for the last run of `mirror` and the last download from `serve`.
+/// The column header for the day on which a version was last requested. A catalog keeps one such
+/// date for both `mirror` runs and downloads from `serve`.
 const DATE_HEADER: &str = "mirrored/served";
 
 impl Report for UpdateReport {
@@ -173,7 +174,8 @@ impl Report for SettingsReport {
     }
 }
 
-/// Shows what `mirror prune` is about to remove, also with `--quiet` and `--json`, and asks.
+/// Lists the versions that `mirror prune` is about to remove, even with `--quiet` or `--json`, and
+/// asks for confirmation.
 pub(crate) fn confirm_prune(
     printer: &Printer,
     entries: &[ListedEntry],
@@ -184,7 +186,7 @@ pub(crate) fn confirm_prune(
     confirm(printer, format!("Remove {versions} from the mirror? [y/N]"))
 }
 
-/// Shows what `mirror delete` is about to delete, and asks.
+/// Lists the entries that `mirror delete` is about to delete, and asks for confirmation.
 pub(crate) fn confirm_delete(
     printer: &Printer,
     entries: &[ListedEntry],
@@ -207,7 +209,7 @@ pub(crate) fn confirm_digest(printer: &Printer, digest: Sha256Digest) -> BoxFutu
     )
 }
 
-/// The end of input counts as "no".
+/// Asks the user a yes-or-no question. The end of input counts as "no".
 pub(super) fn confirm(printer: &Printer, question: String) -> BoxFuture<'static, bool> {
     let dialog = TerminalDialog::new(printer.clone());
 
@@ -230,8 +232,9 @@ fn adopted_lines(verb: &str, providers: &[AdoptedProvider]) -> Lines {
     lines
 }
 
-/// A table of the mirrored entries that clients see, and one of the own releases. Then a sentence
-/// for each entry that is deprecated, or that clients do not see.
+/// A table of the mirrored entries that clients see, and a table of the releases from
+/// `provender publish`. A sentence follows for each entry that is deprecated or hidden from
+/// clients.
 fn mirror_lines(entries: &[ListedEntry]) -> Lines {
     let (own, mirrored): (Vec<_>, Vec<_>) =
         entries.iter().partition(|entry| entry.provenance.is_some());
@@ -329,7 +332,8 @@ fn status_sentence(entry: &ListedEntry) -> Option<String> {
     Some(format!("`{}`{version} is {status}", short_source(&entry.name)))
 }
 
-/// A terminal has room for the key id only with `-v`.
+/// The table cell that says how a package was verified. To save width, a terminal shows the id of a
+/// valid signing key only with `-v`.
 pub(super) fn verdict_cell(verdict: &Verdict) -> String {
     let is_brief = stdout_width().is_some() && !is_verbose();
     if is_brief && matches!(verdict, Verdict::Signed { expired: false, .. }) {

@@ -1,6 +1,6 @@
-//! The text that commands print: `summary` and `changes` for `install`, `lock` and `mirror`,
-//! `findings` for `verify`, `credentials` for `login`, `logout` and `auth`, and a file each for
-//! `cache`, `explain`, `list`, `outdated` and `tree` (with `mermaid`).
+//! The text form of each command's report. Most files are named after their command. `outcomes` and
+//! `summary` serve `install`, `lock` and `mirror`; `findings` serves `verify`; and `credentials`
+//! serves `login`, `logout` and `auth`.
 
 mod cache;
 mod credentials;

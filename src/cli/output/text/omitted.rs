@@ -1,4 +1,4 @@
-//! The lines that name what a mirror command has left out.
+//! The lines that name the packages that a mirror command has omitted.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,8 @@ use crate::output::format_list;
 use crate::output::hints::hint_text;
 use crate::output::lines::Lines;
 
-/// One line for each omission reason. Packages without one are among the errors of the report.
+/// One line for each reason why packages were omitted. A package that is missing for no known
+/// reason is reported as an error instead.
 pub(crate) fn omitted_lines(omitted: &OmittedPackages) -> Lines {
     omitted.groups().map(|group| line(&group)).collect()
 }
@@ -52,7 +53,8 @@ fn line(group: &OmissionGroup<'_>) -> String {
     format!("{} {verb} {predicate}{hint}", format_long_list(&subjects))
 }
 
-/// For example ` 1.0.0, 1.1.0 for linux_arm64`. Versions with the same platforms are listed together.
+/// Formats versions and their platforms, e.g. ` 1.0.0, 1.1.0 for linux_arm64`. Versions with the
+/// same platforms are listed together.
 fn versions_and_platforms(names: &[&PackageName]) -> String {
     let mut by_version = BTreeMap::<_, Vec<String>>::new();
     for PackageName { version, platform, .. } in names {
@@ -73,7 +75,7 @@ fn versions_and_platforms(names: &[&PackageName]) -> String {
     by_platforms.into_iter().map(part).collect::<Vec<_>>().join(",")
 }
 
-/// Completes "version 1.2.3 is …".
+/// Describes `reason` in words that complete the sentence "version 1.2.3 is …".
 fn predicate(reason: OmissionReason, pronoun: &str, detail: Option<&str>) -> String {
     let detail = |prefix| detail.map(|detail| format!("{prefix}{detail}")).unwrap_or_default();
 

@@ -10,7 +10,7 @@ use crate::output::wrap::message_lines;
 use crate::output::{Lines, Printer, Report, stdout_width};
 
 impl Report for Summary {
-    /// Prints nothing, because the printer has the changes.
+    /// Prints nothing, because the printer has already listed the changed packages.
     fn print_text(&self, _: &Printer) {}
 
     fn print_summary(&self, printer: &Printer) {
@@ -110,8 +110,8 @@ fn has_outdated_locks(roots: &RunSummary) -> bool {
     roots.summaries().flat_map(Summary::errors).any(Diagnostic::is_outdated_lock)
 }
 
-/// Whether a summary would add nothing: a preview has failed, or outdated lock files have kept a run
-/// from changing anything.
+/// Whether a summary would add nothing: a preview has failed, or outdated lock files have kept a
+/// run from changing anything.
 fn is_explained_by_errors(roots: &RunSummary, write_mode: WriteMode) -> bool {
     let has_changed = |root: &Summary| {
         let installed = root.count(Action::Installed) + root.count_modules(Action::Installed);

@@ -1,5 +1,6 @@
-//! The table of `outdated`: one row for each provider or module, and one more for root modules that
-//! have other versions of it. Below it, what is held back and what is not checked.
+//! The table of `outdated`: one row for each provider or module, and further rows if root modules
+//! use different versions. Sentences below the table name the releases that are held back, and
+//! count the unchecked module calls.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +21,7 @@ const MAX_REASONS: usize = 3;
 
 impl Report for OutdatedReport {
     fn print_text(&self, printer: &Printer) {
-        // If errors left nothing to compare, only they are printed.
+        // If errors left no versions to compare, print only the errors.
         let has_versions =
             self.rows.iter().any(|row| row.newest.is_some() || row.allowed.is_some());
         if !has_versions && !self.failures.is_empty() {
@@ -38,7 +39,7 @@ impl Report for OutdatedReport {
 
 /// Which rows to show, and how.
 struct OutdatedTable {
-    /// Whether to show what is up to date or not checked, too.
+    /// Whether to also show the dependencies that are up to date or not checked.
     shows_all: bool,
     /// Whether the run may have several root modules, which are then counted. With `-v`, they and
     /// their module calls are named.

@@ -107,7 +107,8 @@ fn version_counts(packages: &[MigratedPackage], subject: &str, dry_run: bool) ->
     parts
 }
 
-/// Shows the keys that have signed the releases of a former registry, and asks.
+/// Lists the keys that have signed the releases in the registry of `publish --from`, and asks
+/// whether to trust them.
 pub(crate) fn confirm_keys(
     printer: &Printer,
     keys: &[SourceRegistryKey],

@@ -19,7 +19,7 @@ pub(crate) fn print_server_start(printer: &Printer, start: &ServerStart) {
     let text = [format!("Upstreams: {upstreams}"), format!("Rules: {rules}"), String::new()];
     printer.summary(Lines::from_iter(text));
 
-    // The commands are the indented lines.
+    // Indented lines are shell commands, which must not be wrapped.
     for line in start.instructions.lines() {
         if line.starts_with(' ') {
             printer.command(line);

@@ -20,12 +20,12 @@ use crate::output::table::Table;
 use crate::output::text::omitted::omitted_lines;
 use crate::output::{format_list, format_roots};
 
-/// What a command counts in its summary.
+/// Whether the summary line of a command counts provider versions or provider packages.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum SummaryFormat {
-    /// `install`: providers, and how long it took.
+    /// For `install`: counts provider versions, and shows the duration of the run.
     Providers { duration: Duration },
-    /// Other commands: packages and their sizes.
+    /// For other commands: counts provider packages, and shows their total size.
     Packages,
 }
 
@@ -43,7 +43,8 @@ const ACTIONS: [(Action, &str); 10] = [
 ];
 
 impl SummaryFormat {
-    /// The summary of a run, e.g. `mirrored 3 provider packages (12.0 MiB) and 1 module, 2 failures`.
+    /// The summary of a run, e.g.
+    /// `mirrored 3 provider packages (12.0 MiB) and 1 module, 2 failures`.
     pub(crate) fn lines(self, summary: &Summary) -> Lines {
         self.lines_for_roots(&[(None, summary)])
     }
@@ -70,7 +71,8 @@ impl SummaryFormat {
         lines
     }
 
-    /// One line for each kind of lock file that was written, and then one for everything.
+    /// One line for each kind of lock file that was written, then one line with the totals of all
+    /// `roots`.
     fn lines_for_roots(self, roots: &[(Option<&str>, &Summary)]) -> Lines {
         let summaries: Vec<&Summary> = roots.iter().map(|(_, summary)| *summary).collect();
         let mut parts = self.parts(&summaries);
@@ -93,7 +95,7 @@ impl SummaryFormat {
         };
 
         let location = self.roots_suffix(roots, action);
-        // The duration of a preview would read as a prediction.
+        // A dry run shows no duration, which users would take for an estimate of the real run.
         let is_preview = matches!(action, Action::WouldFetch | Action::WouldInstall);
         match self {
             Self::Providers { duration } if !is_preview => {
@@ -103,7 +105,8 @@ impl SummaryFormat {
         }
     }
 
-    /// The root modules with this action. The lines for written lock files name them, too.
+    /// The suffix that names or counts the root modules in which `action` happened, e.g. "in 3 root
+    /// modules".
     fn roots_suffix(self, roots: &[(Option<&str>, &Summary)], action: Action) -> String {
         let names = roots
             .iter()
@@ -119,8 +122,8 @@ impl SummaryFormat {
         }
     }
 
-    /// One part for each action, and one for the failures. Counts what several root modules share
-    /// once.
+    /// The phrases of the summary line: one for each action, and one for the failures. A package
+    /// that several root modules share counts once.
     fn parts(self, summaries: &[&Summary]) -> Vec<String> {
         let part = |(action, verb): &(Action, &str)| {
             let modules = Some(module_count(summaries, *action)).filter(|count| *count > 0);
@@ -197,7 +200,8 @@ pub(super) fn module_count(summaries: &[&Summary], action: Action) -> usize {
     with_action(modules, action).len()
 }
 
-/// The summary of a change to a mirror: its new statuses, what it leaves out, and the counts.
+/// The summary of a change to a mirror: the versions whose status changed, the omitted packages,
+/// and the totals.
 pub(crate) fn update_lines(summary: &Summary, omitted: &OmittedPackages) -> Lines {
     let mut lines = policy_lines(summary, omitted);
     lines.extend(omitted_lines(omitted));
@@ -210,8 +214,8 @@ pub(crate) fn update_lines(summary: &Summary, omitted: &OmittedPackages) -> Line
     lines
 }
 
-/// One line for the versions of each address that got a status for one reason, unless `omitted`
-/// names them.
+/// Lists the versions whose status the project file's rules have set, with one line for each
+/// address and reason. Skips the versions that `omitted` already reports.
 fn policy_lines(summary: &Summary, omitted: &OmittedPackages) -> Lines {
     let is_named = |outcome: &PolicyOutcome| {
         let version = Some(outcome.version.clone());
@@ -333,8 +337,8 @@ fn size_suffix(summaries: &[&Summary], action: Action) -> String {
     }
 }
 
-/// Takes the mean size of a provider's packages for its unknown sizes. `None` if a provider has no
-/// known size.
+/// Estimates the total size, counting each unknown size as the mean of that provider's known sizes.
+/// Returns `None` if a provider has no known size.
 fn estimated_total(sizes: &BTreeMap<&PackageId, Option<u64>>) -> Option<u64> {
     let mut by_provider = BTreeMap::<_, Vec<_>>::new();
     for (id, size) in sizes {

@@ -14,13 +14,14 @@ use crate::output::wrap::{length, wrap};
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Node {
     label: String,
-    /// Set for modules. A node is folded if an earlier node has the same package and children.
+    /// The package of a module node. If an earlier node has the same package and children, the
+    /// children are replaced by `(*)`.
     package: Option<String>,
     children: Vec<Node>,
 }
 
 impl Node {
-    /// A node that is never folded.
+    /// Creates a node whose children are always drawn, even if they repeat an earlier subtree.
     pub(super) fn new(label: String, children: Vec<Self>) -> Self {
         Self { label, package: None, children }
     }
@@ -29,7 +30,7 @@ impl Node {
 /// The dependencies of each module, by its key.
 type DependenciesByModule<'t> = BTreeMap<&'t str, &'t [DependencyEdge]>;
 
-/// Each root module with what it requires.
+/// Draws one tree for each root module, with the modules and providers that it requires.
 pub(super) fn tree_lines(trees: &[DependencyTree]) -> Lines {
     draw(trees.iter().map(|tree| {
         let groups = tree.dependencies.chunk_by(|a, b| a.required_by == b.required_by);

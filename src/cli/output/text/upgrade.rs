@@ -59,7 +59,7 @@ impl Report for UpgradeReport {
     }
 }
 
-/// Says what is held back, what is not checked, and what needs `--major`.
+/// Reports the dependencies that are held back, are not checked, or need `--major`.
 fn print_blockers(report: &UpgradeReport, printer: &Printer) {
     for line in held_back_lines(&report.candidates) {
         tracing::warn!("{line}");
@@ -169,7 +169,7 @@ fn code(text: &str) -> String {
 /// the arguments beside a version may be secrets (promise 5).
 fn print_diff(printer: &Printer, file: &EditedFile, dir: &Path) {
     let path = sanitize_line(&file.path_from(dir));
-    // `Lines` would escape these prefixes.
+    // Bypass `Lines`, which would escape `---` and `+++` as commands to Buildkite.
     printer.document(&format!("--- a/{path}\n+++ b/{path}\n"));
 
     let hunks = hunk_lines(&file.old, &file.new);

@@ -21,7 +21,8 @@ const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 const MAX_CACHED_BYTES: usize = 16 << 20;
 const MAX_CONCURRENT_READS: usize = 2;
 
-/// A package in a bucket or an OCI registry is copied to a temporary file first.
+/// The largest package whose documentation is shown. A package in a bucket or an OCI registry must
+/// be copied to a temporary file first.
 const MAX_PACKAGE_BYTES: u64 = 256 << 20;
 
 type Outcome = Result<Arc<Documentation>, NoDocumentationReason>;
@@ -30,13 +31,14 @@ type Outcome = Result<Arc<Documentation>, NoDocumentationReason>;
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Key {
     package: Sha256Digest,
-    /// The links of a README have it.
+    /// The module's version, which appears in the links of the rendered README.
     version: String,
     subdir: String,
     submodule: String,
 }
 
-/// Caches only successful reads, so a repaired package shows at once.
+/// The rendered documentation of recently viewed modules. Failures are not cached, so a repaired
+/// package shows at once.
 #[derive(Debug)]
 pub(crate) struct DocumentationCache {
     entries: Mutex<LruCache<Key, Arc<Documentation>>>,

@@ -1,4 +1,5 @@
-//! Reads one module directory from a zip archive, within limits (promise 8). Nothing is unpacked.
+//! Reads one module directory from a zip archive without unpacking it. Size limits keep a hostile
+//! package from exhausting the server's memory (promise 8).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -14,7 +15,7 @@ const MAX_CONFIGURATION_BYTES: u64 = 4 << 20;
 
 const MAX_SUBMODULES: usize = 500;
 
-/// In order of preference. Case does not matter.
+/// The file names of a README, in order of preference. Case does not matter.
 pub(super) const README_NAMES: [&str; 3] = ["README.md", "README.markdown", "README"];
 
 /// The files below a directory, by their path in it.
@@ -22,7 +23,7 @@ type Files<'a> = BTreeMap<&'a str, &'a ZipEntry>;
 
 pub(super) struct ModuleContents {
     pub(super) readme: Readme,
-    /// `None` if the configuration is too large.
+    /// The module's inputs, outputs and providers; `None` if its configuration is too large.
     pub(super) interface: Option<ModuleInterface>,
     /// The submodules of the whole module, as paths such as `modules/endpoints`.
     pub(super) submodules: BTreeSet<String>,
@@ -73,8 +74,8 @@ fn files_below<'a>(archive: &'a ZipReader, subdir: &str, submodule: &str) -> Fil
     files
 }
 
-/// The directory of a configuration file below `modules`, where the standard module structure has
-/// the modules that others may call.
+/// The submodule to which the file at `path` belongs, if that is a configuration file below
+/// `modules/`. Hidden files, examples and tests do not count.
 fn parent_submodule(path: &str) -> Option<&str> {
     let (directory, name) = path.rsplit_once('/')?;
     let below_modules = directory.strip_prefix("modules/")?;

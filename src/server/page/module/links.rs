@@ -8,7 +8,7 @@ use url::Url;
 use crate::page::module::contents::README_NAMES;
 use crate::page::query::query_link;
 
-/// The position of a README in its module.
+/// Resolves the links of a README, given its directory in the module.
 pub(super) struct ReadmeLinks<'a> {
     pub(super) version: &'a str,
     /// The directory of the README; empty for the module itself.
@@ -31,7 +31,8 @@ impl ReadmeLinks<'_> {
         }
     }
 
-    /// The page of the directory that a relative link names, by itself or by its README.
+    /// The URL of the documentation page for a relative link to a module directory or its README;
+    /// `None` if the link leads to no other page.
     fn page(&self, destination: &str) -> Option<String> {
         let mut base = Url::parse("https://module.invalid/").expect("a valid URL");
         let parts = self.directory.split('/').filter(|part| !part.is_empty());

@@ -11,8 +11,9 @@ use pulldown_cmark::{CodeBlockKind, CowStr, Event, LinkType, Options, Parser, Ta
 use crate::page::module::links::ReadmeLinks;
 use crate::page::module::raw_html::{self, HtmlPart};
 
-/// The parser fills short rows with empty cells, so a few kilobytes can take many megabytes. Its
-/// own limit applies to each table, not to their sum.
+/// The most table cells in one README. The parser fills short rows with empty cells, so a few
+/// kilobytes can take many megabytes. The parser's own limit applies to each table, not to their
+/// sum.
 const MAX_TABLE_CELLS: usize = 200_000;
 
 /// Limits the memory for the parsed document.
@@ -57,7 +58,7 @@ fn max_table_cells(markdown: &str) -> usize {
     cells
 }
 
-/// Collects the events that are safe.
+/// Filters the events of the Markdown parser, so that no raw HTML, image or unsafe link remains.
 struct Sanitizer<'a> {
     links: &'a ReadmeLinks<'a>,
     events: Vec<Event<'a>>,
@@ -98,7 +99,8 @@ impl<'a> Sanitizer<'a> {
                 self.depth = self.depth.saturating_sub(1);
             }
 
-            // The language becomes a `class` attribute, which could select the page's own styles.
+            // Drop a code block's language. It would become a `class` attribute, which could select
+            // the page's own styles.
             Event::Start(Tag::CodeBlock(_)) => {
                 self.events.push(Event::Start(Tag::CodeBlock(CodeBlockKind::Indented)));
             }
@@ -128,7 +130,7 @@ impl<'a> Sanitizer<'a> {
         }
     }
 
-    /// Makes a paragraph of each line that has text.
+    /// Converts the buffered block of raw HTML into one paragraph for each line that has text.
     fn push_html_block(&mut self) {
         let mut parts = raw_html::parse(&self.html).into_iter().peekable();
 
@@ -182,7 +184,7 @@ impl<'a> Sanitizer<'a> {
 
 /// Gives headings the ids that GitHub would, so that a table of contents works.
 fn add_heading_ids(events: &mut [Event<'_>]) {
-    // The page uses `list` for its versions.
+    // Reserve the id `list`, which the page uses for its table of versions.
     let mut counts = HashMap::from([("list".to_owned(), 1_usize)]);
 
     let mut remaining = events;

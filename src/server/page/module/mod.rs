@@ -1,7 +1,8 @@
 //! The documentation of a registry module, from its stored package.
 //!
 //! - `contents` reads the README and the configuration from the archive, within limits.
-//! - `markdown` converts the README, with its `raw_html` and its `links`. `sections` renders everything.
+//! - `markdown` converts the README, with its `raw_html` and its `links`. `sections` renders
+//!   everything.
 //! - `cache` runs these steps once for all requests, and keeps the result.
 
 mod cache;

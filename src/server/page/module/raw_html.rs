@@ -1,4 +1,4 @@
-//! Reduces the HTML in a README to what Markdown can say: text, links and line breaks.
+//! Reduces the raw HTML in a README to text, links and line breaks.
 
 use html5gum::{DefaultEmitter, Token, Tokenizer};
 
@@ -28,18 +28,18 @@ const BLOCKS: [&str; 19] = [
     "tr",
 ];
 
-/// What remains of a piece of HTML.
+/// A piece of raw HTML that is kept in the rendered README.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum HtmlPart {
     /// Text, with its character references decoded.
     Text(String),
-    /// The `href`, which is not checked.
+    /// The start of a link, with its `href`, which is not checked yet.
     LinkStart(String),
     LinkEnd,
     LineBreak,
 }
 
-/// `html` is a block, or a single tag within a paragraph.
+/// Extracts the text, links and line breaks from `html`, which is a block or a single inline tag.
 pub(super) fn parse(html: &str) -> Vec<HtmlPart> {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let mut emitter = DefaultEmitter::default();

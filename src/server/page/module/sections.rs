@@ -14,7 +14,7 @@ use crate::page::module::markdown;
 use crate::page::query::query_link;
 use crate::page::widgets::prose;
 
-/// The limit for the HTML of one section. Each response has a copy.
+/// The size limit for the HTML of one section, which is copied into each response.
 const MAX_SECTION_BYTES: usize = 2 << 20;
 
 /// The rendered documentation of one directory.
@@ -29,13 +29,14 @@ pub(super) struct Documentation {
 #[derive(Debug)]
 struct Section {
     title: &'static str,
-    /// The number of rows, if it is a list.
+    /// The number of rows, if the section is a list.
     count: Option<usize>,
     body: Markup,
 }
 
 impl Documentation {
-    /// `directory` is a submodule, or empty.
+    /// Renders the sections for `contents`. `directory` is the path of a submodule, or empty for
+    /// the module itself.
     pub(super) fn new(contents: ModuleContents, version: &str, directory: &str) -> Self {
         let links = ReadmeLinks { version, directory, submodules: &contents.submodules };
         let mut sections = vec![readme(&contents.readme, &links)];
@@ -50,7 +51,7 @@ impl Documentation {
         Self { sections, problem, submodules: contents.submodules }
     }
 
-    /// The size of its texts, in bytes.
+    /// The approximate memory size of this documentation, in bytes.
     pub(super) fn size(&self) -> usize {
         let bodies = self.sections.iter().map(|section| &section.body.0);
         bodies.chain(&self.problem).chain(&self.submodules).map(String::len).sum()
@@ -124,7 +125,7 @@ fn readme(readme: &Readme, links: &ReadmeLinks<'_>) -> Section {
     Section { title: "README", count: None, body }
 }
 
-/// Required inputs come first.
+/// Renders the module's input variables, with the required variables first.
 fn inputs(interface: &ModuleInterface) -> Section {
     let mut inputs: Vec<_> = interface.inputs.iter().collect();
     inputs.sort_by_key(|(_, input)| input.default.is_some());

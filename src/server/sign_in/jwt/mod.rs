@@ -1,6 +1,7 @@
 //! The server's own JSON Web Tokens (RFC 7519). They are signed, not encrypted.
 //!
-//! The `aud` of a token is its [`TokenPurpose`], so that one kind cannot replace another (RFC 8725, 3.12).
+//! The `aud` of a token is its [`TokenPurpose`], so that one kind cannot replace another (RFC 8725,
+//! 3.12).
 
 mod hs256;
 
@@ -27,7 +28,8 @@ pub(crate) enum TokenPurpose<'a> {
     Read,
     /// The cookie of a browser.
     Session,
-    /// A derived token, which is stored under the name of this registry (promise 5).
+    /// A token for the packages of one registry. Clients store it under that registry's name and
+    /// may send it there, so it must grant nothing else (promise 5).
     Registry(&'a Hostname),
 }
 
@@ -47,7 +49,7 @@ impl TokenPurpose<'_> {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Payload<T> {
     aud: String,
-    /// In seconds since 1970.
+    /// The time of expiry, in seconds since 1970.
     pub(super) exp: u64,
     #[serde(flatten)]
     pub(super) content: T,
@@ -71,7 +73,8 @@ impl Keys {
     pub(crate) fn new(signing_secret: &[u8]) -> Self {
         hs256::install();
 
-        // The labels have spaces, so no line of the token file derives the same key.
+        // The HMAC labels contain spaces and tokens cannot, so no token in the token file derives
+        // the same key.
         let secret = hmac::Key::new(hmac::HMAC_SHA256, signing_secret);
         let key = hmac::sign(&secret, b"JSON Web Tokens");
 
