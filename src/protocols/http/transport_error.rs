@@ -1,8 +1,8 @@
 //! Classifies the network errors of `reqwest`, and reduces their causes to the most specific one.
 
 use std::error::Error;
+use std::io;
 use std::time::Duration;
-use std::{fmt, io};
 
 use crate::http::challenge::Challenges;
 use crate::http::proxy::ProxyUrl;
@@ -89,9 +89,11 @@ impl TransportErrorKind {
 
 /// A request without a complete response. Prints what happened; the source has the message of the
 /// library.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{}", kind.description())]
 pub struct TransportError {
     kind: TransportErrorKind,
+    #[source]
     detail: Option<InnermostError>,
     is_unexpected_eof: bool,
     /// The proxy that the request went through, and the logins that it offers.
@@ -99,7 +101,8 @@ pub struct TransportError {
 }
 
 /// The innermost message of the libraries.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 struct InnermostError(String);
 
 impl TransportError {
@@ -174,26 +177,6 @@ impl TransportError {
         )
     }
 }
-
-impl fmt::Display for TransportError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.kind.description())
-    }
-}
-
-impl Error for TransportError {
-    fn source(&self) -> Option<&(dyn Error + 'static)> {
-        self.detail.as_ref().map(|detail| detail as &dyn Error)
-    }
-}
-
-impl fmt::Display for InnermostError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl Error for InnermostError {}
 
 /// The causes of `error`, outermost first. `source` skips an error that is wrapped in an I/O error,
 /// so look for it separately.

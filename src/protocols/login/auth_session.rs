@@ -9,7 +9,6 @@ use provender_settings::{CliConfig, Environment, home_dir, user_data_dir};
 
 use crate::credentials::{Credentials, CredentialsHelper, CredentialsPaths, KeyringHosts};
 use crate::http::Client;
-use crate::login::context::LoginContext;
 use crate::registry::DiscoveryClient;
 
 /// The user's credentials settings, and the clients that use them.
@@ -28,18 +27,6 @@ pub struct AuthSession {
 }
 
 impl AuthSession {
-    pub(super) fn login_context(&self) -> LoginContext<'_> {
-        LoginContext {
-            http: &self.http,
-            discovery: &self.discovery,
-            config: &self.config,
-            environment: &self.environment,
-            credentials_file: self.paths.file.clone(),
-            is_online: self.is_online,
-            data_dir: user_data_dir(&self.environment),
-        }
-    }
-
     /// The credentials helper from the CLI configuration.
     pub(super) fn helper(&self) -> Option<Result<CredentialsHelper, Diagnostic>> {
         self.paths.helper(&self.config)

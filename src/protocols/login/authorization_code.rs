@@ -87,7 +87,7 @@ pub(crate) async fn authorize(
     explain_pasting(dialog, port, is_opened);
 
     // A launcher may fail after it has started, so a pasted address always counts.
-    let waiting = wait_for_callback(&mut server, Some(dialog.stdin_lines()), port, &state);
+    let waiting = wait_for_callback(&mut server, dialog.stdin_lines(), port, &state);
     let Ok(received) = tokio::time::timeout(login.timeout, waiting).await else {
         let seconds = login.timeout.as_secs();
         let plural = if seconds == 1 { "" } else { "s" };
@@ -117,7 +117,7 @@ pub(crate) async fn authorize(
     Ok(AuthorizationResponse { code, callback_request, verifier, port, _server: server })
 }
 
-pub(crate) fn no_response_error() -> Diagnostic {
+fn no_response_error() -> Diagnostic {
     ErrorKind::Local.error("the sockets for the browser's response failed")
 }
 
@@ -165,30 +165,20 @@ fn explain_pasting(dialog: &Arc<dyn LoginDialog>, port: u16, is_opened: bool) {
 /// The end of standard input does not end the wait.
 async fn wait_for_callback(
     server: &mut CallbackServer,
-    mut pasted: Option<mpsc::Receiver<Secret>>,
+    mut pasted: mpsc::Receiver<Secret>,
     port: u16,
     state: &OAuthState,
 ) -> Result<(Callback, Option<PendingCallback>), Diagnostic> {
     loop {
-        let next_line = async {
-            match &mut pasted {
-                Some(lines) => lines.recv().await,
-                None => std::future::pending().await,
-            }
-        };
-
         tokio::select! {
             callback_request = server.next_callback() => {
                 let callback_request = callback_request.ok_or_else(no_response_error)?;
                 return Ok((callback_request.callback.clone(), Some(callback_request)));
             }
-            line = next_line => match line {
-                None => pasted = None,
-                Some(line) if line.expose().trim().is_empty() => {}
-                Some(line) => match parse_pasted_callback(line.expose(), port, state) {
-                    Ok(callback) => return Ok((callback, None)),
-                    Err(error) => tracing::warn!("ignored the pasted text: {error}"),
-                },
+            Some(line) = pasted.recv() => match parse_pasted_callback(line.expose(), port, state) {
+                Ok(callback) => return Ok((callback, None)),
+                Err(_) if line.expose().trim().is_empty() => {}
+                Err(error) => tracing::warn!("ignored the pasted text: {error}"),
             },
         }
     }

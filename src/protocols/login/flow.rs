@@ -9,17 +9,16 @@ use url::Url;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::secret::Secret;
-use provender_settings::{CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir};
+use provender_settings::{
+    CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir, user_data_dir,
+};
 
 use crate::credentials::{EditOutcome, TokenStorage, token_variable_name};
 use crate::login::auth_session::AuthSession;
-use crate::login::authorization_code::{
-    BrowserLogin, BrowserMode, authorize, exchange_code, no_response_error,
-};
+use crate::login::authorization_code::{BrowserLogin, BrowserMode, authorize, exchange_code};
 use crate::login::callback::ResultPage;
 use crate::login::confirm_hosts::confirm_hosts;
 use crate::login::confirmed_hosts::ConfirmedHosts;
-use crate::login::context::LoginContext;
 use crate::login::dialog::LoginDialog;
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
 use crate::login::oauth::TokenResponse;
@@ -69,24 +68,19 @@ pub async fn log_in(
     request: &LoginRequest,
     dialog: Arc<dyn LoginDialog>,
 ) -> Result<LoginOutcome, Diagnostic> {
-    let context = &auth.login_context();
     let host = &request.host;
 
-    let storage = TokenStorage::for_host(
-        host,
-        context.config,
-        context.credentials_file.as_deref(),
-        auth.helper(),
-    )?;
-    let shadowed = shadowed_tofu_dir(&storage, context.environment);
+    let storage =
+        TokenStorage::for_host(host, &auth.config, auth.paths.file.as_deref(), auth.helper())?;
+    let shadowed = shadowed_tofu_dir(&storage, &auth.environment);
     storage.check_writable(host).await?;
     dialog.note(&format!("the token for `{host}` will be stored in {storage}"));
-    warn_about_shadowing(host, &storage, shadowed.as_deref(), context);
+    warn_about_shadowing(host, &storage, shadowed.as_deref(), auth);
 
-    let login = Login { host, context, storage, dialog };
+    let login = Login { host, auth, storage, dialog };
     match request.token_source {
         TokenSource::StandardInput => login.run_stdin_login().await,
-        TokenSource::Host { .. } if !context.is_online => {
+        TokenSource::Host { .. } if !auth.is_online => {
             Err(ErrorKind::Usage.error("cannot log in with `--offline`"))
         }
         TokenSource::Host { browser, timeout } => login.run_host_login(browser, timeout).await,
@@ -95,7 +89,7 @@ pub async fn log_in(
 
 struct Login<'a> {
     host: &'a Hostname,
-    context: &'a LoginContext<'a>,
+    auth: &'a AuthSession,
     storage: TokenStorage,
     dialog: Arc<dyn LoginDialog>,
 }
@@ -107,16 +101,16 @@ impl Login<'_> {
         timeout: Duration,
     ) -> Result<LoginOutcome, Diagnostic> {
         let host = self.host;
-        let context = self.context;
+        let auth = self.auth;
         let dialog = &self.dialog;
 
-        let services = context.discovery.services(host).await;
+        let services = auth.discovery.services(host).await;
         let services = services.map_err(|source| discovery_error(host, source))?;
         let method = select_login_method(host, &services)?;
 
         // The services of a `host` block need no confirmation, because the user has written them.
         if !services.redirect_chain().is_empty() {
-            let confirmed = context.data_dir.as_deref().map(ConfirmedHosts::in_dir);
+            let confirmed = user_data_dir(&auth.environment).as_deref().map(ConfirmedHosts::in_dir);
             confirm_hosts(host, &method, confirmed.as_ref(), dialog).await?;
         }
 
@@ -128,17 +122,18 @@ impl Login<'_> {
                     authz: &authz,
                     browser,
                     timeout,
-                    environment: context.environment,
+                    environment: &auth.environment,
                 };
                 self.run_browser_login(&login, &token).await
             }
             LoginMethod::Password { service, token } => {
-                let response = password_grant(host, &service, &token, context.http, dialog).await?;
+                let response = password_grant(host, &service, &token, &auth.http, dialog).await?;
                 self.store_token(response, None).await
             }
             LoginMethod::PasteToken { tfe } => {
-                let token = prompt_for_token(host, &tfe, browser, context, dialog).await?;
-                let account = validate_token(host, &tfe, &token, context.http).await?;
+                let token =
+                    prompt_for_token(host, &tfe, browser, &auth.environment, dialog).await?;
+                let account = validate_token(host, &tfe, &token, &auth.http).await?;
                 self.store_token(token_without_expiry(token), account).await
             }
         }
@@ -152,20 +147,15 @@ impl Login<'_> {
     ) -> Result<LoginOutcome, Diagnostic> {
         let mut authorization = authorize(login, &self.dialog).await?;
         let callback_request = authorization.callback_request.take();
-        let code = std::mem::replace(&mut authorization.code, Err(no_response_error()));
 
-        let outcome = match code {
-            Ok(code) => {
-                let response =
-                    exchange_code(self.context.http, login, token_endpoint, &authorization, &code)
-                        .await;
-                match response {
-                    Ok(response) => self.store_token(response, None).await,
-                    Err(error) => Err(error),
-                }
-            }
-            Err(error) => Err(error),
+        let exchange_and_store = async {
+            let code = authorization.code.clone()?;
+            let response =
+                exchange_code(&self.auth.http, login, token_endpoint, &authorization, &code)
+                    .await?;
+            self.store_token(response, None).await
         };
+        let outcome = exchange_and_store.await;
 
         if let Some(callback_request) = callback_request {
             callback_request.respond(self.result_page(&outcome)).await;
@@ -194,11 +184,11 @@ impl Login<'_> {
         let token = read_token(host, &self.dialog).await?;
 
         let mut account = None;
-        if self.context.is_online {
-            match self.context.discovery.services(host).await {
+        if self.auth.is_online {
+            match self.auth.discovery.services(host).await {
                 Ok(services) => {
                     if let Ok(tfe) = services.url(TFE_V2) {
-                        account = validate_token(host, &tfe, &token, self.context.http).await?;
+                        account = validate_token(host, &tfe, &token, &self.auth.http).await?;
                     }
                 }
                 Err(error) => warn_about_unchecked_token(host, &error.to_string()),
@@ -258,10 +248,10 @@ fn warn_about_shadowing(
     host: &Hostname,
     storage: &TokenStorage,
     shadowed: Option<&Path>,
-    context: &LoginContext<'_>,
+    auth: &AuthSession,
 ) {
     let credentials =
-        crate::credentials::Credentials::new(context.environment, &CliConfig::default());
+        crate::credentials::Credentials::new(&auth.environment, &CliConfig::default());
     let overriding_source = credentials
         .configured_token(host)
         .map(|credential| credential.source)
@@ -275,9 +265,9 @@ fn warn_about_shadowing(
     };
     let variables = [environment::TF_CLI_CONFIG_FILE, environment::TERRAFORM_CONFIG];
     let set_variable =
-        variables.into_iter().find(|name| context.environment.non_empty(name).is_some());
+        variables.into_iter().find(|name| auth.environment.non_empty(name).is_some());
     if let Some(name) = set_variable
-        && !context.config.files.contains(path)
+        && !auth.config.files.contains(path)
     {
         let instead = token_variable_name(host);
         let instead =
@@ -285,7 +275,7 @@ fn warn_about_shadowing(
         tracing::warn!("`{name}` is set, so the tools do not read {storage}; unset it{instead}");
     }
 
-    if let Some(entry) = context.config.credentials.get(host)
+    if let Some(entry) = auth.config.credentials.get(host)
         && entry.location.file != *path
     {
         tracing::warn!("`{}` hides the new token", entry.location);

@@ -23,13 +23,8 @@ pub struct LogoutOutcome {
 /// Fails if the user has configured the token by hand, the credentials file cannot be edited, or
 /// the helper is missing or fails.
 pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcome, Diagnostic> {
-    let context = &auth.login_context();
-    let storage = TokenStorage::for_host(
-        host,
-        context.config,
-        context.credentials_file.as_deref(),
-        auth.helper(),
-    )?;
+    let storage =
+        TokenStorage::for_host(host, &auth.config, auth.paths.file.as_deref(), auth.helper())?;
 
     // A helper does not report whether it had a token, so this asks for the token first.
     let may_have_token = match &storage {

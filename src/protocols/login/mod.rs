@@ -15,7 +15,6 @@ mod authorization_code;
 mod callback;
 mod confirm_hosts;
 mod confirmed_hosts;
-mod context;
 mod dialog;
 mod flow;
 mod helper;

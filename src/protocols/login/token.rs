@@ -10,11 +10,11 @@ use url::Url;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, with_causes};
 use provender_foundation::secret::{Secret, sanitize_server_text};
+use provender_settings::Environment;
 
 use crate::credentials::usable_token;
 use crate::http::{Client, DocumentRequest};
 use crate::login::authorization_code::BrowserMode;
-use crate::login::context::LoginContext;
 use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
 use crate::login::oauth::{TokenResponse, password_form, request_token};
 use crate::login::open_browser::Browser;
@@ -36,23 +36,21 @@ pub(crate) async fn prompt_for_token(
     host: &Hostname,
     tfe: &Url,
     browser: BrowserMode,
-    context: &LoginContext<'_>,
+    environment: &Environment,
     dialog: &Arc<dyn LoginDialog>,
 ) -> Result<Secret, Diagnostic> {
     dialog.note(&format!("create a token for `{host}` on this page:"));
     if let Some(page) = token_page_url(tfe) {
         dialog.show_url(&page);
         if browser == BrowserMode::Open
-            && let Some(mut program) = Browser::find(context.environment, &page)
+            && let Some(mut program) = Browser::find(environment, &page)
             && let Err(error) = program.open()
         {
             tracing::warn!("cannot start the browser: {error}; open the page yourself");
         }
     }
 
-    let question = format!("token for {host} (not shown): ");
-    let entered = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
-    parse_token_input(host, entered)
+    read_token(host, dialog).await
 }
 
 /// Reads the token from the first line of standard input. A terminal does not show it.
@@ -70,18 +68,12 @@ fn parse_token_input(host: &Hostname, entered: io::Result<Secret>) -> Result<Sec
     use io::ErrorKind::{InvalidData, UnexpectedEof};
 
     match entered {
-        Ok(token) => trim_token(host, &token),
+        Ok(token) => usable_token(&token).ok_or_else(|| invalid_token_error(host)),
         Err(error) if [UnexpectedEof, InvalidData].contains(&error.kind()) => {
             Err(invalid_token_error(host))
         }
         Err(error) => Err(input_error(&error)),
     }
-}
-
-/// Removes white space around a pasted token. White space within it is part of the token.
-fn trim_token(host: &Hostname, raw: &Secret) -> Result<Secret, Diagnostic> {
-    let token = usable_token(raw);
-    token.ok_or_else(|| invalid_token_error(host))
 }
 
 fn invalid_token_error(host: &Hostname) -> Diagnostic {

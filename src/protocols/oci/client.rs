@@ -59,11 +59,8 @@ pub(super) enum Authorization {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PulledManifest {
     pub digest: Sha256Digest,
-    pub(crate) size: u64,
     /// `None` for images of other kinds.
     pub manifest: Option<OciManifest>,
-    /// Whether parsing failed. Other programs may still accept the manifest.
-    pub(crate) is_invalid: bool,
 }
 
 /// A request to a registry.
@@ -111,7 +108,9 @@ impl OciClient {
             };
 
             let before = tags.len();
-            let response = self.get(repository, url.clone(), MAX_PAGE_SIZE).await?;
+            let request = self.request(Method::GET, repository, "");
+            let request = OciRequest { url, max_size: MAX_PAGE_SIZE, ..request };
+            let response = self.send_authenticated(request).await?;
             match response.status {
                 200 => {}
                 404 => return Ok(None),
@@ -180,9 +179,7 @@ impl OciClient {
         }
 
         let digest = Sha256Digest::compute(&response.body);
-        let size = response.body.len() as u64;
-        let is_invalid = manifest.is_err();
-        Ok(Some(PulledManifest { digest, size, manifest: manifest.ok().flatten(), is_invalid }))
+        Ok(Some(PulledManifest { digest, manifest: manifest.ok().flatten() }))
     }
 
     /// Stores a manifest, under a tag if there is one. The blobs and manifests that it refers to
@@ -197,7 +194,6 @@ impl OciClient {
     ) -> Result<PulledManifest, OciError> {
         let bytes = manifest.render();
         let digest = Sha256Digest::compute(&bytes);
-        let size = bytes.len() as u64;
 
         let reference = tag.map_or_else(|| format!("sha256:{digest}"), str::to_owned);
         let media_type = manifest.artifact_type.media_type();
@@ -231,7 +227,7 @@ impl OciClient {
         }
 
         let manifest = Some(manifest.clone());
-        Ok(PulledManifest { digest, size, manifest, is_invalid: false })
+        Ok(PulledManifest { digest, manifest })
     }
 
     /// Deletes a manifest with all its tags. A missing manifest is not an error.
@@ -267,20 +263,6 @@ impl OciClient {
             max_size: 1 << 20,
             retry: self.retry,
         }
-    }
-
-    async fn get(
-        &self,
-        repository: &OciRepository,
-        url: Url,
-        max_size: u64,
-    ) -> Result<Response, OciError> {
-        self.send_authenticated(OciRequest {
-            url,
-            max_size,
-            ..self.request(Method::GET, repository, "")
-        })
-        .await
     }
 
     /// Sends a request, and sends it again with a login if the registry asks for one.

@@ -16,7 +16,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 
 const HEADER: &str =
     "# Signing keys of providers: address, fingerprints, date when they were first seen.\n";
@@ -39,12 +38,6 @@ pub struct KnownSigners {
 pub(crate) struct KnownSignersError {
     /// Counted from 1.
     pub(crate) line: usize,
-}
-
-impl Classify for KnownSignersError {
-    fn classify(&self) -> Classification {
-        ErrorKind::Local.into()
-    }
 }
 
 impl KnownSigners {

@@ -23,7 +23,6 @@
 //!   the parser's text.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 use std::time::SystemTime;
 
 use pgp::packet::{Packet, PacketParser, Signature, SignatureType, SignatureVersion};
@@ -117,22 +116,12 @@ pub fn verify_detached(
 /// The fingerprints of the revoked primary keys among `keys`, in upper-case hex digits.
 pub fn revoked_keys(keys: &[SigningKey]) -> BTreeSet<String> {
     let now = SystemTime::now();
-    readable_certificates(keys)
-        .filter(|(certificate, work_limit)| certificate.is_revoked(now, work_limit))
-        .map(|(certificate, _)| certificate.fingerprint())
+    let work_limit = WorkLimit::default();
+    keys.iter()
+        .flat_map(|key| parse_certificates(&key.ascii_armor, &work_limit).unwrap_or_default())
+        .filter(|certificate| certificate.is_revoked(now, &work_limit))
+        .map(|certificate| certificate.fingerprint())
         .collect()
-}
-
-/// All readable certificates, with the work limit that they share.
-fn readable_certificates(
-    keys: &[SigningKey],
-) -> impl Iterator<Item = (Certificate, Rc<WorkLimit>)> {
-    let work_limit = Rc::new(WorkLimit::default());
-    keys.iter().flat_map(move |key| {
-        let work_limit = Rc::clone(&work_limit);
-        let certificates = parse_certificates(&key.ascii_armor, &work_limit).unwrap_or_default();
-        certificates.into_iter().map(move |certificate| (certificate, Rc::clone(&work_limit)))
-    })
 }
 
 /// The signature packets up to the first other packet.

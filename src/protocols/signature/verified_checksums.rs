@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use provender_foundation::address::{Hostname, Tool};
 
@@ -64,12 +64,12 @@ pub struct RevokedKeys(Arc<Mutex<BTreeSet<String>>>);
 impl RevokedKeys {
     /// Marks the keys with these upper-case fingerprints as revoked, for all clones.
     pub fn extend(&self, fingerprints: impl IntoIterator<Item = String>) {
-        self.lock().extend(fingerprints);
+        self.0.lock().extend(fingerprints);
     }
 
     /// A copy of the set, which does not show later revocations.
     pub fn fingerprints(&self) -> BTreeSet<String> {
-        self.lock().clone()
+        self.0.lock().clone()
     }
 
     /// Checks the signer of `checksums` against the revocations seen so far.
@@ -77,15 +77,11 @@ impl RevokedKeys {
     /// Fails with [`SignatureError::Revoked`] if its key is among them.
     pub fn check(&self, checksums: VerifiedChecksums) -> Result<VerifiedChecksums, SignatureError> {
         match checksums.signer() {
-            Some(signer) if self.lock().contains(&signer.fingerprint) => {
+            Some(signer) if self.0.lock().contains(&signer.fingerprint) => {
                 Err(SignatureError::Revoked { key_id: signer.key_id.clone() })
             }
             Some(_) | None => Ok(checksums),
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.0.lock()
     }
 }
 

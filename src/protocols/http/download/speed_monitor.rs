@@ -42,11 +42,8 @@ impl SpeedMonitor {
         }
 
         let received = offset.saturating_sub(self.period_offset);
-        *self = Self {
-            started_at: self.started_at,
-            start_offset: self.start_offset,
-            ..Self::start(offset)
-        };
+        self.period_start = Instant::now();
+        self.period_offset = offset;
         received < Self::MIN_BYTES_PER_PERIOD
     }
 }

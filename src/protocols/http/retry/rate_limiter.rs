@@ -10,7 +10,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until};
 use url::Url;
@@ -85,7 +85,7 @@ impl RateLimiter {
     pub(crate) async fn acquire(self: Arc<Self>) -> Permit {
         loop {
             let changed = self.changed.notified();
-            let readiness = self.state().try_acquire(Instant::now());
+            let readiness = self.state.lock().try_acquire(Instant::now());
             match readiness {
                 Readiness::Now => {
                     return Permit { limiter: self.clone() };
@@ -99,26 +99,22 @@ impl RateLimiter {
     /// The host has reported too many requests, and asks to wait for this time.
     pub(crate) fn record_rate_limit(&self, wait: Duration) {
         let now = Instant::now();
-        self.state().record_rate_limit(now, now + wait);
+        self.state.lock().record_rate_limit(now, now + wait);
     }
 
     /// The host has responded without reporting a limit.
     pub(crate) fn record_success(&self) {
-        self.state().record_success();
+        self.state.lock().record_success();
         self.changed.notify_waiters();
     }
 
     /// Whether packages may be fetched in ranges: no range request has failed so far.
     pub(crate) fn supports_ranges(&self) -> bool {
-        self.state().supports_ranges
+        self.state.lock().supports_ranges
     }
 
     pub(crate) fn disable_ranges(&self) {
-        self.state().supports_ranges = false;
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock()
+        self.state.lock().supports_ranges = false;
     }
 }
 
@@ -157,7 +153,7 @@ impl State {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        self.limiter.state().in_flight -= 1;
+        self.limiter.state.lock().in_flight -= 1;
         self.limiter.changed.notify_waiters();
     }
 }

@@ -195,11 +195,7 @@ impl CallbackState {
         callback: Callback,
         closed: Option<oneshot::Receiver<Infallible>>,
     ) -> Option<ResultPage> {
-        let sender = {
-            let mut callbacks = self.callbacks.lock();
-            callbacks.take()
-        };
-
+        let sender = self.callbacks.lock().take();
         let (page_sender, page) = oneshot::channel();
         let pending = PendingCallback { callback, page_sender, closed: closed? };
         sender?.send(pending).await.ok()?;

@@ -14,10 +14,11 @@
 use std::borrow::Cow;
 
 use subtle::ConstantTimeEq;
-use url::{Host, Url, form_urlencoded};
+use url::{Url, form_urlencoded};
 
 use provender_foundation::secret::Secret;
 
+use crate::http::is_loopback;
 use crate::login::oauth::authorization::CALLBACK_PATH;
 use crate::login::oauth::error_response::OAuthErrorResponse;
 use crate::login::oauth::pkce::encode_random_bytes;
@@ -115,14 +116,8 @@ pub fn parse_pasted_callback(
     state: &OAuthState,
 ) -> Result<Callback, CallbackError> {
     let url = Url::parse(text.trim()).map_err(|_| CallbackError::WrongUrl)?;
-    let is_loopback = match url.host() {
-        Some(Host::Domain(name)) => name == "localhost",
-        Some(Host::Ipv4(address)) => address.is_loopback(),
-        Some(Host::Ipv6(address)) => address.is_loopback(),
-        None => false,
-    };
     let has_port = url.port_or_known_default() == Some(port);
-    if url.scheme() != "http" || !is_loopback || !has_port || url.path() != CALLBACK_PATH {
+    if url.scheme() != "http" || !is_loopback(&url) || !has_port || url.path() != CALLBACK_PATH {
         return Err(CallbackError::WrongUrl);
     }
 

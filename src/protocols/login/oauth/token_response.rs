@@ -11,7 +11,7 @@
 //!
 //! The body itself is never shown, because it may contain a token.
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use url::{Url, form_urlencoded};
 
 use provender_foundation::json;
@@ -122,20 +122,19 @@ fn parse_fields(
 }
 
 /// The fields of a successful or failed response (RFC 6749, 5.1 and 5.2).
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(default)]
 struct TokenFields {
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     access_token: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     expires_in: Option<Seconds>,
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     error: Option<String>,
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     error_description: Option<String>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Deserialize)]
 #[serde(untagged, expecting = "expected a number of seconds")]
 enum Seconds {
     Number(serde_json::Number),

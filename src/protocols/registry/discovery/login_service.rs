@@ -8,7 +8,7 @@
 
 use std::ops::RangeInclusive;
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::Value;
 use url::Url;
 
@@ -27,20 +27,20 @@ const PASSWORD_HOST: &str = "app.terraform.io";
 
 /// The value of `login.v1` in a discovery document. A field of the wrong type is `None`, and the
 /// elements of lists have any type, because the tools check them one by one.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(crate) struct LoginServiceResponse {
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) client: Option<String>,
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) grant_types: Option<Vec<Value>>,
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) authz: Option<String>,
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) token: Option<String>,
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) ports: Option<Vec<Value>>,
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) scopes: Option<Vec<Value>>,
 }
 

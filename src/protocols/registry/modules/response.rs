@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::json;
@@ -22,19 +22,19 @@ use crate::registry::deprecation::Deprecation;
 const MAX_REPORTED: usize = 5;
 
 /// The response to `NAMESPACE/NAME/SYSTEM/versions`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(crate) struct ModuleVersionsResponse {
     /// Only the first one counts.
     #[serde(deserialize_with = "json::null_as_default")]
     pub(crate) modules: Vec<Option<ListedModule>>,
     /// As in a provider's list. `provender serve` sends them, and the tools do not read them.
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) warnings: Option<Vec<String>>,
 }
 
 /// An entry of [`ModuleVersionsResponse`].
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(crate) struct ListedModule {
     #[serde(deserialize_with = "json::null_as_default")]
@@ -42,15 +42,15 @@ pub(crate) struct ListedModule {
 }
 
 /// A version of a [`ListedModule`], which may be invalid.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(crate) struct ListedModuleVersion {
     #[serde(deserialize_with = "json::null_as_default")]
     pub(crate) version: String,
     /// When OpenTofu's registry found the release. The tools do not read it.
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) discovered: Option<Timestamp>,
-    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) deprecation: Option<Deprecation>,
 }
 
@@ -115,7 +115,7 @@ impl AvailableModuleVersions {
 }
 
 /// The body of a response with status 200 to `VERSION/download`, which only OpenTofu reads.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct ModuleDownloadResponse {
     /// The location of the package, or empty if only the header contains it.
@@ -123,7 +123,7 @@ pub struct ModuleDownloadResponse {
     pub(crate) location: String,
     /// `use_registry_credentials`: if set, the location is downloaded directly, with the host's
     /// token if true (facts/modules 2.4).
-    #[serde(rename = "use_registry_credentials", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "use_registry_credentials")]
     pub(crate) direct: Option<bool>,
 }
 

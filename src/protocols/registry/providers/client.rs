@@ -378,7 +378,12 @@ fn validate_package(
     }
 
     let download_url = resolve_url(id, base, "download_url", &response.download_url)?;
-    let digest = response.digest(id).map_err(|error| protocol_violation(error.to_string()))?;
+    let digest = response.shasum.parse::<Sha256Digest>().map_err(|_| {
+        let got = &response.shasum;
+        protocol_violation(format!(
+            "the registry's `shasum` for {id} must be 64 hexadecimal digits, got `{got}`"
+        ))
+    })?;
 
     Ok(RegistryPackageMeta {
         id: id.clone(),

@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::address::Platform;
+use provender_foundation::hash::PackageHash;
 use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::version::Version;
@@ -268,20 +268,6 @@ impl PackageResponse {
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(body)
     }
-
-    /// The SHA-256 digest of the archive according to the registry.
-    pub(crate) fn digest(&self, id: &PackageId) -> Result<Sha256Digest, InvalidShasum> {
-        self.shasum
-            .parse()
-            .map_err(|_| InvalidShasum { id: Box::new(id.clone()), got: self.shasum.clone() })
-    }
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("the registry's `shasum` for {id} must be 64 hexadecimal digits, got `{got}`")]
-pub(crate) struct InvalidShasum {
-    pub(crate) id: Box<PackageId>,
-    pub(crate) got: String,
 }
 
 /// Invalid entries are skipped, because nothing depends on them.
