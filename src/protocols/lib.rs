@@ -1,5 +1,11 @@
-//! The clients of other systems, and the checks of their signatures. They know nothing of root
-//! modules, caches or mirrors.
+//! The clients for registries, git servers and buckets, and the verification of provider
+//! signatures. This crate knows nothing of root modules, the package cache or the layout of
+//! mirrors.
+//!
+//! Start reading at [`registry::ProviderRegistryClient`], a typical protocol client. It sends its
+//! requests with [`http::Client`], and [`http::AccessRules`] decides which credentials they get.
+//! [`signature::VerifiedChecksums`] verifies a release, and [`git::GitClient::fetch_module`] is the
+//! entry point for git sources.
 //!
 //! | folder | holds |
 //! |---|---|

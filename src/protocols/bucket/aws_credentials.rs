@@ -27,7 +27,8 @@ use crate::bucket::aws_profile::{DEFAULT_REGION, ProfileLogin};
 use crate::bucket::connector::send_login_request;
 use crate::http::{Client, HttpError, SpecifiedBy};
 
-/// A `credential_process` may wait for the user.
+/// The time limit for getting credentials. It is long because a `credential_process` may wait for
+/// the user.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Credentials are renewed this long before they expire.
@@ -116,7 +117,7 @@ impl ProfileCredentials {
         let credentials =
             tokio::time::timeout(LOGIN_TIMEOUT, provider.provide_credentials()).await??;
 
-        // `object_store` panics if these cannot be in a header.
+        // `object_store` panics if the key id or the session token is not a valid header value.
         let values = [credentials.access_key_id(), credentials.session_token().unwrap_or_default()];
         if !values.concat().bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err("its key has characters that are not allowed in it".into());
@@ -137,7 +138,7 @@ impl HttpConnector for SdkConnector {
 }
 
 async fn send(http: Client, request: HttpRequest) -> Result<HttpResponse, BoxError> {
-    // The SDK streams no body of a login request.
+    // The SDK keeps the body of a login request in memory, so `bytes` returns all of it.
     let request = request.try_into_http1x()?;
     let request = request.map(|body| body.bytes().unwrap_or_default().to_vec().into());
 
@@ -148,7 +149,7 @@ async fn send(http: Client, request: HttpRequest) -> Result<HttpResponse, BoxErr
     Ok(response)
 }
 
-/// The SDK retries I/O errors.
+/// Converts an error for the AWS SDK. Network errors become I/O errors, which the SDK retries.
 fn connector_error(error: BoxError) -> ConnectorError {
     match error.downcast_ref().and_then(HttpError::transport_kind) {
         Some(_) => ConnectorError::io(error),

@@ -1,8 +1,8 @@
 //! A profile in the files of the AWS CLI: its region, endpoint and CA bundle, and whether it has
 //! credentials.
 //!
-//! The AWS SDK parses the files. Variables of the environment take precedence over a profile, unless
-//! a module source names it.
+//! The AWS SDK parses the files. Variables of the environment take precedence over a profile,
+//! unless a module source names it.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ pub(super) const DEFAULT_REGION: &str = "us-east-1";
 /// The profile that is used if no variable names one. It need not exist.
 const DEFAULT_PROFILE: &str = "default";
 
-/// Far larger than any real AWS configuration file.
+/// The size limit for an AWS configuration file, far above any real one.
 const MAX_FILE_BYTES: u64 = 16 << 20;
 
 /// Each file with the variable that names it, and its default path below the home directory. The
@@ -42,22 +42,23 @@ const CREDENTIAL_SETTINGS: [&str; 6] = [
     "sso_start_url",
 ];
 
-/// What a profile adds to the environment. The default adds nothing.
+/// The S3 settings from a profile of the AWS CLI, which supplement the environment variables. The
+/// default value has no settings.
 #[derive(Debug, Default)]
 pub struct AwsProfile {
     pub(super) region: Option<String>,
     /// The URL of the S3 server, if it is not Amazon's.
     pub endpoint: Option<String>,
-    /// The path of a PEM file: that in `AWS_CA_BUNDLE`, or else the profile's.
+    /// The path of a PEM file with CA certificates, from `AWS_CA_BUNDLE` or else from the profile.
     ca_bundle: Option<String>,
     pub(super) login: Option<ProfileLogin>,
 }
 
-/// What the SDK needs to get the credentials of a profile.
+/// The inputs that the AWS SDK needs to get the credentials of a profile.
 #[derive(Debug, Clone)]
 pub(super) struct ProfileLogin {
     pub(super) name: String,
-    /// The contents of both files, which `Debug` leaves out.
+    /// The contents of the AWS `config` and `credentials` files. `Debug` does not print them.
     pub(super) files: EnvConfigFiles,
     /// The region of the token service.
     pub(super) region: Option<String>,
@@ -92,7 +93,8 @@ impl AwsProfile {
     }
 
     /// The CA bundle of the environment or the selected profile, for requests that take their
-    /// credentials from elsewhere. A problem with the profile does not concern them.
+    /// credentials from elsewhere. An unreadable profile is only logged, since such requests can
+    /// work without it.
     pub async fn selected_ca_bundle(environment: &Environment) -> Option<String> {
         match Self::read_selected(environment).await {
             Ok(Self { ca_bundle: Some(path), .. }) => return Some(path),
@@ -130,7 +132,8 @@ impl AwsProfile {
 
         let region = profiles.get("region").filter(|region| is_valid_aws_region(region));
 
-        // The `services` section of the profile comes first.
+        // An S3 endpoint in the profile's `services` section takes precedence over its general
+        // `endpoint_url`.
         let setting = EnvConfigValue::new().profile("endpoint_url").service_id("S3");
         let no_variables = Env::from_slice(&[]);
         let endpoint =

@@ -36,10 +36,12 @@ use crate::http::{
     is_https_or_loopback, name_proxy, receive_with_timeout,
 };
 
-/// A metadata endpoint exists only inside a cloud, where it responds quickly.
+/// The timeout for a request to an instance metadata endpoint. It is short, because the endpoint
+/// responds quickly inside a cloud and never outside.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A page of a listing has up to 5000 names of 1 KiB each, with a few details.
+/// The size limit for a response that is read into memory. The largest is a page of a listing, with
+/// up to 5000 names of 1 KiB each.
 const MAX_RESPONSE_SIZE: u64 = 32 << 20;
 
 /// Makes the stores of `object_store` send their requests with this client.
@@ -53,12 +55,13 @@ struct Service {
     allows_http: bool,
 }
 
-/// A response with an error status, among the causes of the library's error.
+/// A response with an error status. The connector puts it among the causes of `object_store`'s
+/// error, which would otherwise hide the status.
 #[derive(Debug, thiserror::Error)]
 #[error("status {status}: {body}")]
 pub(super) struct ErrorResponse {
     pub(super) status: u16,
-    /// With the secrets of the request masked.
+    /// The response body, with the secrets of the request masked.
     pub(super) body: String,
 }
 
@@ -177,7 +180,8 @@ impl Service {
         Ok(store_response)
     }
 
-    /// Reads a response that the library would read without a limit.
+    /// Reads a response body up to [`MAX_RESPONSE_SIZE`], because `object_store` would read it
+    /// without a limit.
     async fn read(&self, mut response: Response, url: &Url) -> Result<String, AttemptError> {
         let stall_timeout = self.client.timeouts().stall;
         let too_large = || {
@@ -266,7 +270,7 @@ fn stream_body(response: Response, url: Url, stall_timeout: Duration) -> HttpRes
     HttpResponseBody::new(StreamBody::new(frames))
 }
 
-/// The kind decides whether the library retries the request.
+/// Maps our error to the error kind by which `object_store` decides whether to retry the request.
 fn store_error_kind(error: &HttpError) -> HttpErrorKind {
     match error.transport_kind() {
         Some(

@@ -50,7 +50,8 @@ impl StoreErrorKind {
             .unwrap_or(Self::Other)
     }
 
-    /// What the codes of S3, compatible stores, Google and Azure mean.
+    /// Classifies an error code of S3, a compatible store, Google or Azure; `None` for an unknown
+    /// code.
     fn from_code(code: &str) -> Option<Self> {
         Some(match code {
             "NoSuchBucket" | "ContainerNotFound" => Self::NoSuchBucket,
@@ -183,8 +184,8 @@ pub fn config_error(kind: BucketKind, location: &Path, error: &object_store::Err
     DiskError::wrap("open", location)(io::Error::other(RemoteIoError { message, classification }))
 }
 
-/// The connector masks secrets in error responses, but not in successful ones that the library
-/// cannot parse.
+/// The text of `error` without secrets. The connector has masked them in error responses, but
+/// `object_store` also quotes successful responses that it cannot parse.
 fn redact_for_log(error: &object_store::Error) -> String {
     let text = error.to_string();
     if response_status(error).is_some() { text } else { redact_quoted(&text) }
@@ -207,7 +208,8 @@ pub fn is_not_implemented(error: &object_store::Error) -> bool {
         || response_status(error) == Some(501)
 }
 
-/// A [`Diagnostic`] that had to pass through the library keeps its message, error kind and hints.
+/// Recovers a [`Diagnostic`] of ours that `object_store` has wrapped, with its message, error kind
+/// and hints.
 fn describe_own_error(error: &object_store::Error) -> Option<RemoteIoError> {
     let cause = find_cause::<Diagnostic>(error)?;
     Some(RemoteIoError { message: with_causes(cause), classification: cause.classify() })
@@ -230,7 +232,8 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
     }
 
     if let Some(cause) = find_cause::<ProfileLoginError>(error) {
-        // The name may come from a configuration, so it must not be in a command.
+        // The hint says `NAME`, because the profile's name may come from an untrusted module
+        // source, and users paste hints into a shell.
         let hint = "test the profile with `aws sts get-caller-identity --profile NAME`; for SSO, run `aws sso login --profile NAME`";
         let classification = ErrorKind::Authentication.hint(hint);
         return RemoteIoError { message: cause.describe(), classification };
@@ -257,7 +260,8 @@ fn parse_error_code(text: &str) -> Option<&str> {
     Some(code)
 }
 
-/// The status that the connector saw, unless the library has an error of its own for it.
+/// The HTTP status behind `error`. `None` without an error response, and for statuses that
+/// `object_store` handles itself, such as 412.
 fn response_status(error: &object_store::Error) -> Option<u16> {
     find_cause::<ErrorResponse>(error).map(|response| response.status)
 }

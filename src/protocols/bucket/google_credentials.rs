@@ -1,7 +1,8 @@
 //! Gets the access token of a [`GoogleLogin`].
 //!
 //! Only the user's file chooses the servers. No request follows a redirect, which would carry its
-//! secrets elsewhere, and secrets are masked in error responses (promise 5).
+//! secrets elsewhere, and secrets are masked in error responses, which would otherwise put them
+//! into logs (promise 5).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -37,7 +38,8 @@ use crate::http::{
 const EXCHANGE_URL: &str = "https://sts.googleapis.com/v1/token";
 const REFRESH_URL: &str = "https://oauth2.googleapis.com/token";
 
-/// Impersonation needs this scope. Roles decide what the token may do.
+/// The OAuth scope of all requested tokens. Impersonation needs this broad scope; IAM roles still
+/// limit each token.
 const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
 
 /// Google's default for the lifetime of a token. No token is used for longer.
@@ -76,10 +78,11 @@ struct IssuedToken {
 struct LoginRequest<'a> {
     method: Method,
     url: &'a str,
-    /// The last word of each value counts as a secret.
+    /// The request headers. The last word of each value is treated as a secret, and masked in error
+    /// responses.
     headers: Vec<(&'a str, String)>,
     body: RequestBody,
-    /// The other secrets in the request.
+    /// Further secrets of the request to mask in error responses, such as a token in the body.
     secrets: Vec<Secret>,
 }
 
@@ -153,7 +156,8 @@ impl GoogleCredentials {
             ("subject_token", subject.expose()),
         ];
 
-        // A client has a project of its own.
+        // The user project is sent only without an OAuth client, because a client already belongs
+        // to a project.
         let client_id = non_empty(account.client_id.as_deref());
         let project = non_empty(account.workforce_pool_user_project.as_deref());
         let options = project.map(|project| json!({ "userProject": project }).to_string());
@@ -195,7 +199,7 @@ impl GoogleCredentials {
 
     /// Has `object_store` sign a token with a service account's key. That takes no request.
     async fn sign(&self, key: &Secret) -> Result<AccessToken, Diagnostic> {
-        // The library's errors quote the key.
+        // Drop the errors of `object_store`, because they quote the private key.
         let unusable = |_: object_store::Error| {
             ErrorKind::Authentication
                 .error("the key in `source_credentials` cannot be used")
@@ -243,7 +247,8 @@ impl GoogleCredentials {
         self.request_token(request, seconds).await
     }
 
-    /// The token lasts for `default_seconds` unless the response has its lifetime.
+    /// Sends `request` and parses the issued token. The token expires after `default_seconds`
+    /// unless the response gives a lifetime.
     async fn request_token(
         &self,
         request: LoginRequest<'_>,
@@ -301,7 +306,8 @@ impl<'a> LoginRequest<'a> {
         }
     }
 
-    /// `secret` is the value of one of the `fields`.
+    /// A `POST` request with `fields` as a form. `secret` is the field value to mask in error
+    /// responses.
     fn form(url: &'a str, fields: &[(&str, &str)], secret: Secret) -> Self {
         let form = form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish();
 

@@ -15,10 +15,12 @@ use provender_foundation::secret::{Secret, sanitize_server_text};
 use provender_foundation::{fs, json};
 use provender_settings::{Environment, environment, home_dir};
 
-/// Far larger than any real file of credentials, token or response of a token service.
+/// The size limit for a credentials file, a token or the response of a token service, far above any
+/// real one.
 pub(super) const MAX_DOCUMENT_BYTES: u64 = 1 << 20;
 
-/// `object_store` reads these variables, and prefers them to the file.
+/// The variables with Google credentials that `object_store` reads itself. They take precedence
+/// over the credentials file.
 const PREFERRED_VARIABLES: [&str; 5] = [
     environment::GOOGLE_OAUTH_ACCESS_TOKEN,
     "GOOGLE_BEARER_TOKEN",
@@ -33,7 +35,8 @@ const LIBRARY_TYPES: [&str; 2] = ["service_account", "authorized_user"];
 const FILE_HINT: &str = "set `GOOGLE_APPLICATION_CREDENTIALS` to the path of a JSON file from Google Cloud, or `GOOGLE_OAUTH_ACCESS_TOKEN` to an access token";
 const TOKEN_HINT: &str = "set `GOOGLE_OAUTH_ACCESS_TOKEN` to the output of `gcloud auth application-default print-access-token`";
 
-/// How to get an access token: from a grant, and then as each service account in turn.
+/// The steps to a Google access token: redeem `grant`, then impersonate each service account in
+/// turn.
 pub(super) struct GoogleLogin {
     /// The file that describes the login.
     pub(super) file: PathBuf,
@@ -41,7 +44,7 @@ pub(super) struct GoogleLogin {
     pub(super) impersonations: Vec<Impersonation>,
 }
 
-/// What the first access token is issued for.
+/// The credential that is exchanged for the first access token, before any impersonation.
 pub(super) enum Grant {
     /// A token of another issuer, such as a CI system.
     External(Box<ExternalAccount>, SubjectSource),
@@ -82,8 +85,8 @@ struct SubjectFormat {
     subject_token_field_name: Option<String>,
 }
 
-/// Where the token of the other issuer comes from. It is read again for each login, since it
-/// expires.
+/// Where to read the subject token: the token of a CI system or another issuer that Google
+/// exchanges for its own. It expires, so each login reads it again.
 pub(super) enum SubjectSource {
     File(PathBuf),
     Url { url: String, headers: BTreeMap<String, String> },
@@ -102,7 +105,7 @@ pub(super) struct AuthorizedUser {
 /// A request for the token of a service account.
 pub(super) struct Impersonation {
     pub(super) url: String,
-    /// The service accounts between the caller and this one.
+    /// The delegation chain: the service accounts between the caller and the impersonated account.
     pub(super) delegates: Vec<String>,
     pub(super) lifetime_seconds: Option<u64>,
 }
@@ -117,7 +120,8 @@ struct ImpersonationOptions {
 struct ImpersonatedAccount {
     service_account_impersonation_url: String,
     delegates: Option<Vec<String>>,
-    /// Has the form of a whole file.
+    /// The credentials of the caller who impersonates the account, in the format of a whole
+    /// credentials file.
     source_credentials: Value,
 }
 
@@ -136,8 +140,8 @@ fn has_preferred_variable(environment: &Environment) -> bool {
     PREFERRED_VARIABLES.iter().any(|name| environment.non_empty(name).is_some())
 }
 
-/// The path of the file, and its name for messages. The variable's value is not shown: by mistake,
-/// it often holds the key itself.
+/// The path of Google's credentials file, and its name for messages. The name omits the value of
+/// `GOOGLE_APPLICATION_CREDENTIALS`, because users often put the key itself there by mistake.
 fn find_file(environment: &Environment) -> Option<(PathBuf, String)> {
     let variable = environment::GOOGLE_APPLICATION_CREDENTIALS;
     if let Some(path) = environment.non_empty(variable) {
@@ -249,7 +253,8 @@ impl CredentialSource {
         }
     }
 
-    /// The token in the content of the file or the response.
+    /// Extracts the subject token from `content`, the text or JSON that this source's file or URL
+    /// has given.
     pub(super) fn parse_token(&self, content: &[u8]) -> Result<Secret, Diagnostic> {
         let json_format =
             self.format.as_ref().filter(|format| format.kind.as_deref() == Some("json"));
@@ -267,7 +272,7 @@ impl CredentialSource {
     }
 }
 
-/// Some programs write an empty text for a setting that is not used.
+/// Treats an empty setting as absent, since some programs write empty strings for unused settings.
 pub(super) fn non_empty(setting: Option<&str>) -> Option<&str> {
     setting.filter(|text| !text.is_empty())
 }

@@ -43,7 +43,8 @@ pub enum BucketKind {
 /// Why a text is not a [`BucketLocation`]. Each variant holds the whole text.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BucketLocationError {
-    /// The text may be something else, such as an https URL.
+    /// The scheme is not `s3`, `gs` or `az`. The text may still be another kind of location, such
+    /// as an https URL.
     #[error("`{0}` is not the URL of a bucket")]
     UnsupportedScheme(String),
     #[error("`{0}` has no bucket name")]
@@ -125,7 +126,8 @@ impl BucketSettings {
             check_variable(&(name, value))?;
 
             let key = match name.as_str() {
-                // The name that the tools know.
+                // Terraform and OpenTofu read this variable, but `object_store` has another name
+                // for the setting.
                 environment::GOOGLE_OAUTH_ACCESS_TOKEN => "google_bearer_token".parse(),
                 name => name.to_lowercase().parse(),
             };
@@ -188,7 +190,7 @@ pub(crate) fn is_bucket_name(text: &str) -> bool {
     !text.is_empty() && !text.contains(['?', '#', '@', ':', '%'])
 }
 
-/// Without a final slash.
+/// Formats the location as a URL without a final slash.
 impl fmt::Display for BucketLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}://{}", self.kind.scheme(), self.bucket)?;

@@ -21,7 +21,8 @@ use crate::bucket::location::{BucketKind, BucketLocation, is_bucket_name};
 /// The domains of Amazon's servers. The second one is that of China.
 const AWS_DOMAINS: [&str; 2] = [".amazonaws.com", ".amazonaws.com.cn"];
 const GOOGLE_DOMAIN: &str = ".googleapis.com";
-/// Names of objects have up to 1024 bytes.
+/// The length limit for a source URL. It leaves room for the longest object name, 1024 bytes, with
+/// escapes.
 const MAX_URL_LEN: usize = 8192;
 
 const AWS_FORM_HINT: &str = "write `s3::https://s3-REGION.amazonaws.com/BUCKET/PATH`";
@@ -161,7 +162,7 @@ impl ObjectAddress {
     pub(crate) fn variables(&self) -> Vec<(&'static str, &str)> {
         let region = self.region.iter().map(|region| (environment::AWS_REGION, region.as_str()));
         let endpoint = self.endpoint.iter().flat_map(|endpoint| {
-            // Without a final slash, as the library needs it.
+            // `object_store` needs the endpoint without a final slash.
             let endpoint = endpoint.as_str().trim_end_matches('/');
             let endpoints = environment::AWS_ENDPOINTS.map(|name| (name, endpoint));
             endpoints.into_iter().chain([("AWS_VIRTUAL_HOSTED_STYLE_REQUEST", "false")])
@@ -214,8 +215,8 @@ fn parse_aws_host(host: &str) -> Result<Option<AwsHost<'_>>, Diagnostic> {
     let (bucket, region) = match labels.split('.').collect::<Vec<_>>()[..] {
         ["s3"] => (None, DEFAULT_REGION.to_owned()),
         [label] => (None, region(label)),
-        // The tools look for a bucket named `s3`, which cannot exist, or for a region without a
-        // name.
+        // These hostnames fail in Terraform and OpenTofu too, which read them as a bucket named
+        // `s3` or as an empty region.
         ["s3", _] | [_, "s3"] => return Err(bad_url(AWS_FORM_HINT)),
         [bucket, label] => (Some(bucket), region(label)),
         [bucket, _, region] => (Some(bucket), region.to_owned()),
@@ -241,7 +242,8 @@ fn endpoint_url(url: &Url) -> Url {
     endpoint
 }
 
-/// `parts` are the bucket and the path in it.
+/// Validates `parts`, a bucket name and the path in that bucket. `hint` shows the expected form of
+/// the URL in the error.
 fn bucket_location(
     kind: BucketKind,
     parts: Option<(&str, &str)>,

@@ -22,7 +22,8 @@ pub(crate) fn remove_directory_markers(listing: &str) -> String {
     })
 }
 
-/// Whether the library can ask for the next page. It would panic if the address became too long.
+/// Whether the token for the next page of `listing` is short enough. `object_store` panics if the
+/// token makes the URL too long.
 pub(crate) fn has_valid_continuation_token(listing: &str) -> bool {
     /// In bytes. The tokens of known stores are much shorter.
     const MAX_TOKEN_LEN: usize = 8192;

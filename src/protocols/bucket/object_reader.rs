@@ -27,7 +27,8 @@ use crate::bucket::object_address::ObjectAddress;
 use crate::bucket::transfer::{TransferError, download};
 use crate::http::Client;
 
-/// For the whole listing, since a server may return one object per page.
+/// The time limit for a whole listing. Without it, a server could prolong the listing by sending
+/// one object per page.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// A client for the object or directory at one [`ObjectAddress`].
@@ -35,7 +36,7 @@ pub struct ObjectReader {
     address: ObjectAddress,
     store: Arc<dyn ObjectStore>,
     stall_timeout: Duration,
-    /// For one page of a listing.
+    /// The time limit for one page of a listing.
     page_timeout: Duration,
 }
 
@@ -43,7 +44,7 @@ pub struct ObjectReader {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListedObject {
     key: Key,
-    /// Its path from the directory.
+    /// The path of the object, relative to the listed directory.
     pub name: String,
     pub size: u64,
 }
@@ -142,7 +143,7 @@ impl ObjectReader {
     fn to_listed_object(&self, object: ObjectMeta) -> Option<ListedObject> {
         let prefix = self.address.location.prefix.as_ref();
         let name = object.location.as_ref().strip_prefix(prefix)?.trim_start_matches('/');
-        // The directory itself may have an object.
+        // Skip an object whose key is the listed directory itself.
         if name.is_empty() {
             return None;
         }

@@ -17,7 +17,8 @@ use tracing::Instrument;
 
 use crate::http::SpeedMonitor;
 
-/// Smaller files are sent in one request. All stores accept parts of this size.
+/// The size of each part of a multipart upload, which all stores accept. Smaller files are sent in
+/// one request.
 const PART_SIZE: u64 = 5 << 20;
 
 /// The maximum number of parts in memory, across all uploads.
@@ -85,7 +86,8 @@ impl Uploader {
         }
 
         if let Err(error) = result {
-            // Otherwise, the bucket's owner pays for the parts until a lifecycle rule deletes them.
+            // Abort the upload, or the bucket's owner pays for its parts until a lifecycle rule
+            // deletes them.
             if let Err(error) = upload.abort().await {
                 tracing::info!("cannot delete the parts of `{key}`: {error}");
             }
@@ -155,7 +157,7 @@ pub async fn download(
     let mut remaining = max_size;
     let mut monitor = SpeedMonitor::start(0);
 
-    // The connector ends a response that stalls.
+    // This loop needs no timeout, because the connector ends a response that stalls.
     while let Some(chunk) = bytes.next().await.transpose()? {
         remaining = remaining
             .checked_sub(chunk.len() as u64)

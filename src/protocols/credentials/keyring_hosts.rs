@@ -10,7 +10,7 @@ use provender_foundation::address::Hostname;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock};
 
-/// Far longer than any real list.
+/// The size limit for the list of hosts, far above any real one.
 const MAX_FILE_SIZE: u64 = 1 << 20;
 
 /// `keyring-hosts.txt`: one host per line.
@@ -48,8 +48,8 @@ impl KeyringHosts {
         self.edit(|hosts| hosts.remove(host))
     }
 
-    /// `change` returns whether it changes the list. It runs again after taking the lock, which
-    /// only writers need.
+    /// Applies `change` to the list, and writes the file if `change` returns `true`. `change` first
+    /// runs without the lock, so that an unchanged list needs none.
     fn edit(&self, change: impl Fn(&mut BTreeSet<Hostname>) -> bool) -> Result<bool, DiskError> {
         if !change(&mut self.read()?) {
             return Ok(false);

@@ -44,11 +44,16 @@ pub struct HostCredentials {
     pub source: CredentialsSource,
 }
 
-/// The credentials of all hosts in one run of the program.
+/// Finds the token for a host as Terraform does: in `TF_TOKEN_*` variables, then in `credentials`
+/// blocks, then with the credentials helper.
+///
+/// [`CredentialsPaths::credentials`](super::CredentialsPaths::credentials) creates it from the
+/// user's settings, and the registry and mirror clients share it. A token is returned only for its
+/// exact host and port. Clones share the cache of lookups.
 #[derive(Debug, Clone, Default)]
 pub struct Credentials {
     entries: BTreeMap<Hostname, Entry>,
-    /// The `credentials` blocks, also those that a variable replaces.
+    /// The location of each host's `credentials` block, even if a variable overrides the block.
     blocks: BTreeMap<Hostname, SettingLocation>,
     /// By host, the file with a token that is ignored because `TF_CLI_CONFIG_FILE` is set. The
     /// tools ignore these files, too.
@@ -57,7 +62,8 @@ pub struct Credentials {
     cache: Arc<SingleFlightCache<Hostname, Option<HostCredentials>>>,
 }
 
-/// The entry of the first source that has one for the host. The token is as it was written.
+/// A host's token from the variable or `credentials` block that takes precedence. The token is not
+/// yet trimmed or validated.
 #[derive(Debug, Clone)]
 struct Entry {
     token: Option<Secret>,
@@ -185,7 +191,8 @@ impl Credentials {
         self.cache.keys_where(Option::is_some).contains(host).then_some(helper)
     }
 
-    /// What to do if `host` refuses a request, by where its token comes from.
+    /// The hint for a request that `host` has refused. The advice depends on the source of the
+    /// host's token.
     pub fn refusal_hint(&self, host: &Hostname) -> Hint {
         let log_in = hint!("log in with ", Suggestion::LogIn(host.to_string()));
 
@@ -217,7 +224,8 @@ impl Credentials {
         }
     }
 
-    /// A login would not help, since the variable `name` replaces every other token.
+    /// The hint for a refused token from the variable `name`. It suggests no login, since the
+    /// variable would override the new token.
     fn variable_hint(&self, host: &Hostname, name: &str) -> Hint {
         let problem = match self.configured_token(host) {
             Some(_) => {

@@ -31,8 +31,8 @@ impl CredentialsPaths {
         }
     }
 
-    /// Variables, files and the helper, in this order. Logs a warning if the helper is not
-    /// installed.
+    /// Creates the token lookup, which tries variables, files and the helper in this order. Logs a
+    /// warning if the configured helper is not installed.
     pub fn credentials(&self, environment: &Environment, config: &CliConfig) -> Credentials {
         let mut credentials = Credentials::new(environment, config);
         match self.helper(config) {

@@ -89,8 +89,8 @@ impl TokenStorage {
         match self {
             Self::File(path) => Ok(edit::read(path)?.token(host)),
             Self::Helper(helper) => match helper.get(host).await? {
-                // Without a keyring, the helper also reports that there is no token. The keyring
-                // itself reports an error.
+                // Our helper reports "no token" even if the keyring is unavailable. Read the
+                // keyring directly, to get an error in that case.
                 None if helper.is_this_program() => {
                     let host = host.clone();
                     Ok(run_blocking(move || keyring::read_token(&host)).await?)

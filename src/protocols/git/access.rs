@@ -1,8 +1,9 @@
 //! Decides how git accesses a repository: with the user's settings, or without credentials.
 //!
 //! For files that stay on this machine, git always has the user's settings and applies its own
-//! rules (promise 5). `mirror` publishes what it fetches, so it gives them only to sources that the
-//! user names or allows, and treats each redirect as a new source (promise 6).
+//! rules about which host gets a login (promise 5). `mirror` uses these settings only for sources
+//! that the user names or allows, and treats each redirect as a new source. Otherwise a third-party
+//! module could get a private repository copied into the mirror (promise 6).
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -27,8 +28,8 @@ const MAX_REDIRECTS: usize = 5;
 /// The path that git requests to list the branches and tags of a repository.
 const INFO_REFS_PATH: &str = "/info/refs";
 
-/// The attempts to reach a repository. Another one follows a redirect, lets git prompt, or retries
-/// after a transient failure.
+/// The retry state of one fetch from a repository. A further attempt follows a redirect, lets git
+/// prompt for a login, or repeats the fetch after a transient failure.
 pub(crate) struct FetchAttempts<'g> {
     git: &'g GitClient,
     remote: GitRemote,
@@ -62,7 +63,7 @@ impl FetchAttempts<'_> {
                 self.remote.credentials = GitCredentials::Interactive;
                 Ok(())
             }
-            // A retry with the terminal would ask the user again.
+            // An interactive fetch is not retried, because git would prompt the user again.
             GitCredentials::User | GitCredentials::Anonymous
                 if error.is_transient() && self.retries < self.git.retry.retries =>
             {
@@ -114,7 +115,8 @@ impl GitClient {
         Ok(FetchAttempts { git: self, remote, redirects: 0, retries: 0 })
     }
 
-    /// The HTTP client with the access rules, if the files will be published.
+    /// The HTTP client with the access rules, if the fetched files go into a mirror. `None` if they
+    /// stay on this machine, and under `--offline`.
     pub(crate) fn publishing_client(&self) -> Option<&Client> {
         self.http.as_ref().filter(|http| http.access_rules().purpose() != DownloadPurpose::LocalUse)
     }
@@ -172,7 +174,8 @@ impl GitClient {
         Ok(Secret::new(address.trim_end()))
     }
 
-    /// Prepares a source that the user has neither named nor allowed.
+    /// Prepares a fetch without credentials, for a source that the user has neither named nor
+    /// allowed.
     async fn anonymous_remote(
         &self,
         http: &Client,
@@ -204,7 +207,7 @@ impl GitClient {
             }
         };
 
-        // Git would log in with the user's Kerberos ticket.
+        // Without this setting, git could log in with the user's Kerberos ticket.
         config.push_str("[http]\n\temptyAuth = false\n");
         config.push_str(&restrict_to_url_config(&address, None));
 
@@ -229,7 +232,8 @@ impl GitClient {
         if access == AccessLevel::PublicNetwork {
             self.require_address_pinning(url).await?;
             if addresses.is_empty() {
-                // Only a proxy can find the host, and git may ignore it. Then git must not connect.
+                // The host does not resolve here, so only a proxy can reach it. Pin an unusable
+                // address, so that git cannot connect if it bypasses the proxy.
                 addresses.push(Ipv4Addr::BROADCAST.into());
             }
         }
@@ -237,7 +241,7 @@ impl GitClient {
         Ok(pin_addresses_config(url, &addresses))
     }
 
-    /// For example `git version 2.39.5`. Fails if git cannot run.
+    /// The output of `git version`, such as `git version 2.39.5`. Fails if git cannot run.
     pub async fn version(&self) -> Result<String, GitError> {
         let workspace = self.create_empty_workspace().await?;
         let version = workspace.git(CommandKind::Local, &["version"], GitInput::Nothing).await?;
@@ -245,8 +249,8 @@ impl GitClient {
         Ok(String::from_utf8_lossy(&version).trim_end().to_owned())
     }
 
-    /// Fails if git would look up the address of `url` again, and could find one in the user's
-    /// network.
+    /// Fails if git is too old to be pinned to IP addresses. Such a git would resolve the host
+    /// again, and could then reach the user's private network.
     async fn require_address_pinning(&self, url: &Url) -> Result<(), GitError> {
         let version = self.version().await?;
         if supports_address_pinning(&version) {
@@ -266,7 +270,8 @@ impl GitClient {
             return Ok(None);
         };
 
-        // A relative location would keep the login. Both calls succeed for a URL with a host.
+        // Remove the login, which a relative `Location` would inherit. Both calls succeed for a URL
+        // with a host.
         let _ = url.set_username("");
         let _ = url.set_password(None);
 
@@ -314,7 +319,7 @@ fn restrict_to_url_config(address: &str, user_config: Option<&GitUserConfig>) ->
     let redirects: String = lines.collect();
 
     if uses_remote_helper(address) {
-        // The user's program chooses the addresses.
+        // The user's remote helper chooses its own URLs, so git cannot be restricted to `address`.
         return redirects;
     }
 

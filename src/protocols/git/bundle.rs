@@ -134,8 +134,8 @@ impl GitRepository {
         Ok(self.run(&["rev-list", "--objects", "--count", "--stdin"], input).await?.trim() == "0")
     }
 
-    /// Writes a bundle with the objects that all refs lead to, but not the `known` ones. The file
-    /// exists until the next call.
+    /// Writes a bundle with the objects that are reachable from the branches and tags, but not from
+    /// `known`. The next call overwrites the file.
     ///
     /// Fails if the bundle would be empty, a `known` object is missing, or git cannot write the
     /// file.

@@ -35,11 +35,11 @@ use crate::git::source_errors;
 const MAX_SUBMODULE_DEPTH: usize = 10;
 /// The maximum number of submodules in a package.
 const MAX_SUBMODULES: usize = 1000;
-/// No system has longer paths.
+/// The length limit for a path in a repository, which is `PATH_MAX` on Linux.
 const MAX_PATH_LEN: usize = 4096;
-/// Where a common filter (git-lfs) stores its downloads, below a repository.
+/// The directory below `.git` in which git-lfs stores its downloads.
 const LFS_DIR: &str = "lfs";
-/// How often to check what git has written.
+/// How often the files that git has written so far are compared with the size limits.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A directory that receives the files of a repository and then those of its submodules.
@@ -197,7 +197,8 @@ impl GitCheckout {
         Ok(())
     }
 
-    /// The directory for a job. Git created it empty for a submodule.
+    /// The directory into which a repository is checked out. Fails if a submodule's path is unsafe,
+    /// or its directory already has files.
     async fn prepare_dir(&self, submodule_path: Option<String>) -> Result<ConfinedPath, GitError> {
         let Some(submodule_path) = submodule_path else {
             return Ok(self.dest.clone());
@@ -246,7 +247,8 @@ impl<'c> TreeListing<'c> {
         }
     }
 
-    /// Fails as soon as the entries exceed the limits.
+    /// Lists the tree of `commit` and counts its entries in `usage`. Fails as soon as they exceed
+    /// the limits.
     async fn read(
         repository: &GitRepository,
         commit: &CommitId,

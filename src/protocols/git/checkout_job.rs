@@ -9,7 +9,7 @@ pub struct CheckoutJob {
     pub source: GitSource,
     /// The directory of a submodule; `None` for the main repository.
     pub(super) submodule_path: Option<String>,
-    /// The number of repositories above this one.
+    /// The nesting depth of the submodule; 0 for the main repository.
     pub(super) depth: usize,
 }
 

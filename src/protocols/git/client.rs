@@ -37,14 +37,20 @@ pub enum LfsPointers {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UrlRewrites {
     All,
-    /// Not those that lead to `provender serve`. A server whose user is also its client would fetch
-    /// from itself.
+    /// All rules apply, except rules that lead to `provender serve`. A server that runs with its
+    /// clients' git settings would otherwise fetch from itself.
     ExceptToServers,
-    /// None, since a rule may lead to a private network or to the disk (promise 6).
+    /// No rule applies. A rule could redirect a third party's URL to a private network or to the
+    /// disk, and so put private files into a mirror (promise 6).
     Ignored,
 }
 
-/// Runs the `git` program. The default value is offline.
+/// Fetches repositories and reads checkouts by running the `git` program.
+///
+/// The caller fills in the fields from the user's settings; the default value is offline. Git
+/// always runs in a temporary repository that this client creates, so the settings and hooks of an
+/// untrusted repository never apply. Clones of the client share the user's git settings and the
+/// listed refs.
 #[derive(Debug, Clone)]
 pub struct GitClient {
     /// The client whose access rules apply to git's servers; `None` with `--offline`.
@@ -69,7 +75,8 @@ pub struct GitClient {
     /// The maximum size of a repository with its history, in bytes.
     pub max_repository_size: u64,
     pub url_rewrites: UrlRewrites,
-    /// Applies to modules that are packed for a mirror, or checked out from one.
+    /// Whether git-lfs pointers are a warning or an error in modules that are added to a mirror or
+    /// installed from one.
     pub mirrored_lfs_pointers: LfsPointers,
 }
 
@@ -154,7 +161,9 @@ impl GitClient {
         let dir = TempDir::create_private_in(&temp_dir)?;
         provender_foundation::fs::create_dir_all(&dir.path().join(CLONE_DIR))?;
 
-        // Promise 1: `git clone` prefers a directory such as `https:/HOST/PATH` to the server.
+        // `git clone` prefers a local directory such as `https:/HOST/PATH` to the server, and that
+        // repository's settings could run commands (promise 1). So git runs in the working
+        // directory only if no name there has a colon.
         let has_no_colon = fs::read_dir(&self.working_dir).map(|entries| {
             entries.flatten().all(|entry| !entry.file_name().as_encoded_bytes().contains(&b':'))
         });
@@ -254,8 +263,9 @@ impl GitClient {
             return Ok(GitUserConfig { all, checkout_only: Vec::new() });
         }
 
-        // The tools clone into the checkout. Git also matches the condition against the unresolved
-        // text of `GIT_DIR`, so it can name the private repository by a path through the checkout.
+        // Terraform clones modules into the user's checkout, where `includeIf "gitdir:…"` settings
+        // apply. Git also matches that condition against the unresolved text of `GIT_DIR`, so a
+        // path that leads through the checkout to our repository reveals these settings.
         workspace
             .git(CommandKind::Local, &["init", "--quiet", "--template="], GitInput::Nothing)
             .await?;
@@ -296,7 +306,7 @@ fn disable_filter(key: &str) -> String {
     format!("{key}={value}")
 }
 
-/// A path to the absolute `target` that starts with `dir`.
+/// A path to the absolute `target` that starts with `dir` and climbs out of it with `..`.
 fn path_through(dir: &Path, target: &Path) -> PathBuf {
     let dir = provender_foundation::fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
     let is_name = |component: &Component<'_>| {

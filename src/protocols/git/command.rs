@@ -4,7 +4,7 @@
 //! settings of the repository that it works in, and many of them are commands (promise 1). So it
 //! always works in a private repository that this program created, without hooks, and never fetches
 //! a missing object on its own. Its output and the repository have size limits, and a stalled
-//! connection ends (promise 8).
+//! connection ends, so that a server can neither fill the disk nor hang the run (promise 8).
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -36,7 +36,7 @@ use crate::git::trace::{LoginFacts, Trace};
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 const BASE_CONFIG: [&str; 16] = [
-    // Git for Windows otherwise stops at 260 characters.
+    // Without this setting, Git for Windows refuses paths of more than 260 characters.
     "core.longpaths=true",
     "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
@@ -94,11 +94,13 @@ const CREDENTIAL_VARIABLES: [&str; 10] = [
     "USERPROFILE",
 ];
 
-/// Even a list of all branches and tags has only a few megabytes.
+/// The size limit for the captured output of git. Even a list of all branches and tags has only a
+/// few megabytes.
 const MAX_OUTPUT_LEN: usize = 64 << 20;
-/// Servers with ssh drop some of the connections if more than ten begin at once.
+/// Limits the number of git commands that talk to servers at once. An ssh server drops connections
+/// if more than ten begin together.
 static CONNECTIONS: Semaphore = Semaphore::const_new(8);
-/// How often to check the progress.
+/// How often a running fetch is checked against the size limit and the stall timeout.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 const STALL_HINT: &str = "try again later, or raise the limit with `PROVENDER_STALL_TIMEOUT=5m`";
@@ -127,7 +129,7 @@ pub(super) struct ServerAccess {
     /// The address to fetch from. For a repository on the local disk, this is the address of its
     /// sanitized view (see `local_repository`).
     pub(super) address: Option<Secret>,
-    /// `None` without a server.
+    /// The credentials that git may use; `None` if the workspace has no remote.
     pub(super) credentials: Option<GitCredentials>,
     /// A git configuration file.
     pub(super) config_file: Option<PathBuf>,
@@ -243,7 +245,8 @@ impl GitWorkspace {
     /// The `Location` with which the server responds to git's first request.
     pub(super) async fn redirect_location(&self) -> Result<Option<String>, GitError> {
         let mut command = self.command(&["ls-remote", "--", self.address(), "HEAD"]);
-        // Only the trace has the location, so it is needed with custom headers, too.
+        // Only git's HTTP trace shows the `Location`, so enable the trace even if the user has
+        // custom headers.
         let _trace = self.trace().start(&mut command, false)?;
 
         let listing = self.capture_output(&mut command, CommandKind::Remote, GitInput::Nothing);
@@ -275,7 +278,8 @@ impl GitWorkspace {
         }
     }
 
-    /// Returns an error once neither `work_tree` nor the downloads of git-lfs grow (promise 8).
+    /// Returns an error once neither `work_tree` nor the downloads of git-lfs grow. A silent LFS
+    /// server would otherwise hang the run (promise 8).
     async fn wait_for_lfs_stall(&self, work_tree: &Path) -> GitError {
         if self.may_prompt() {
             tokio::time::sleep(PROMPT_TIMEOUT).await;
@@ -327,7 +331,8 @@ impl GitWorkspace {
             command.env("GIT_TERMINAL_PROMPT", "0").env("GCM_INTERACTIVE", "never");
             command.env("SSH_ASKPASS_REQUIRE", "force");
             if is_terminal_shared() {
-                // The agent of gpg would open the terminal by this name.
+                // With `GPG_TTY`, gpg-agent could prompt on the terminal while another command uses
+                // it.
                 command.env_remove("GPG_TTY");
             }
         }
@@ -346,7 +351,7 @@ impl GitWorkspace {
             .env("GIT_NO_LAZY_FETCH", "1")
             .env("GIT_NO_REPLACE_OBJECTS", "1")
             .env("GIT_DEFAULT_REF_FORMAT", "files")
-            // These print the headers of requests.
+            // These variables make git print request headers, which may contain secrets.
             .env_remove("GIT_CURL_VERBOSE")
             .env_remove("GIT_TRACE_CURL")
             .env("LC_ALL", "C")
@@ -354,7 +359,7 @@ impl GitWorkspace {
         command
     }
 
-    /// What a command does, for the screen.
+    /// The text that the progress display shows while a command of this kind runs.
     fn activity(&self, kind: CommandKind) -> String {
         match kind {
             CommandKind::Local => "running git".to_owned(),
@@ -382,7 +387,8 @@ impl GitWorkspace {
             command.current_dir(&self.working_dir);
         }
 
-        // Declared before git, so that git has ended when the terminal's settings are restored.
+        // The guard is declared before `git`, so it is dropped later: the terminal's settings are
+        // restored only after git has ended.
         let mut terminal =
             if may_log_in && self.may_prompt() { acquire_terminal().await } else { None };
         // The semaphore is never closed.
@@ -432,7 +438,8 @@ impl GitWorkspace {
             error = Box::pin(prompts.run(&subcommand_name)), if is_remote => return Err(error),
         };
 
-        // Ctrl-C may end git before it ends this program. No other prompt must start meanwhile.
+        // Ctrl-C may end git before it ends this program. Keep the terminal for a moment, so that
+        // no other git starts a prompt in between.
         if self.may_prompt() && status.code().is_none() {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -446,7 +453,8 @@ impl GitWorkspace {
         Err(self.failure(kind, subcommand_name, status, stderr.into_inner()))
     }
 
-    /// Starts git with the terminal, or else where no credential helper can open it.
+    /// Starts a git command that may need a login. It gets the terminal if it may prompt. Otherwise
+    /// it is detached, so that no credential helper can open the terminal.
     fn spawn_for_login(&self, command: &mut Command, stdin: Stdio) -> std::io::Result<ProcessTree> {
         if self.may_prompt() {
             return ProcessTree::spawn_in_foreground(with_streams(command, stdin));
@@ -480,7 +488,8 @@ impl GitWorkspace {
             return ErrorKind::Verification.error(error).hint(hint).into();
         }
 
-        // A script that cannot open the terminal may silently return an empty password.
+        // A credential helper that cannot open the terminal may return an empty password. So a
+        // refused login is retried with the terminal.
         let can_retry = kind == CommandKind::Remote && is_terminal_shared() && !self.may_prompt();
         if can_retry
             && message.contains("Authentication failed")
@@ -531,8 +540,8 @@ impl GitWorkspace {
         }
     }
 
-    /// The disk space for the objects, and refs, in bytes. Each part of a ref name can be a
-    /// directory.
+    /// The disk space of the repository's objects and refs, in bytes. Each file and directory below
+    /// `refs` counts as an extra block, since long ref names create many directories.
     pub(super) async fn size(&self) -> u64 {
         const BLOCK: u64 = 4 << 10;
 

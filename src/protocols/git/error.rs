@@ -51,7 +51,7 @@ pub enum GitError {
         subcommand: String,
         /// The end of git's messages as one line, with secrets redacted.
         stderr: String,
-        /// What to do if a web server or a proxy has refused git.
+        /// The hint about credentials, if a web server or a proxy has refused git's request.
         login_hint: Option<String>,
     },
     /// The path of a submodule is unsafe, or its directory already has files.
@@ -98,7 +98,8 @@ impl GitError {
         workspace: &Path,
     ) -> Self {
         let kind = GitErrorKind::from_stderr(&stderr);
-        // A plain web server also responds with 404 for a missing commit.
+        // A plain web server also responds with 404 for a missing commit, where a hint about the
+        // login would mislead.
         let login_hint = if kind == GitErrorKind::NoRef { None } else { login_hint };
         let error = Self::Failed { subcommand, stderr, login_hint };
         if kind != GitErrorKind::Disk {
@@ -133,7 +134,7 @@ impl GitError {
         error.with_hints(GitErrorKind::NoRef.classify().hints).into()
     }
 
-    /// The error for a tag that has another commit in the mirror.
+    /// The error for a tag that now points to another commit than the mirror has recorded.
     pub fn moved_tag(tag: &str) -> Self {
         ErrorKind::Verification
             .error(format!("the tag `{tag}` has moved since it was mirrored"))
@@ -141,7 +142,8 @@ impl GitError {
             .into()
     }
 
-    /// The error for a repository that `mirror` cannot fetch without credentials (promise 6).
+    /// The error for a repository that needs credentials, but that only a third party has named.
+    /// Sending the user's login could put a private repository into the mirror (promise 6).
     pub(crate) fn credentials_not_allowed(url: &Url) -> Self {
         source_errors::host_not_allowed(&host_and_organisation(url)).into()
     }
@@ -251,8 +253,8 @@ static QUOTED_NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(" '[^']*'").expect("the pattern is valid"));
 
 impl GitErrorKind {
-    /// Git has one exit code for all of these, so only its messages tell them apart. The names in
-    /// them are ignored.
+    /// Classifies a failure by git's messages, since git has one exit code for all causes. Quoted
+    /// URLs, paths and refs are ignored, because they could contain any of the patterns.
     fn from_stderr(stderr: &str) -> Self {
         let stderr = QUOTED_NAME.replace_all(stderr, " ''");
         let contains_any = |parts: &[&str]| parts.iter().any(|part| stderr.contains(part));
@@ -297,8 +299,8 @@ impl GitErrorKind {
         ]) {
             Self::NoRepository
         } else if stderr.split([' ', ',', ';', ':']).any(|word| word == "certificate") {
-            // TLS libraries have only this word in common. It comes last, because the messages
-            // above can have a name without quotes.
+            // The messages of TLS libraries share only the word "certificate". It is checked last,
+            // because an unquoted name in the messages above could contain it.
             Self::Certificate
         } else {
             Self::Server

@@ -1,4 +1,5 @@
-//! Reads the commit that a work tree has checked out, without running git in it (promise 1).
+//! Reads the commit that a work tree has checked out. Git is not run there, because the
+//! repository's settings could make it run commands (promise 1).
 
 use std::path::Path;
 

@@ -67,13 +67,15 @@ impl GitClient {
     }
 }
 
-/// With `./`, a name that starts with a colon has no special meaning.
+/// Converts `path` to a git pathspec. The prefix `./` keeps git from reading a leading colon as
+/// pathspec magic.
 fn pathspec(path: &Path) -> String {
     format!("./{}", to_slash_string(path))
 }
 
-/// The file with the deciding rule, by ignored pathspec. Each record of `output` has four fields
-/// that end with NUL: that file, the line, the pattern and the pathspec (git-check-ignore(1)).
+/// Maps each ignored pathspec to the ignore file whose rule matches it. Each record of `output` has
+/// four fields that end with NUL: that file, the line, the pattern and the pathspec
+/// (git-check-ignore(1)).
 fn parse_matches(output: &str) -> BTreeMap<String, PathBuf> {
     let fields: Vec<&str> = output.split('\0').collect();
 

@@ -2,8 +2,8 @@
 //!
 //! Other filters would make the files depend on the machine. Git-lfs reads the file `.lfsconfig` of
 //! a repository, whose settings can run commands (promise 1). So it works in another directory,
-//! whose `.lfsconfig` has nothing but the address of a web server. `mirror` never runs it (promise
-//! 6).
+//! whose `.lfsconfig` has nothing but the address of a web server. `mirror` never runs git-lfs,
+//! since a repository could name a private server and have its files mirrored (promise 6).
 
 use std::path::Path;
 
@@ -24,7 +24,8 @@ use crate::git::user_config::{GitUserConfig, quote};
 
 const FILTER_KEYS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"];
 
-/// A lock and the package cache need all files, even those that the user's settings exclude.
+/// Makes git-lfs fetch all files, even if the user's settings exclude some. The module lock and the
+/// package cache need the complete module.
 const FETCH_ALL_CONFIG: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
 
 /// Keeps downloads in the private repository. If the user's repositories share a storage, a module
@@ -34,7 +35,8 @@ const PRIVATE_STORAGE_CONFIG: &str = "lfs.storage=lfs";
 /// Makes git-lfs fail if it has anything to download.
 const OFFLINE_CONFIG: &str = "lfs.url=file:///not/available/offline";
 
-/// Moves a filter into the clone, which has none of the repository's files.
+/// A shell prefix that runs a filter in the private clone's directory, where it cannot see the
+/// repository's own `.lfsconfig`.
 const CD_TO_CLONE: &str = r#"cd "$GIT_DIR/.." && export GIT_WORK_TREE="$PWD" || exit;"#;
 
 const MAX_ATTRIBUTES_LEN: u64 = 1 << 20;
@@ -153,7 +155,8 @@ async fn find_pointer(workspace: &GitWorkspace, dir: &Path) -> Result<Option<Str
     Ok(run_blocking(search).await)
 }
 
-/// A file that was committed before its attribute was set has its real content.
+/// Whether the file `name` is a git-lfs pointer. The attribute alone does not show that: a file
+/// that was committed before the attribute was set has its real content.
 fn is_pointer(dir: &Path, name: &str) -> bool {
     let content = ReadRoot::new(dir).read_capped(&dir.join(name), MAX_POINTER_LEN);
     content.is_ok_and(|content| content.starts_with(LFS_POINTER_START))

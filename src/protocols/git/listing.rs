@@ -19,8 +19,9 @@ use crate::http::DownloadPurpose;
 #[derive(Debug, Clone, Default)]
 pub struct ListedRefs(Arc<SingleFlightCache<RemoteKey, Option<Arc<Refs>>>>);
 
-/// Identifies a repository together with the credentials for it, so that a third party's source
-/// never gets what was listed with the user's login (promise 6).
+/// The cache key of a listing: the repository together with the credentials used. Without the
+/// credentials in the key, a third party's source could get private refs that were listed with the
+/// user's login (promise 6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct RemoteKey {
     address: Sha256Digest,
@@ -78,7 +79,8 @@ impl GitClient {
     ) -> Result<Arc<Refs>, GitError> {
         let list = || Box::pin(self.run_ls_remote(remote));
 
-        // A server runs for weeks, and decides by itself when to ask again.
+        // `serve` bypasses this cache: it runs for weeks, and has its own rules for refreshing
+        // refs.
         let purpose = self.http.as_ref().map(|http| http.access_rules().purpose());
         if purpose == Some(DownloadPurpose::PublishOnRequest) {
             return list().await;
@@ -93,7 +95,7 @@ impl GitClient {
         let listed = self.listed_refs.0.get_or_init(key, || first).await;
 
         if let Some(result) = own_result {
-            // Later callers start without the terminal.
+            // Also cache the refs under the non-interactive key, which later callers try first.
             if key.credentials == GitCredentials::Interactive {
                 let key = RemoteKey { credentials: GitCredentials::User, ..key };
                 self.listed_refs.0.replace(key, listed.as_ref().clone());
@@ -106,7 +108,8 @@ impl GitClient {
             return Ok(Arc::clone(refs));
         }
 
-        // After a failure, the callers do not wait for each other, or their timeouts would add up.
+        // The cached listing has failed or is unusable. Each caller lists again without waiting for
+        // the others, or their timeouts would add up.
         let refs = list().await?;
         self.listed_refs.0.replace(key, Some(Arc::clone(&refs)));
         Ok(refs)

@@ -22,7 +22,7 @@ const MAX_FILE_SIZE: u64 = 256 << 20;
 const MAX_REF_FILE_SIZE: u64 = 4096;
 const MAX_REF_DEPTH: usize = 32;
 
-/// What git appends to a path to find a repository.
+/// The suffixes that git tries on a local path to find a repository, in order.
 const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
 
 /// Where git-lfs keeps its files.
@@ -34,9 +34,9 @@ const ALTERNATES_FILE: &str = "objects/info/alternates";
 /// The files in a repository that list refs or commits.
 const REF_LIST_FILES: [&str; 2] = ["packed-refs", "shallow"];
 
-/// Creates the directory `view` as a view of the repository of `source`. Fails if there
-/// is no repository that this program recognises, whatever git would find there. Returns `false` if
-/// the source is not on disk.
+/// Fills the directory `view` with the refs and objects of the local repository of `source`, but
+/// not its settings. Returns `false` if the source is not on disk. Fails if this program recognises
+/// no repository there, even if git would.
 pub(crate) fn create_sanitized_view(
     source: &GitSource,
     view: &ConfinedPath,
@@ -54,14 +54,16 @@ pub(crate) fn create_sanitized_view(
 
     fs::create_dir_all(&view.join("objects"))?;
     for name in fs::file_names(&repository.join("objects"))? {
-        // `info` is skipped, since it can include the objects of other repositories (promise 5).
+        // Skip `objects/info`. Its `alternates` file could pull the objects of any other repository
+        // on this machine into the module (promise 5).
         let relative = Path::new("objects").join(&name);
         if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&relative)) {
             share_dir(&repository.join(&relative), &view.join(&relative))?;
         }
     }
 
-    // `git clone --reference` borrows objects, as on many CI runners. No commit can write to `.git`.
+    // A clone made with `--reference`, as on many CI runners, needs its alternates. They are
+    // trusted only in a directory named `.git`, which no commit can create.
     if repository.ends_with(".git") && is_file(&repository.join(ALTERNATES_FILE)) {
         let objects = repository.join("objects");
         fs::create_dir_all(&view.join("objects/info"))?;

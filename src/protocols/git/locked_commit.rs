@@ -1,7 +1,7 @@
 //! Selects the locked commit of a branch that has moved since.
 //!
-//! Only branches are expected to move. For a tag or a commit id, the ref decides, and the comparison
-//! with the module lock then reports the difference (promise 4).
+//! Only branches are expected to move. For a tag or a commit id, the ref decides, so that a moved
+//! tag fails the comparison with the module lock instead of going unnoticed (promise 4).
 
 use provender_foundation::hash::CommitId;
 
@@ -14,7 +14,7 @@ use crate::git::source::{CommitScope, GitSource, LockedCommit};
 /// Where a clone has the branches of its origin.
 const CLONED_BRANCH_PREFIX: &str = "refs/remotes/origin/";
 
-/// What a ref may have before the name of a branch (`gitrevisions(7)`).
+/// The prefixes with which a `ref` can name a branch (`gitrevisions(7)`).
 const BRANCH_SPELLINGS: [&str; 6] =
     ["", "origin/", "remotes/origin/", CLONED_BRANCH_PREFIX, "heads/", BRANCH_PREFIX];
 
@@ -55,7 +55,8 @@ impl GitRepository {
             let options: &[&str] = if is_shallow { &["--depth=1"] } else { &[] };
             match self.fetch(options, &[locked.id.to_string()]).await {
                 Ok(()) => return self.has_locked(locked, tip).await,
-                // A complete clone has no other way to the commit, so the caller must retry.
+                // A complete clone has no more history to fetch as a fallback, so return the error
+                // for the caller to retry.
                 Err(error) if error.is_transient() && !is_shallow => return Err(error),
                 // A server may refuse any commit that is not the tip of a ref.
                 Err(error @ GitError::Failed { .. }) => {
@@ -104,7 +105,8 @@ impl GitRepository {
         Ok(self.first_commit(&refs, None).await?.as_ref() == Some(tip))
     }
 
-    /// Whether the locked commit of the branch at `tip` is there, within its scope.
+    /// Whether the repository has the locked commit. With [`CommitScope::Branch`], the commit must
+    /// also be an ancestor of `tip`.
     async fn has_locked(&self, locked: &LockedCommit, tip: &CommitId) -> Result<bool, GitError> {
         let found = self.first_commit(&[locked.id.to_string()], Some(&locked.id)).await?;
         if found.as_ref() != Some(&locked.id) {

@@ -15,7 +15,8 @@
 //! - `client` prepares a private workspace, and `command` runs git in it.
 //! - `prompt` tells a prompt from a silent server, and `trace` finds out which login git has sent.
 //! - `upload_pack` serves a private repository to a git client.
-//! - `work_tree` reads the state of a checkout, and `ignore` finds the files that git ignores there.
+//! - `work_tree` reads the state of a checkout, and `ignore` finds the files that git ignores
+//!   there.
 //! - `error` maps git's messages to error kinds and hints.
 
 mod access;

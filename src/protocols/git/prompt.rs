@@ -19,11 +19,13 @@ use crate::git::stderr::Stderr;
 
 /// How long the user may take to log in.
 pub(super) const PROMPT_TIMEOUT: Duration = Duration::from_secs(600);
-/// A helper that has printed something, and still runs after this time, waits for the user.
+/// If a credential helper has printed something and still runs after this time, it is assumed to
+/// wait for the user.
 const MAX_UNSEEN_MESSAGE: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Watches one command that talks to a server.
+/// Watches a git command that talks to a server for login prompts, so that waiting for the user
+/// does not count as a stall.
 pub(super) struct PromptMonitor<'a> {
     pub(super) workspace: &'a GitWorkspace,
     pub(super) process: Option<u32>,
@@ -73,13 +75,17 @@ impl PromptMonitor<'_> {
         }
     }
 
-    /// For git's own prompt and those of ssh. A trace can only rule them out, and only for HTTP.
+    /// Whether git or ssh may be showing a prompt. If the system cannot tell whether the process
+    /// has the terminal open, assumes a prompt unless the HTTP trace shows that git waits for the
+    /// server.
     fn may_be_prompting(&self) -> bool {
         let by_trace = || !self.workspace.trace().last_exchange().waits_for_server;
         self.terminal.is_some() && self.process.and_then(has_terminal_open).unwrap_or_else(by_trace)
     }
 
-    /// Some helpers print their question, or a code for the browser, to standard error.
+    /// Forwards git's standard error to the terminal, since some credential helpers print their
+    /// question or a browser code there. Without the terminal, such output leads to an error that
+    /// makes the caller retry interactively.
     fn show_messages(&self, prompt_start: Instant, subcommand: &str) -> Result<(), GitError> {
         let take_messages = || self.stderr.lock().take_unseen(&self.workspace.access.secrets);
 

@@ -46,7 +46,8 @@ pub struct Refs {
 }
 
 impl Refs {
-    /// From object ids by full name. `head` is the full name of a branch, or a commit.
+    /// Creates the refs from `objects`, which maps full ref names to object ids. `head` is the full
+    /// name of a branch, or a commit.
     pub fn new(objects: &BTreeMap<String, CommitId>, head: Option<&str>) -> Self {
         let head = head.and_then(|head| parse_branch(head).or_else(|| parse_head(head)));
 
@@ -86,7 +87,7 @@ impl Refs {
         }
     }
 
-    /// The full names, each with its object.
+    /// The full name of each branch and tag, with the id of the object that it points to.
     pub fn objects(&self) -> impl Iterator<Item = (&str, &CommitId)> {
         self.by_name.iter().map(|(name, target)| (name.as_str(), &target.object))
     }

@@ -28,7 +28,7 @@ pub(crate) enum GitCredentials {
 #[derive(Debug, Clone)]
 pub(crate) struct GitRemote {
     pub(crate) source: GitSource,
-    /// The argument for git. It can contain a password.
+    /// The repository address to pass to git. It can contain a password.
     pub(crate) address: Secret,
     pub(crate) credentials: GitCredentials,
     /// Further settings, in the syntax of a configuration file. They can contain passwords.
@@ -43,7 +43,8 @@ impl GitRemote {
         // every command, and not only to `git clone`.
         let mut config = format!("[remote \"source\"]\n\turl = {}\n", quote(address.expose()));
         if source.credentials.as_ref().is_some_and(|login| login.password.is_some()) {
-            // Promise 2: git would store the source's password in the user's credential helpers.
+            // Turn off the user's credential helpers. Git would store the source's password in
+            // them, which is a write outside our directories (promise 2).
             config.push_str("[credential]\n\thelper =\n");
         }
 

@@ -31,7 +31,8 @@ pub struct GitRepository {
 pub enum CommitLookup {
     /// The locked commit of a branch, or else the commit of the ref.
     Found(CommitId),
-    /// The ref is a branch at `tip`, and the locked commit is not within its scope.
+    /// The ref is a branch at `tip`, but the locked commit is missing from the repository, or is
+    /// not in the branch's history although its scope requires that.
     MissingLocked {
         tip: CommitId,
         locked: LockedCommit,
@@ -66,7 +67,8 @@ impl GitClient {
     ) -> Result<(GitRepository, CommitId), GitError> {
         let remote = attempts.remote();
 
-        // A server that cannot send a shallow clone may respond with a server error each time.
+        // The last retry makes a complete clone, because a server without shallow clones may
+        // respond to each one with a server error.
         if !attempts.is_last_retry()
             && let Some(cloned) = self.clone_one_commit(remote, job).await?
         {

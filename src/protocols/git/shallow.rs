@@ -1,7 +1,8 @@
-//! Fetches only the commit of a job, where that gives the same files as its whole history would.
+//! Makes a shallow clone of the requested commit, if that gives the same files as a complete clone.
 //!
-//! A module's history is often ten times as large as its files. Whenever a name could mean something
-//! else in a complete clone, this gives up, and `repository` decides.
+//! A module's history is often ten times as large as its files. Whenever a name could mean
+//! something else in a complete clone, this module gives up, and `repository` makes a complete
+//! clone.
 
 use provender_foundation::hash::CommitId;
 
@@ -13,11 +14,11 @@ use crate::git::remote::{GitCredentials, GitRemote};
 use crate::git::repository::{CommitLookup, GitRepository};
 use crate::git::source::GitSource;
 
-/// In a clone, a name that starts with one of these is not that of a branch or tag
-/// (`gitrevisions(7)`).
+/// A `ref` whose first segment is one of these names has a special meaning in a clone, so it may
+/// not be a plain branch or tag (`gitrevisions(7)`).
 const RESERVED_NAMES: [&str; 7] = ["HEAD", "@", "origin", "refs", "heads", "tags", "remotes"];
 
-/// What a ref asks for, as far as its text tells.
+/// The kind of revision that a source's `ref` names, judged from its text alone.
 #[derive(Debug, PartialEq, Eq)]
 enum RequestedRef<'s> {
     DefaultBranch,
@@ -27,7 +28,8 @@ enum RequestedRef<'s> {
 }
 
 impl<'s> RequestedRef<'s> {
-    /// `None` for other spellings and for expressions, such as `origin/main` and `v1~2`.
+    /// Classifies the `ref` of `source`. `None` if only a complete clone can resolve it, such as
+    /// `origin/main` or `v1~2`.
     fn from_source(source: &'s GitSource) -> Option<Self> {
         if let Some(commit) = source.commit() {
             return Some(Self::Commit(commit));
@@ -46,14 +48,15 @@ impl<'s> RequestedRef<'s> {
 }
 
 impl GitClient {
-    /// A repository with the commit of `job`; `None` if it takes the whole history to find it, or if
-    /// the server cannot send less.
+    /// Makes a shallow clone with only the commit of `job`. `None` if finding the commit takes the
+    /// whole history, or if the server does not support shallow clones.
     pub(super) async fn clone_one_commit(
         &self,
         remote: &GitRemote,
         job: &CheckoutJob,
     ) -> Result<Option<(GitRepository, CommitId)>, GitError> {
-        // The user's own `depth` has other rules, and each further request may ask for a password.
+        // Skip this shortcut if the source has its own `depth`, which resolves refs differently, or
+        // if each extra request could prompt for a password.
         let has_depth = job.source.depth.is_some() && job.source.commit().is_none();
         if has_depth || remote.credentials == GitCredentials::Interactive {
             return Ok(None);
@@ -78,7 +81,8 @@ impl GitClient {
         let reference = match &requested {
             RequestedRef::DefaultBranch => None,
             RequestedRef::Tag(name) | RequestedRef::TagOrBranch(name) => Some((*name).to_owned()),
-            // A server also sends the commits of forks by their ids, which a clone would not have.
+            // Clone the commit through a branch or tag. Fetching by id would also accept a commit
+            // of a fork, which a complete clone would not have.
             RequestedRef::Commit(commit) => {
                 let refs = self.remote_refs(remote).await?;
                 let Some(name) = refs.name_of(commit) else { return Ok(None) };
@@ -122,7 +126,8 @@ impl GitClient {
         Ok(expected.is_none_or(|expected| expected == commit).then_some((repository, commit)))
     }
 
-    /// Whether `git checkout` may take a tag or a commit for the name of this branch.
+    /// Whether `git checkout` may resolve the name `branch` to a tag or a commit instead of the
+    /// branch.
     async fn may_be_hidden(&self, remote: &GitRemote, branch: &str) -> Result<bool, GitError> {
         if may_abbreviate_commit(branch) {
             return Ok(true);

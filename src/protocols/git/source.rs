@@ -28,6 +28,9 @@ use crate::registry::SpecifiedModule;
 pub(crate) const SCHEMES: [&str; 7] = ["file", "git", "http", "https", "ssh", "git+ssh", "ssh+git"];
 
 /// A validated `git::` module source, whose parts are safe to pass to git.
+///
+/// [`Self::parse`] and [`Self::from_module`] create it. They refuse URLs and refs that git or ssh
+/// could read as an option or a command, and move the password and the ssh key out of `url`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GitSource {
     /// The URL of the repository, without credentials and without the query keys for `terraform`
@@ -60,10 +63,12 @@ pub struct LockedCommit {
 /// Where the locked commit of a branch may be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CommitScope {
-    /// Anywhere, so that a force push breaks nothing as long as the server has the commit.
+    /// The commit may be anywhere in the repository, so a force push breaks nothing as long as the
+    /// server keeps the commit.
     Repository,
-    /// In the history of the branch, for a lock that is not trusted (promise 3). Hosts also serve
-    /// the commits of forks and pull requests.
+    /// The commit must be in the history of the branch. Hosts also serve the commits of forks and
+    /// pull requests, so an untrusted module lock could otherwise select an attacker's code
+    /// (promise 3).
     Branch,
 }
 
@@ -77,10 +82,10 @@ impl LockedCommit {
 /// The credentials in a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UrlCredentials {
-    /// As in the URL, with its escapes.
+    /// `USER[:PASSWORD]` as written in the URL, with its percent escapes.
     encoded: Secret,
     pub(crate) user: String,
-    /// If missing, git asks the user's credential helpers.
+    /// The decoded password. Without one, git asks the user's credential helpers.
     pub(crate) password: Option<Secret>,
 }
 
@@ -128,7 +133,8 @@ impl GitSource {
         if reference.as_ref().is_some_and(|name| name.contains(":/") || name.contains("^{/")) {
             return Err(GitError::bad_source("its ref is a search for a commit message"));
         }
-        // Git would prefer a branch that has the commit id as its name.
+        // Refuse a commit id with a suffix such as `~1`. Git could resolve it through a branch that
+        // is named like the id.
         let start = reference.as_deref().and_then(|name| name.split_once(['~', '^', '@', ':']));
         if start.is_some_and(|(start, _)| parse_pinned_commit(start).is_some()) {
             return Err(GitError::bad_source(
@@ -230,7 +236,8 @@ impl GitSource {
         })
     }
 
-    /// This source after a redirect to `target`. As in git, its login stays with its server.
+    /// This source after a redirect to `target`. As in git, the login is kept only if `target` is
+    /// on the same server.
     pub(crate) fn redirected_to(&self, target: &Url) -> Result<Self, GitError> {
         let (address, credentials) = split_credentials(target.as_str())?;
         let is_same_server = self.fetch_url().is_some_and(|url| url.origin() == target.origin());
@@ -349,8 +356,9 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     let rest = if is_http { rest.trim_start_matches('/') } else { rest };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
 
-    // Promise 6: the path decides which organisation a repository belongs to. An `insteadOf`
-    // that ends inside a segment could turn `acme..` into a step out of its replacement.
+    // Refuse segments that start or end with `..`. An `insteadOf` rule that ends inside a segment
+    // could turn `acme..` into `..`, and so use the user's login for an organisation that was not
+    // allowed (promise 6).
     let may_ascend = |part: &str| part.starts_with("..") || part.ends_with("..");
     if !is_local && percent_decode(path)?.split(['/', '\\']).any(may_ascend) {
         return Err(GitError::bad_source("its path contains `..`; write the path without it"));
@@ -373,7 +381,7 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     // Git ends the login at the first `@`.
     let encoded = Secret::new(user.replace('@', "%40"));
     if user.contains(['#', '\\']) {
-        // For a URL parser, the host ends there.
+        // A URL parser ends the host at `#` or `\`, so it could see another host than git does.
         return Err(GitError::bad_source(
             "its host is unclear; write `#` in a login as `%23`, and `\\` as `%5C`",
         ));
@@ -384,7 +392,7 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
         None => (user, None),
     };
     if password.is_some() && path.contains('@') {
-        // What seems to be the host may be a part of the password, and git would print it.
+        // The apparent host may be a part of the password, which git would then print.
         return Err(GitError::bad_source(
             "it is unclear where its password ends; write `/` in a password as `%2F`, and `@` in a path as `%40`",
         ));
@@ -411,8 +419,8 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     Ok((url, Some(credentials)))
 }
 
-/// Over ssh, git takes what follows `@[` for the host, even in a path or query. The user's
-/// `insteadOf` can lead any URL to ssh.
+/// Fails if `part` contains `@[`. Over ssh, git reads the text after it as the host, even in a path
+/// or query, and the user's `insteadOf` can turn any URL into an ssh one.
 fn check_no_brackets(part: &str) -> Result<(), GitError> {
     if percent_decode(part)?.contains("@[") {
         return Err(GitError::bad_source(

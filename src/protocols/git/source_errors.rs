@@ -17,7 +17,8 @@ pub fn too_many_redirects(limit: usize) -> Diagnostic {
     ErrorKind::Remote.error(format!("the servers redirect more than {limit} times"))
 }
 
-/// A downloaded module names a source on the local disk (promise 5).
+/// The error for a downloaded module that names a source on the local disk. Following that source
+/// could copy this machine's files into a package (promise 5).
 pub fn local_path_in_download() -> Diagnostic {
     ErrorKind::Verification.error("a downloaded module refers to the local disk")
 }
@@ -27,7 +28,7 @@ pub fn checksum_of_directory() -> Diagnostic {
     ErrorKind::Local.error("`checksum` is only supported for archives")
 }
 
-/// A request failed. Status 404 and 410 only mean that the package does not exist.
+/// The error for a failed download. Status 404 and 410 are reported as a missing package.
 pub fn request_failed(source: HttpError) -> Diagnostic {
     if let HttpError::UnexpectedStatus { url, status: status @ (404 | 410), .. } = source {
         return unexpected_status(&url, status);
@@ -52,7 +53,8 @@ pub fn refused_redirect(to: &str, reason: &str) -> Diagnostic {
     ErrorKind::Verification.error(format!("refused the server's redirect to `{to}`: {reason}"))
 }
 
-/// `server` requires credentials, but the user has neither named nor allowed it (promise 6).
+/// The error for a `server` that requires credentials, but that the user has neither named nor
+/// allowed. Sending them could put private files into a mirror (promise 6).
 pub fn host_not_allowed(server: &str) -> Diagnostic {
     let error = format!(
         "`{server}` requires credentials, but only a registry, server or downloaded module names it"

@@ -9,9 +9,11 @@ use crate::git::error::GitError;
 const TAIL_SIZE: usize = 16 << 10;
 /// The maximum number of characters in an error message.
 const MAX_MESSAGE_CHARS: usize = 2000;
-/// Shorter parts of a password look like other words.
+/// The shortest start of a password that is masked at the end of a line. Shorter ones would match
+/// ordinary words.
 const MIN_SECRET_PREFIX_LEN: usize = 5;
-/// A server that sends more than this is not just reporting progress.
+/// The limit for all of git's standard error. Progress messages never reach it, but a hostile
+/// server could send text forever.
 const MAX_STDERR_SIZE: usize = 64 << 20;
 
 /// The last messages of a git process.
@@ -39,8 +41,8 @@ impl Stderr {
         Ok(())
     }
 
-    /// The messages since the last call, without progress, control characters and secrets. Those of
-    /// the server are left out, so that it cannot imitate a prompt.
+    /// The messages since the last call, without progress, control characters and secrets. Messages
+    /// from the server are left out, so that the server cannot imitate a prompt.
     pub(crate) fn take_unseen(&mut self, passwords: &[Secret]) -> String {
         let unseen = self.total_size - std::mem::replace(&mut self.seen_size, self.total_size);
         let Some(start) = self.tail.len().checked_sub(unseen) else { return String::new() };
@@ -82,7 +84,8 @@ fn redact_url_tail(line: String) -> String {
         return line;
     };
 
-    // The address of the repository is valid, and the reason follows it.
+    // Keep git's own `fatal:` line about the repository. Its URL is well-formed, and the reason for
+    // the failure follows the URL.
     let is_repository_url = before.starts_with("fatal: ") && before.contains(" 'http");
     if is_repository_url {
         return line;
@@ -115,7 +118,8 @@ fn is_noise(line: &str) -> bool {
         || line.ends_with(", done.")
         || line.starts_with("Cloning into ")
         || line.starts_with("Total ")
-        // These name a log that is already deleted, and our own filter.
+        // These git-lfs messages do not help the user: they name a log that is already deleted, or
+        // our own filter command.
 || ["Errors logged to ", "Use `git lfs logs", "error: external filter "]
             .iter()
             .any(|prefix| line.starts_with(prefix))

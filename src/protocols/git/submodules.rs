@@ -38,7 +38,8 @@ pub(crate) struct Submodules(BTreeMap<String, SubmoduleAction>);
 impl GitRepository {
     /// Reads `.gitmodules` in `dir`, which has the files of a commit.
     pub(crate) async fn read_submodules(&self, dir: &Path) -> Result<Submodules, GitError> {
-        // Git writes no link with this name.
+        // The file cannot be a symlink, because git refuses to check out a symlink named
+        // `.gitmodules`.
         let file = std::path::absolute(dir.join(".gitmodules")).unwrap_or_default();
         let file = format!("--file={}", file.display());
 

@@ -1,6 +1,7 @@
 //! Reads git's traces, which show which credential helpers run, and which logins were sent.
 //!
-//! Git's messages do not: it "could not read Username" also after a login from `.netrc` was refused.
+//! Git's messages do not show that: git reports that it "could not read Username" also after a
+//! login from `.netrc` was refused.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -13,7 +14,8 @@ use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
 
 use crate::git::trace_file::TraceFile;
 
-/// Git logs in during its first few requests.
+/// How many bytes of a trace are read. The start is enough, since git logs in during its first few
+/// requests.
 const MAX_TRACE_LEN: u64 = 4 << 20;
 
 /// Git's own helpers, which never use the terminal.
@@ -28,16 +30,18 @@ pub(super) struct Trace {
     http: ConfinedPath,
 }
 
-/// What git's credential helpers and askpass programs have done so far.
+/// The activity of git's credential helpers and askpass programs so far, read from git's event
+/// trace.
 #[derive(Default)]
 pub(super) struct HelperActivity {
-    /// By the session of their parent, and their number there.
+    /// The helpers that are still running, each as the trace session id of its parent and its child
+    /// id.
     running: BTreeSet<(String, u64)>,
-    /// The last one that was asked for a login, for messages.
+    /// A description of the last helper that git asked for a login, for messages.
     last_asked: Option<String>,
-    /// Whether that one only returns stored logins.
+    /// Whether the last helper that git asked only returns stored logins, and so never prompts.
     is_store: bool,
-    /// Whether one was told that the server has accepted the login.
+    /// Whether git has told a helper to store the login, which means that the server accepted it.
     pub(super) is_accepted: bool,
 }
 
@@ -46,18 +50,19 @@ pub(super) struct HelperActivity {
 struct ChildEvent {
     sid: String,
     child_id: u64,
-    /// Only at the start.
+    /// The command line of the child. Only the start event has it.
     argv: Option<Vec<String>>,
 }
 
-/// What git has sent over HTTP, and the last response.
+/// A summary of git's HTTP trace: the kinds of credentials that git sent, and the last response.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct HttpExchange {
     status: Option<u16>,
     pub(super) location: Option<String>,
     has_authorization: bool,
-    /// Whether curl has made that header from a login.
+    /// Whether curl built the `Authorization` header from a login, as opposed to
+    /// `http.extraHeader`.
     has_login: bool,
     has_proxy_login: bool,
     /// Whether git has sent a request, and the server has not asked for a login since.
@@ -70,7 +75,8 @@ impl Trace {
     }
 
     /// Makes `command` write the traces, which exist until the result is dropped. Git does not mask
-    /// custom headers, so these never go to a file with a name.
+    /// custom headers, so with such headers the HTTP trace is written only if its file has no name
+    /// on disk.
     pub(super) fn start(
         &self,
         command: &mut Command,
@@ -92,7 +98,8 @@ impl Trace {
         command.as_std().get_envs().any(|(name, _)| name == "GIT_TRACE2_EVENT")
     }
 
-    /// The size of the trace that a server can fill, in bytes.
+    /// The size of the HTTP trace in bytes. A server can make it grow, so it counts against the
+    /// size limit.
     pub(super) fn size(&self) -> u64 {
         self.http.unchecked().metadata().map_or(0, |metadata| metadata.len())
     }
@@ -113,7 +120,8 @@ impl Trace {
         exchange
     }
 
-    /// What to do if a web server or a proxy has refused git.
+    /// The hint about credentials if a web server or a proxy has refused git; `None` for other
+    /// failures.
     pub(super) fn login_hint(&self, login: LoginFacts) -> Option<String> {
         let exchange = self.last_exchange();
         let source = self.login_source(&exchange, login);
@@ -128,7 +136,7 @@ impl Trace {
         })
     }
 
-    /// Completes "the login from".
+    /// Names the source of the login that git sent, as the words after "the login from" in a hint.
     fn login_source(&self, exchange: &HttpExchange, login: LoginFacts) -> String {
         if !exchange.has_login {
             return "git's `http.extraHeader`".to_owned();
@@ -145,7 +153,7 @@ impl Trace {
     }
 }
 
-/// What the traces do not show about a login.
+/// The facts about a failed git login that a hint needs and that git's traces do not show.
 #[derive(Clone, Copy)]
 pub(super) struct LoginFacts {
     pub(super) is_in_address: bool,
@@ -211,13 +219,15 @@ impl HttpExchange {
             self.has_proxy_login |= name.eq_ignore_ascii_case("proxy-authorization");
         } else {
             self.has_login |= line.contains("== Info: Server auth using");
-            // The first connection may still ask for the PIN of a client certificate.
+            // Connecting counts as waiting for the server only after a first response, because the
+            // first connection may prompt for the PIN of a client certificate.
             self.waits_for_server |= self.status.is_some() && line.contains("== Info:   Trying ");
         }
     }
 }
 
-/// Leaves out arguments and shell code, which may contain a password (promise 5).
+/// Names a credential helper for messages. Leaves out its arguments and shell code, which could put
+/// a password into the output (promise 5).
 fn describe_helper(command: &str) -> String {
     let named = command.strip_prefix("git credential-");
     let program = named.unwrap_or(command).split(' ').next().unwrap_or_default();
@@ -228,7 +238,8 @@ fn describe_helper(command: &str) -> String {
     "git's `credential.helper`".to_owned()
 }
 
-/// A trace that cannot be read has no lines.
+/// The lines in the first [`MAX_TRACE_LEN`] bytes of a trace file. An unreadable file gives no
+/// lines.
 fn read_lines(file: &ConfinedPath) -> impl Iterator<Item = String> {
     let readers = open_file(file.unchecked())
         .into_iter()

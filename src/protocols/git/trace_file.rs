@@ -1,8 +1,8 @@
 //! A file that git writes a trace to.
 //!
-//! Traces have passwords in headers, addresses and the arguments of helpers (promise 5). On Linux,
-//! the file has no name, so that not even a killed run leaves it behind. Its path is then a symlink
-//! to a descriptor of this process.
+//! Traces have passwords in headers, addresses and the arguments of helpers, which must not stay on
+//! disk (promise 5). On Linux, the file has no name, so that not even a killed run leaves it
+//! behind. Its path is then a symlink to a descriptor of this process.
 
 use std::fs::{self, File};
 
@@ -10,7 +10,7 @@ use provender_foundation::fs::{ConfinedPath, DiskError};
 
 use crate::git::command::write_private;
 
-/// Removed when it is dropped.
+/// A temporary file for one of git's traces. It is removed when this value is dropped.
 pub(super) struct TraceFile {
     path: ConfinedPath,
     unnamed: Option<File>,
@@ -32,7 +32,8 @@ impl TraceFile {
 }
 
 impl Drop for TraceFile {
-    // The link must go before the descriptor, whose number the next file gets.
+    // Removes the path before the descriptor is closed. Otherwise the symlink could lead to the
+    // next file that gets the same descriptor number.
     fn drop(&mut self) {
         if let Err(error) = fs::remove_file(self.path.unchecked()) {
             tracing::debug!("cannot remove `{}`: {error}", self.path.display());
@@ -40,7 +41,8 @@ impl Drop for TraceFile {
     }
 }
 
-/// `None` if a child process could not write through such a link.
+/// Creates an unlinked file, and makes `link` a symlink to its descriptor in `/proc`. `None` if a
+/// child process could not write through that symlink.
 #[cfg(unix)]
 fn link_to_unnamed_file(link: &ConfinedPath) -> Option<File> {
     use std::os::fd::AsRawFd as _;

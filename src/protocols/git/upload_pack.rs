@@ -45,7 +45,8 @@ impl GitWorkspace {
 
         let mut git = ProcessTree::spawn(&mut command).map_err(|error| GitError::no_git(&error))?;
         if let (Some(mut stdin), Some(request)) = (git.child.stdin.take(), request) {
-            // Git may respond before it has read everything.
+            // Write the request in a separate task. Git may respond before it has read everything,
+            // which would otherwise deadlock.
             tokio::spawn(async move { stdin.write_all(&request).await });
         }
 

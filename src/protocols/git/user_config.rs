@@ -15,7 +15,7 @@ use provender_foundation::secret::{Secret, looks_like_token};
 /// The last parts of the `http.*` settings for trusted certificates, in lower case.
 const TLS_TRUST_KEYS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslverify"];
 
-/// A key in lower case except for its middle part, and the value.
+/// One git setting as key and value. The key is in lower case, except for its subsection.
 pub(super) type ConfigEntry = (String, Secret);
 
 /// The user's git settings, as `git config --list` prints them. Values are secrets, because they
@@ -134,7 +134,8 @@ pub fn secrets_in_address(address: &str) -> Vec<Secret> {
     let secrets = [password].into_iter().chain(is_token.then_some(user));
     let forms = secrets.flat_map(|secret| {
         let decoded = unescape(secret).map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-        // Git takes what follows an unescaped delimiter for the host, and prints that.
+        // Also mask each piece of the secret: git reads the text after an unescaped delimiter as
+        // the host, and prints it.
         secret.split(['@', '/', '?', '#']).map(str::to_owned).chain(decoded)
     });
     forms.filter(|form| !form.is_empty()).map(Secret::new).collect()

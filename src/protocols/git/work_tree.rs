@@ -1,7 +1,8 @@
 //! [`WorkTree`]: reads the index, the commit and the origin of a checkout.
 //!
-//! The settings of the checkout's repository can be commands (promise 1). Git therefore works in an
-//! empty private repository, and reads only the checkout's index, objects and ignore rules.
+//! The settings of the checkout's repository can name commands, which git would run (promise 1).
+//! Git therefore works in an empty private repository, and reads only the checkout's index, objects
+//! and ignore rules.
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +30,8 @@ pub struct WorkTree {
     workspace: GitWorkspace,
     root: PathBuf,
     git_dir: PathBuf,
-    /// Has the objects, refs and settings. It differs from `git_dir` in a linked worktree.
+    /// The git directory with the objects, refs and settings. It differs from `git_dir` in a linked
+    /// worktree.
     common_dir: PathBuf,
 }
 
@@ -39,7 +41,7 @@ pub struct TrackedFile {
     /// Relative to the listed directory.
     pub path: PathBuf,
     pub is_symlink: bool,
-    /// Whether a sparse checkout leaves it out.
+    /// Whether a sparse checkout leaves the file out of the work tree.
     pub is_skipped: bool,
 }
 

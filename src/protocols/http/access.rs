@@ -1,10 +1,10 @@
 //! Decides which credentials and networks a request may use, depending on who chose the URL.
 //!
 //! This machine has credentials, a client certificate, and access to a private network. The author
-//! of a registry response, a redirect or a module could abuse them through a URL, because `mirror`
-//! publishes what it downloads.
+//! of a registry response, a redirect or a module could abuse them through a URL, because all users
+//! of a mirror can read the files that `mirror` downloads.
 //!
-//! | who chose the URL | for files that stay on this machine | for files that are published |
+//! | who chose the URL | for files that stay on this machine | for files that go into a mirror |
 //! |---|---|---|
 //! | the user, on the command line, in the CLI configuration or in their own module | everything | everything |
 //! | others, on a host that the user allows with `--allow-host` or has a token for | everything | everything |
@@ -14,9 +14,9 @@
 //! A token allows only its own https server. Git has rules of its own, see
 //! [`AccessRules::allows_git_credentials`].
 //!
-//! `mirror verify --fix` downloads from URLs in the mirror, which an attacker may have written.
-//! So it never treats a URL as chosen by the user, and a token does not allow its host. The same
-//! goes for what the clients of `serve` request.
+//! `mirror verify --fix` downloads from URLs in the mirror, which an attacker may have written. So
+//! it never treats a URL as chosen by the user, and a token does not allow its host. The same goes
+//! for the packages that the clients of `serve` request.
 //!
 //! It does not matter whether a login was needed for the document that contains a URL, because
 //! anyone may be able to get one.
@@ -34,9 +34,9 @@ use provender_foundation::address::{SourceAuthor, unescape};
 pub enum AccessLevel {
     /// Public addresses only, without credentials.
     PublicNetwork,
-    /// Private networks, too.
+    /// Public and private addresses, without credentials.
     PrivateNetwork,
-    /// The login for exactly this host and port, too.
+    /// Any address, with the login for exactly this host and port.
     HostCredentials,
     /// All logins, and the client certificate.
     Full,
@@ -60,16 +60,17 @@ impl From<SourceAuthor> for SpecifiedBy {
     }
 }
 
-/// What happens to the downloaded files.
+/// Whether downloaded files stay on this machine or go into a mirror, where others can read them.
+/// Downloads for a mirror get stricter access rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum DownloadPurpose {
-    /// They stay on this machine.
+    /// The files stay on this machine.
     #[default]
     LocalUse,
-    /// They are published (`mirror`).
+    /// The files go into a mirror (`mirror`).
     Publish,
-    /// They are published, and the URLs come from the mirror itself (`verify --fix`) or from its
-    /// clients (`serve`).
+    /// The files go into a mirror, and their URLs are untrusted: they come from the mirror itself
+    /// (`verify --fix`) or from its clients (`serve`).
     PublishOnRequest,
 }
 
@@ -79,7 +80,7 @@ pub struct AllowedHost {
     host: String,
     /// `None` for all ports.
     port: Option<u16>,
-    /// Empty for the whole server.
+    /// The segments of the allowed path prefix; empty if the whole server is allowed.
     path: Vec<String>,
 }
 
@@ -143,7 +144,7 @@ impl FromIterator<AllowedHost> for AllowedHosts {
 }
 
 impl AllowedHosts {
-    /// Whether the option was not given.
+    /// Whether `--allow-host` was not given.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -159,8 +160,12 @@ impl AllowedHosts {
     }
 }
 
-/// Decides the [`AccessLevel`] of each request (promise 6). Records during the run who named which
-/// server.
+/// Decides the [`AccessLevel`] of each request, from who chose its URL and where the download goes.
+///
+/// Without these rules, a third-party module or registry could use this machine's logins and
+/// network to get private files into a mirror (promise 6). A command creates the rules for its HTTP
+/// client, whose clones share them. The purpose and the allowed hosts are fixed; the servers that
+/// the user names are recorded during the run.
 #[derive(Debug, Default)]
 pub struct AccessRules {
     purpose: DownloadPurpose,
@@ -171,7 +176,7 @@ pub struct AccessRules {
     /// TLS, a name may lead to another server than the user meant, and using ssh on a host does not
     /// imply trust in its web server.
     user_origins: Mutex<BTreeSet<String>>,
-    /// The registries that only third-party modules need, in the same form.
+    /// The registries that third-party modules need, as `SCHEME://HOST[:PORT]`.
     third_party_registries: Mutex<BTreeSet<String>>,
 }
 
@@ -190,7 +195,7 @@ impl AccessRules {
         }
     }
 
-    /// What happens to the files that are downloaded under these rules.
+    /// Whether the downloads under these rules stay on this machine or go into a mirror.
     pub fn purpose(&self) -> DownloadPurpose {
         self.purpose
     }
@@ -211,7 +216,7 @@ impl AccessRules {
     }
 
     /// Who chose the registry at `url`. A registry that the user has not named counts as
-    /// third-party if the files are published, or if a third-party module needs it.
+    /// third-party if the files go into a mirror, or if a third-party module needs it.
     pub fn registry_specified_by(&self, url: &Url) -> SpecifiedBy {
         let is_third_party = self.purpose != DownloadPurpose::LocalUse
             || contains_origin(&self.third_party_registries, url);
@@ -257,8 +262,8 @@ impl AccessRules {
         }
     }
 
-    /// Like `Self::access`. Naming a server does not grant the user's cloud credentials to every
-    /// bucket on it.
+    /// The access level of a request for the bucket at `url`. It is stricter than for other URLs:
+    /// naming a server does not grant the user's cloud credentials to every bucket on it.
     pub fn access_to_bucket(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
         let max_access = match self.purpose {
             _ if specified_by == SpecifiedBy::User || self.allowed.contains(url) => {

@@ -68,9 +68,10 @@ pub(crate) struct ResponseStream {
     pub(crate) specified_by: SpecifiedBy,
     pub(crate) details: ResponseDetails,
     decoder: Option<GzipDecoder>,
-    /// The start of the body, if it has been looked at.
+    /// The first chunk of the body, if `reject_web_page` has read it. `chunk` returns it next.
     peeked: Option<Bytes>,
-    /// As announced. The library counts down while the body is read.
+    /// The announced `Content-Length`. It is saved here because the value in `reqwest` shrinks as
+    /// the body is read.
     length: Option<u64>,
 }
 
@@ -100,7 +101,8 @@ impl ResponseStream {
         if self.is_compressed() { None } else { self.length }
     }
 
-    /// Fails if the body is a web page. Some servers call every file HTML, so its start decides.
+    /// Fails if the body is a web page. Some servers label every file `text/html`, so the first
+    /// bytes of the body must look like HTML too.
     pub(crate) async fn reject_web_page(
         &mut self,
         stall_timeout: Duration,
@@ -152,7 +154,7 @@ impl ResponseStream {
 /// Why an attempt failed.
 #[derive(Debug)]
 pub(crate) enum AttemptError {
-    /// A retry may help, depending on the kind.
+    /// A network error. Its kind decides whether a retry may help.
     Transport { url: RedactedUrl, source: TransportError },
     /// An unexpected status, and the wait that the server requests.
     Status {
@@ -295,12 +297,13 @@ pub(crate) async fn send_following_redirects(
     }
 }
 
-/// Lets the screen name the host of `url`.
+/// Shows "waiting for HOST" in the progress display until the guard is dropped.
 pub(crate) fn waiting_for(url: &Url) -> WaitGuard {
     WaitGuard::new(format!("waiting for {}", host_and_port(url).unwrap_or_default()))
 }
 
-/// Adds to a network error which proxy the request went through, and why that has refused it.
+/// Adds the proxy of the request to a network error. If the proxy refused the tunnel, asks it again
+/// to learn the status.
 pub(crate) async fn name_proxy<T>(
     result: Result<T, AttemptError>,
     client: &Client,
@@ -361,7 +364,7 @@ async fn send(
     tracing::info!("{method} `{}`", RedactedUrl::new(url));
     let mut pending = client.request(method, target).headers(headers);
     if !matches!(request.body, RequestBody::Empty) {
-        // The library does not know the size of a stream.
+        // Set the length explicitly, because `reqwest` does not know the size of a streamed body.
         pending = pending.header(CONTENT_LENGTH, request.body.size());
         pending = pending.body(request.body.to_reqwest());
     }

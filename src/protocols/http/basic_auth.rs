@@ -33,8 +33,8 @@ pub(crate) fn url_secrets(url: &Url) -> Vec<Secret> {
     vec![Secret::new(STANDARD.encode(login)), Secret::new(String::from_utf8_lossy(&password))]
 }
 
-/// Adds the login for the host and port to `url`, unless the URL has its own. The `default`
-/// entry is only for URLs that the user trusts (promise 5).
+/// Adds the login for the host and port to `url`, unless the URL has its own. The `default` entry
+/// of `.netrc` needs full access, or any third-party host could collect that password (promise 5).
 fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel) -> Url {
     let mut url = url.clone();
     if has_userinfo(&url) {

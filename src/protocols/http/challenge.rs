@@ -9,7 +9,7 @@ pub(crate) struct Challenges(Vec<Challenge>);
 #[derive(Debug, Clone)]
 pub(crate) struct Challenge {
     pub(crate) scheme: Scheme,
-    /// By their names in lower case.
+    /// The parameters of the challenge, such as `realm`, by lower-case name.
     parameters: BTreeMap<String, String>,
 }
 
@@ -18,7 +18,7 @@ pub(crate) struct Challenge {
 pub(crate) enum Scheme {
     Basic,
     Bearer,
-    /// Such as `Negotiate` or `NTLM`.
+    /// A scheme that this program does not support, such as `Negotiate` or `NTLM`.
     Other,
 }
 

@@ -29,13 +29,19 @@ use crate::http::transport_error::TransportError;
 /// more, so it cannot start while many downloads are running.
 const MEMORY_PERMITS: usize = 16;
 
-/// Sends requests to registries, mirrors and file servers. Cheap to clone.
+/// The HTTP client for all requests to registries, mirrors, buckets and file servers.
+///
+/// A command creates it from [`ClientOptions`]. Clones are cheap, and share the connections and the
+/// rate limits. Every request and redirect is checked against `--offline` and the [`AccessRules`].
+/// A new client treats URLs as the user's own, so use [`Self::with_specified_by`] for a URL from a
+/// third party.
 #[derive(Debug, Clone)]
 pub struct Client {
     inner: Arc<Inner>,
     /// Who chose the URLs of the requests.
     specified_by: SpecifiedBy,
-    /// The server to which the responses are passed on, if any.
+    /// The server that will receive the responses, such as the OCI registry for which a token is
+    /// requested. It limits the access level of the requests.
     receiver: Option<Arc<Url>>,
     /// Whether downloads use [`ClientOptions::netrc_credentials`].
     uses_netrc: bool,
@@ -46,7 +52,7 @@ struct Inner {
     document_pool: Pool,
     package_pool: Pool,
     rate_limiters: HostRateLimiters,
-    /// See [`MEMORY_PERMITS`].
+    /// The permits that limit the memory of concurrent downloads; see [`MEMORY_PERMITS`].
     memory_permits: Arc<Semaphore>,
     options: ClientOptions,
     /// The pools of [`Client::with_ca_bundle`], so that each bundle is loaded once.
@@ -62,7 +68,7 @@ enum Protocol {
     Http1Only,
 }
 
-/// How a request is sent. Each combination has its own connections.
+/// The access level and proxy of a request. Requests share connections only if both are equal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct PoolKey {
     access: AccessLevel,
@@ -132,9 +138,9 @@ impl Pool {
 /// Timeouts for the steps of one attempt.
 #[derive(Debug, Clone, Copy)]
 pub struct AttemptTimeouts {
-    /// From sending the request to receiving the head of the response.
+    /// The time limit from sending the request to receiving the head of the response.
     pub(crate) response_head: Duration,
-    /// Between two parts of a body.
+    /// The time limit between two chunks of a response body.
     pub stall: Duration,
 }
 
@@ -232,7 +238,8 @@ impl Client {
             return Ok((access, Vec::new()));
         }
 
-        // A company's name server may not know these hosts, or may point them at its gateway.
+        // Skip the DNS check for well-known download hosts. A company's name server may not know
+        // them, or may point them at its private gateway.
         if is_public_download_url(url) {
             return Ok((AccessLevel::PrivateNetwork, Vec::new()));
         }
@@ -309,7 +316,8 @@ impl Client {
         Arc::clone(&self.inner.memory_permits).try_acquire_many_owned(count).ok()
     }
 
-    /// How long the rest of a package may take on one connection.
+    /// A download switches to parallel range requests if its remainder would take longer than this
+    /// on one connection.
     pub(crate) fn parallel_threshold(&self) -> Duration {
         self.inner.options.parallel_threshold
     }

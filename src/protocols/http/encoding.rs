@@ -12,14 +12,14 @@ use reqwest::header::HeaderMap;
 use crate::http::response::header_str;
 
 /// How many bytes are decoded at once. They expand to 4 MiB at most, so the caller can apply its
-/// size limit in time (promise 8).
+/// size limit before a gzip bomb fills the memory (promise 8).
 const DECODE_CHUNK_SIZE: usize = 4 << 10;
 
 pub(crate) struct GzipDecoder {
     decoder: MultiGzDecoder<Vec<u8>>,
-    /// Received, but not decoded yet.
+    /// The compressed bytes that have been received but not decoded yet.
     input: Bytes,
-    /// An empty body is not a gzip stream, but valid.
+    /// Whether any input has arrived. An empty body is accepted, although it is not a gzip stream.
     has_started: bool,
 }
 

@@ -39,7 +39,8 @@ pub enum HttpError {
         details: Box<ResponseDetails>,
         attempts: u32,
     },
-    /// The status says success, but somebody else than the server has probably written the body.
+    /// A successful response has a web page in place of the file, probably from a proxy, a firewall
+    /// or a sign-in portal.
     #[error("`{url}` responded with a web page instead of the file")]
     WebPage { url: RedactedUrl, details: Box<ResponseDetails> },
     /// The URL was refused, and its source gave no usable new one.
@@ -75,7 +76,7 @@ pub enum HttpError {
     BadRedirect { from: RedactedUrl },
     #[error("cannot request `{url}` with `--offline`")]
     Offline { url: RedactedUrl },
-    /// A public document contains a URL that is only reachable from this network.
+    /// A third party has named a URL on a private network, and the user has not allowed its host.
     #[error("`{url}` is on a private network, and you did not name it yourself")]
     PrivateNetwork {
         url: RedactedUrl,
@@ -91,7 +92,8 @@ pub enum HttpError {
     /// A setting such as `AWS_ENDPOINT_URL` has an http URL.
     #[error("`{url}` is a bucket's address without TLS")]
     InsecureBucketUrl { url: RedactedUrl },
-    /// Requests are signed for one address and region, so redirects are not followed.
+    /// A bucket's server sent a redirect. It is not followed, because requests are signed for one
+    /// address and region.
     #[error("the server redirects to another address{}", region_suffix(region.as_deref()))]
     BucketRedirect {
         /// Where the bucket is, if the server says so.
@@ -102,10 +104,10 @@ pub enum HttpError {
     NoBucketCredentials,
     #[error("`{url}` is neither an http nor an https URL")]
     UnsupportedScheme { url: RedactedUrl },
-    /// For example, the value contains a line break.
+    /// A request header is invalid, for example because its value contains a line break.
     #[error("invalid value for the header `{name}`")]
     BadHeader {
-        /// The value is left out because it may be secret.
+        /// The name of the header. Its value is left out because it may be secret.
         name: String,
     },
     #[error("`{}` contains no certificate in PEM format", path.user_display())]
@@ -217,7 +219,8 @@ fn transport_hint(error: &TransportError) -> Option<String> {
     use TransportErrorKind::{ConnectTimeout, ConnectionRefused, Dns, ProxyRefused, Unreachable};
 
     match (error.kind(), error.proxy()) {
-        // The proxy looks up the host and connects to it, so these are about the proxy itself.
+        // With a proxy, this machine resolves and connects only to the proxy, so these errors are
+        // about the proxy.
         (Dns | ConnectionRefused | Unreachable, Some((proxy, _))) => {
             Some(format!("the proxy `{proxy}` cannot be reached; check `{}`", proxy.variable))
         }

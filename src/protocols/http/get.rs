@@ -20,7 +20,8 @@ use crate::http::retry::attempts::Attempts;
 use crate::http::retry::policy::{RetryPolicy, is_transient_status};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
-/// The body of an error response is only shown to the user, so the rest is not needed.
+/// How much of an error response is read. The body is only used in messages, so the rest is not
+/// needed.
 const MAX_ERROR_BODY_SIZE: u64 = 64 << 10;
 
 /// What to do if a body exceeds the limit without having announced it.
@@ -29,8 +30,7 @@ pub enum OverflowPolicy {
     /// The request fails.
     #[default]
     Fail,
-    /// The body is cut off, as service discovery requires (facts/providers 1.9). A body that
-    /// announces too many bytes is still refused.
+    /// The body is cut off at the limit. A body that announces too many bytes is still refused.
     Truncate,
 }
 
@@ -177,7 +177,8 @@ impl Client {
                 if response.is_success() {
                     secret.register_if_in(&response.body);
                 } else {
-                    // The body of an error is only used in messages.
+                    // The body of an error is only used in messages, so masking the secret in it
+                    // breaks nothing.
                     response.body = secret.redact_bytes(response.body);
                 }
             }

@@ -40,7 +40,7 @@ pub struct ClientOptions {
     /// User names and passwords, only for package downloads. The first match is used; entries
     /// without a host only if no other matches.
     pub netrc_credentials: Vec<BasicCredentials>,
-    /// The name of their file, for messages.
+    /// The name of the `.netrc` file, for messages.
     pub netrc_name: String,
     /// The timeout for connecting, including TLS.
     pub connect_timeout: Duration,
@@ -84,7 +84,8 @@ impl Default for ClientOptions {
 }
 
 impl ClientOptions {
-    /// Whether the user chose something that may turn out to be invalid.
+    /// Whether the user has set a CA file, a client certificate or a user agent suffix. Any of them
+    /// can make building the client fail.
     pub(crate) fn has_custom_settings(&self) -> bool {
         !self.ca_files.is_empty()
             || self.client_identity.is_some()

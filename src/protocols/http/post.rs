@@ -81,7 +81,8 @@ impl Client {
         let result = with_timeout(self.request_timeout(), &request.url, work).await;
         let mut response = result.map_err(|error| error.into_error(1))?;
 
-        // An error may repeat the `Authorization` header (promise 5).
+        // Mask the client's login. An error response may repeat the `Authorization` header, which
+        // would then be printed (promise 5).
         if let Some((id, secret)) = login {
             let header = Secret::new(STANDARD.encode(format!("{id}:{}", secret.expose())));
             response.body = header.redact_bytes(response.body);

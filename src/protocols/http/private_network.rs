@@ -17,8 +17,9 @@ const PUBLIC_DOWNLOAD_HOSTS: [&str; 5] = [
     "releases.hashicorp.com",
 ];
 
-/// Whether `url` is public at whatever address its host has here. No package author controls these
-/// names, and TLS verifies the server (promise 6).
+/// Whether `url` is on a well-known download host, which counts as public even if it resolves to a
+/// private address. No package author controls these names, and TLS verifies the server, so they
+/// cannot lead to private files (promise 6).
 pub(crate) fn is_public_download_url(url: &Url) -> bool {
     url.scheme() == "https"
         && url.port().is_none()
@@ -30,7 +31,8 @@ pub async fn resolve_host(url: &Url) -> Vec<IpAddr> {
     match url.host() {
         Some(Host::Ipv4(address)) => vec![address.into()],
         Some(Host::Ipv6(address)) => vec![address.into()],
-        // Some programs resolve these names without DNS.
+        // Treat `localhost` and its subdomains as loopback, because some programs resolve them
+        // without DNS.
         Some(Host::Domain(name)) if is_localhost(name) => vec![Ipv4Addr::LOCALHOST.into()],
         Some(Host::Domain(name)) => {
             let resolved = lookup_host((name, 0)).await;
@@ -100,7 +102,8 @@ pub fn is_private_ip(address: &IpAddr) -> bool {
     is_special || local_address_for(address).is_ok_and(|local| is_same_subnet(local, address))
 }
 
-/// Some IPv6 addresses contain an IPv4 address and stand for it.
+/// The IPv4 address inside an IPv4-mapped, NAT64 or 6to4 address. Other addresses are returned
+/// unchanged.
 fn unwrap_embedded_ipv4(address: IpAddr) -> IpAddr {
     let IpAddr::V6(v6) = address else {
         return address;

@@ -43,7 +43,7 @@ impl Proxies {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProxyUrl {
     url: Secret,
-    /// The name of the environment variable that has it.
+    /// The name of the environment variable that configures this proxy, for hints.
     pub(crate) variable: String,
 }
 
@@ -75,7 +75,7 @@ impl ProxyUrl {
         url.has_host().then(|| Self { url: Secret::new(url), variable: variable.to_owned() })
     }
 
-    /// What to do about status 407 with these challenges.
+    /// The hint for a 407 response in which this proxy has offered `challenges`.
     pub(crate) fn login_hint(&self, challenges: &Challenges) -> String {
         let variable = &self.variable;
 
@@ -93,8 +93,8 @@ impl ProxyUrl {
     }
 
     /// Asks the proxy for a tunnel to the host of `target`, and returns its status and challenges.
-    /// The HTTP library only says that a tunnel has failed. `None` for other proxies than plain http
-    /// ones.
+    /// The HTTP library only says that a tunnel has failed. `None` for other proxies than plain
+    /// http ones.
     pub(crate) async fn probe_tunnel(&self, target: &Url) -> Option<(u16, Challenges)> {
         let proxy = self.url().filter(|url| url.scheme() == "http")?;
         let authority =

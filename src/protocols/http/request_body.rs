@@ -23,9 +23,9 @@ pub enum RequestBody {
     Bytes(Bytes),
     /// A file of `size` bytes, which is streamed.
     File {
-        /// Must stay readable until the last attempt.
+        /// The file to send. It must stay readable until the last attempt.
         path: PathBuf,
-        /// In bytes.
+        /// The size of the file in bytes.
         size: u64,
     },
     /// `head`, followed by files with their sizes. `sent` counts the bytes sent so far. The caller

@@ -23,9 +23,9 @@ pub struct Response {
     pub(crate) content_length: Option<u64>,
     /// All headers with text values, in the order of the response, with lower-case names.
     pub(crate) headers: Vec<(String, String)>,
-    /// For statuses other than 2xx, it may be cut short.
+    /// The decoded body. For statuses other than 2xx, it may be cut short.
     pub body: Vec<u8>,
-    /// For the hints of an error about this response.
+    /// The facts from which an error about this response gets its hints.
     pub details: ResponseDetails,
 }
 
@@ -35,7 +35,8 @@ impl Response {
         self.headers.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str())
     }
 
-    /// Fails if the body is a web page, which is none of the documents that this program reads.
+    /// Fails if the body is a web page, such as a proxy's block page, instead of the requested
+    /// document.
     pub fn reject_web_page(&self) -> Result<(), HttpError> {
         if starts_like_web_page(&self.body) {
             return Err(HttpError::web_page(&self.final_url, &self.details));

@@ -1,5 +1,5 @@
-//! [`ResponseDetails`]: what an unwanted response shows about its cause. Every hint for a status comes from
-//! here.
+//! [`ResponseDetails`]: the facts that explain an error response, and the hints that follow from
+//! them.
 //!
 //! On a company's network, a proxy or a firewall answers as often as the server does. So the
 //! status alone does not say what to do.
@@ -14,22 +14,23 @@ use crate::http::challenge::{Challenges, Scheme};
 use crate::http::proxy::ProxyUrl;
 use crate::http::response::header_str;
 
-/// The facts about a response and its request.
+/// The facts about a response and its request that decide the hints of an error: who responded,
+/// through which proxy, and which credentials were sent.
 #[derive(Debug, Clone, Default)]
 pub struct ResponseDetails {
     pub(crate) status: u16,
     /// Whether the content type is that of a web page.
     pub(crate) is_html: bool,
-    /// What the server offers, or with status 407 the proxy.
+    /// The authentication schemes that the server offers, or with status 407 the proxy.
     pub(crate) challenges: Challenges,
     /// The host that has responded, with its port.
     pub(crate) host: String,
-    /// Whether a redirect has led there from another host.
+    /// Whether the response comes from another origin than the requested one, after a redirect.
     pub(crate) is_redirected: bool,
     /// The proxy that the request went through.
     pub(crate) proxy: Option<ProxyUrl>,
     pub(crate) sent: SentAuthentication,
-    /// The name of the `.netrc` file, if a login from there can reach this URL.
+    /// The name of the `.netrc` file for hints; `None` if its logins would not be sent to this URL.
     pub(crate) netrc: Option<String>,
 }
 
@@ -39,11 +40,11 @@ pub(crate) enum SentAuthentication {
     #[default]
     Nothing,
     Token,
-    /// The text completes "the login from".
+    /// A user's login. The text names its source, and follows "the login from" in hints.
     Login(String),
 }
 
-/// What was requested. It decides which credentials the user can give.
+/// The kind of file that a request asked for. It decides which credentials a hint can suggest.
 #[derive(Debug, Clone)]
 pub enum RequestedResource {
     /// A document of a registry or a mirror. The hint says what to do about the host's token.
@@ -55,7 +56,8 @@ pub enum RequestedResource {
 }
 
 impl ResponseDetails {
-    /// For a response from `url` without a redirect or a proxy.
+    /// Collects the details of a response from `url`. The caller fills in the redirect, the proxy
+    /// and the credentials.
     pub(crate) fn new(status: u16, headers: &HeaderMap, url: &Url) -> Self {
         let media_type = header_str(headers, CONTENT_TYPE.as_str()).unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim();
@@ -81,7 +83,7 @@ impl ResponseDetails {
         self.sent != SentAuthentication::Nothing
     }
 
-    /// What the user can do about the status, the most likely cause first.
+    /// The hints for the response's error status, with the most likely cause first.
     pub fn hints(&self, resource: RequestedResource) -> Vec<Hint> {
         let host = &self.host;
 
@@ -118,7 +120,7 @@ impl ResponseDetails {
         vec![hint]
     }
 
-    /// What the user can do about a web page in place of a file.
+    /// The hint for a response that has a web page in place of the requested file.
     pub fn web_page_hint(&self) -> Hint {
         let host = &self.host;
 
@@ -135,7 +137,8 @@ impl ResponseDetails {
         }
     }
 
-    /// For 401 and 403. Only a 401 or a challenge asks for credentials.
+    /// The hints for status 401 and 403. A 403 without a challenge may come from a firewall, so it
+    /// is not taken as a request for credentials.
     fn refusal_hints(&self, resource: RequestedResource) -> Vec<Hint> {
         let host = &self.host;
         let asks_for_login = self.status == 401 || !self.challenges.is_empty();
@@ -149,7 +152,8 @@ impl ResponseDetails {
             (RequestedResource::Api(_), _) if self.is_redirected => hint!(
                 "the request was redirected to `{host}`, which gets no token; contact the operator of the registry"
             ),
-            // A web server before a registry refuses a token with a web page, too.
+            // The web page may be the proxy's block page, or a refusal of the token by the
+            // registry's web server. Give both hints.
             (RequestedResource::Api(token), _) if self.proxy.is_some() => {
                 return blocked.into_iter().chain([token]).collect();
             }
@@ -204,7 +208,8 @@ impl ResponseDetails {
     }
 }
 
-/// Whether a body starts with a tag. No archive, checksum file, signature or JSON document does.
+/// Whether a body starts with `<`, like HTML. No archive, checksum file, signature or JSON document
+/// does.
 pub(crate) fn starts_like_web_page(body: &[u8]) -> bool {
     body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii_start().starts_with(b"<")
 }

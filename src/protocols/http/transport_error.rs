@@ -87,8 +87,8 @@ impl TransportErrorKind {
     }
 }
 
-/// A request without a complete response. Prints what happened; the source has the message of the
-/// library.
+/// A network error that left a request without a complete response. It displays as a short
+/// description, and its source has the details.
 #[derive(Debug, thiserror::Error)]
 #[error("{}", kind.description())]
 pub struct TransportError {
@@ -96,11 +96,13 @@ pub struct TransportError {
     #[source]
     detail: Option<InnermostError>,
     is_unexpected_eof: bool,
-    /// The proxy that the request went through, and the logins that it offers.
+    /// The proxy that the request went through, and the authentication schemes that the proxy
+    /// offers.
     proxy: Option<Box<(ProxyUrl, Challenges)>>,
 }
 
-/// The innermost message of the libraries.
+/// The most specific description of a network error, usually the innermost cause from the HTTP and
+/// TLS libraries.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 struct InnermostError(String);
@@ -191,7 +193,8 @@ fn causes(error: &reqwest::Error) -> Vec<&(dyn Error + 'static)> {
     causes
 }
 
-/// The last cause is the most specific. Those above it only add variants of "error while".
+/// The innermost cause of `error`, which is the most specific. The outer causes only add variants
+/// of "error while".
 fn innermost_detail(error: &reqwest::Error) -> Option<InnermostError> {
     let last = causes(error).last()?.to_string();
     // Some messages of the TLS library end with a link to its documentation.
@@ -232,7 +235,9 @@ fn classify(error: &reqwest::Error) -> TransportErrorKind {
     }
 }
 
-/// The library does not export the type of this error, and a proxy with TLS is not probed.
+/// Whether a proxy has refused the tunnel with status 407. This compares the message, because the
+/// HTTP library does not export the error's type, and `probe_tunnel` cannot ask a proxy that uses
+/// TLS.
 fn needs_proxy_login(causes: &[&(dyn Error + 'static)]) -> bool {
     causes.last().is_some_and(|cause| cause.to_string().ends_with("proxy authorization required"))
 }

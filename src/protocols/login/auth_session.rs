@@ -11,18 +11,20 @@ use crate::credentials::{Credentials, CredentialsHelper, CredentialsPaths, Keyri
 use crate::http::Client;
 use crate::registry::DiscoveryClient;
 
-/// The user's credentials settings, and the clients that use them.
+/// The settings and clients that `login`, `logout` and `auth` need to find, obtain and store the
+/// user's tokens.
 pub struct AuthSession {
     pub tool: Tool,
     pub config: CliConfig,
     pub paths: CredentialsPaths,
     pub http: Client,
-    /// Must have no credentials, since the host's old token may have expired.
+    /// Finds a host's login service. It must send no credentials, since the host's old token may
+    /// have expired.
     pub discovery: DiscoveryClient,
     pub environment: Environment,
     /// Base of the relative paths in the variables that name the CLI configuration.
     pub working_dir: PathBuf,
-    /// `false` under `--offline`.
+    /// Whether requests are allowed; `false` under `--offline`.
     pub is_online: bool,
 }
 
@@ -32,8 +34,8 @@ impl AuthSession {
         self.paths.helper(&self.config)
     }
 
-    /// The hosts whose tokens this program keeps in the keyring. Empty unless it is the configured
-    /// helper.
+    /// The hosts whose tokens this program keeps in the keyring. Empty unless this program is the
+    /// configured helper.
     pub(super) fn keyring_hosts(&self) -> Result<BTreeSet<Hostname>, Diagnostic> {
         let is_helper = matches!(self.helper(), Some(Ok(helper)) if helper.is_this_program());
         let dir = if is_helper { user_data_dir(&self.environment) } else { None };

@@ -25,7 +25,7 @@ use crate::registry::LoginService;
 /// Whether the login starts a browser.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BrowserMode {
-    /// Starts one if there is one. The URL is shown in any case.
+    /// Starts a browser if one is available. The URL is shown in any case.
     Open,
     /// The user opens the URL, perhaps on another machine.
     Manual,
@@ -57,7 +57,7 @@ pub(crate) struct AuthorizationResponse {
     pub(crate) callback_request: Option<PendingCallback>,
     verifier: PkceVerifier,
     port: u16,
-    /// Kept until the browser has its page.
+    /// Keeps the callback server running until the browser has received the result page.
     _server: CallbackServer,
 }
 
@@ -86,7 +86,7 @@ pub(crate) async fn authorize(
     let is_opened = open_browser(login, dialog, &url);
     explain_pasting(dialog, port, is_opened);
 
-    // A launcher may fail after it has started, so a pasted address always counts.
+    // Accept a pasted address even if a browser was started, because its launcher may still fail.
     let waiting = wait_for_callback(&mut server, dialog.stdin_lines(), port, &state);
     let Ok(received) = tokio::time::timeout(login.timeout, waiting).await else {
         let seconds = login.timeout.as_secs();

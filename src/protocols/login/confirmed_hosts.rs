@@ -8,10 +8,10 @@ use provender_foundation::address::Hostname;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
 
-/// Far larger than any real file.
+/// The size limit for the file of confirmed hosts, far above any real one.
 const MAX_FILE_SIZE: u64 = 1 << 20;
 
-/// The parts of a login, such as `login page`, with the origin of each.
+/// Maps each endpoint of a login, such as `login page`, to the origin of its URL.
 pub(crate) type LoginOrigins = BTreeMap<String, String>;
 
 /// `login-hosts.json`: an object that maps hosts to their confirmed origins.
@@ -47,7 +47,8 @@ impl ConfirmedHosts {
         )
     }
 
-    /// If the file cannot be read, nothing is confirmed, and the user is asked again.
+    /// Reads the confirmed origins by host. An unreadable file counts as empty, so the user is
+    /// asked again.
     fn read(&self) -> BTreeMap<String, LoginOrigins> {
         let bytes = fs::read_capped(&self.path, MAX_FILE_SIZE).unwrap_or_default();
         serde_json::from_slice(&bytes).unwrap_or_default()

@@ -139,7 +139,8 @@ impl Login<'_> {
         }
     }
 
-    /// The browser gets its last page after the token has been stored or the login has failed.
+    /// Logs in through the browser and stores the token. The browser gets its result page only
+    /// afterwards, so that the page shows the real outcome.
     async fn run_browser_login(
         &self,
         login: &BrowserLogin<'_>,

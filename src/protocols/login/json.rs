@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::credentials::{CredentialsSource, TokenStorage};
 use crate::login::{HostStatus, LoginOutcome, LogoutOutcome};
 
-/// Where a token is.
+/// Where a token is stored, as the JSON output shows it.
 #[derive(Serialize)]
 struct TokenLocation {
     /// `variable`, `file` or `helper`.

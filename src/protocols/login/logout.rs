@@ -1,5 +1,5 @@
-//! `logout`: deletes a host's token and reports what still provides one (facts/login 5). The token
-//! itself stays valid on the server, as with the tools.
+//! `logout`: deletes a host's token and reports any other source that still has a token for the
+//! host (facts/login 5). The token itself stays valid on the server, as with the tools.
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
@@ -12,7 +12,7 @@ use crate::login::status::host_status;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogoutOutcome {
     pub host: Hostname,
-    /// `None` if there was no token.
+    /// The storage from which the token was deleted; `None` if there was no token.
     pub removed_from: Option<TokenStorage>,
     /// Another source that still provides a token for the host.
     pub remaining: Option<CredentialsSource>,

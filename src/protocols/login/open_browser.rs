@@ -11,7 +11,8 @@ use provender_settings::{Environment, environment};
 #[derive(Debug)]
 pub(crate) struct Browser(Command);
 
-/// Browsers that run in the terminal, which the login itself uses.
+/// Text browsers, which are never started, because the login needs the terminal for its own
+/// prompts.
 const TERMINAL_BROWSERS: [&str; 7] =
     ["w3m", "lynx", "links", "links2", "elinks", "browsh", "www-browser"];
 
@@ -19,7 +20,8 @@ impl Browser {
     /// The command for `url`: `BROWSER` with its arguments, otherwise the system's launcher.
     /// Returns `None` if no window can open, as over SSH, or if `url` is not a web page.
     pub(crate) fn find(environment: &Environment, url: &Url) -> Option<Self> {
-        // Other schemes could start another program (promise 1).
+        // The host chooses the URL, and with another scheme it could make the launcher start any
+        // registered program (promise 1).
         if !matches!(url.scheme(), "http" | "https") {
             return None;
         }
@@ -53,7 +55,7 @@ impl Browser {
 
 #[expect(clippy::disallowed_methods, reason = "starts the browser of the user")]
 fn configured_browser(command_line: &str, url: &Url) -> Option<Command> {
-    // `%s` stands for the page, which is added last.
+    // Drop the placeholder `%s` from `BROWSER`, since the URL is always added as the last argument.
     let mut words = command_line.split_whitespace().filter(|word| *word != "%s");
     let program = Path::new(words.next()?);
     if TERMINAL_BROWSERS.iter().any(|name| program.ends_with(name)) {
@@ -84,7 +86,7 @@ fn system_launcher(environment: &Environment, url: &Url) -> Option<Command> {
     })
 }
 
-/// Ctrl-C in the terminal should stop the login, not the browser.
+/// Gives the browser its own process group, so that Ctrl-C stops the login but not the browser.
 #[cfg(unix)]
 fn detach(command: &mut Command) {
     std::os::unix::process::CommandExt::process_group(command, 0);

@@ -20,7 +20,7 @@ use crate::login::oauth::{TokenResponse, password_form, request_token};
 use crate::login::open_browser::Browser;
 use crate::registry::LoginService;
 
-/// Far larger than any real account document.
+/// The size limit for the response of `account/details`, far above any real one.
 const MAX_ACCOUNT_BYTES: u64 = 1 << 20;
 
 /// The page where users of this API create tokens. Unlike the tools, this keeps the port.
@@ -63,7 +63,7 @@ pub(crate) async fn read_token(
     parse_token_input(host, entered)
 }
 
-/// Empty input, and input that is not text, is not a token.
+/// Trims and validates the token that the user entered. Fails if the input is empty or is not text.
 fn parse_token_input(host: &Hostname, entered: io::Result<Secret>) -> Result<Secret, Diagnostic> {
     use io::ErrorKind::{InvalidData, UnexpectedEof};
 

@@ -61,7 +61,7 @@ impl OciClient {
         target: &TempFile,
     ) -> Result<(), OciError> {
         let mut result = self.download_blob(repository, (digest, size), target).await;
-        // The token may have expired.
+        // The token may have expired. A second attempt authenticates again.
         if matches!(result, Err(OciError::Http(HttpError::UnexpectedStatus { status: 401, .. }))) {
             result = self.download_blob(repository, (digest, size), target).await;
         }
@@ -158,7 +158,8 @@ impl OciClient {
         self.push_blob(repository, digest, content).await
     }
 
-    /// Starts a new upload after a transient failure, since the old one may hold a part of the blob.
+    /// Uploads a blob with retries. Each retry starts a new upload, since the failed one may hold a
+    /// part of the blob.
     async fn push_blob(
         &self,
         repository: &OciRepository,
@@ -167,7 +168,8 @@ impl OciClient {
     ) -> Result<(), OciError> {
         let mut failures = 0;
         loop {
-            // Waits if the registry is busy.
+            // This loop needs no delay: the request that starts an upload backs off if the registry
+            // is busy.
             let upload = self.start_upload(repository).await?;
 
             match self.finish_upload(repository, upload, digest, content.clone()).await {

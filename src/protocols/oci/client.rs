@@ -26,7 +26,7 @@ use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
 
 /// The size limit for one page of tags or repositories.
 const MAX_PAGE_SIZE: u64 = 8 << 20;
-/// Far more than any repository has.
+/// The limit on the tags of one repository, far above any real number.
 const MAX_LIST_ENTRIES: usize = 500_000;
 const MAX_TAG_LEN: usize = 128;
 const MAX_TOKEN_RESPONSE_SIZE: u64 = 1 << 20;
@@ -36,6 +36,10 @@ const MAX_ATTEMPTS: u32 = 5;
 
 /// A client for OCI registries. It authenticates when a registry responds with 401, and caches the
 /// result for each repository. Clones share the cache.
+///
+/// The caller creates it with the store of the user's logins. A login is sent only over TLS, and
+/// only to its registry and that registry's token server. Blobs, and manifests that are requested
+/// by digest, are verified before they are returned.
 #[derive(Debug, Clone)]
 pub struct OciClient {
     pub(super) http: Client,
@@ -59,7 +63,7 @@ pub(super) enum Authorization {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PulledManifest {
     pub digest: Sha256Digest,
-    /// `None` for images of other kinds.
+    /// The parsed manifest; `None` if it is invalid or of another kind, such as a container image.
     pub manifest: Option<OciManifest>,
 }
 
@@ -149,7 +153,7 @@ impl OciClient {
     /// verified.
     ///
     /// Fails if the request fails or is refused, or the manifest is too large. An invalid manifest
-    /// is not an error; the result marks it.
+    /// is not an error; the result then has only its digest.
     pub async fn pull_manifest(
         &self,
         repository: &OciRepository,
@@ -327,8 +331,9 @@ impl OciClient {
         Ok(response)
     }
 
-    /// Names the login behind the authorization in the evidence, and masks it in the body. An error
-    /// may repeat the secret that was sent to the token server.
+    /// Records the source of the login in `response.details` for hints, and masks the login's
+    /// secret in the body. An error response may repeat the secret that was sent to the token
+    /// server.
     async fn record_logins(
         &self,
         repository: &OciRepository,
@@ -358,8 +363,8 @@ impl OciClient {
         Arc::clone(slots.entry(repository.clone()).or_default())
     }
 
-    /// Gets a new authorization for the challenge in `response`, which rejected `old`, with the last
-    /// of `logins`. `None` if that gives none.
+    /// Answers the challenge in `response` with the last of `logins`, after the registry has
+    /// rejected the authorization `old`. `None` if that gives no new authorization.
     async fn authenticate(
         &self,
         repository: &OciRepository,
@@ -398,8 +403,8 @@ impl OciClient {
         Ok(auth)
     }
 
-    /// The user's first `count` logins, unless the access rules deny them to this registry (promise
-    /// 6).
+    /// The user's first `count` logins for `repository`. Empty if the access rules deny them, since
+    /// a third party could otherwise get a private package mirrored (promise 6).
     async fn find_logins(
         &self,
         repository: &OciRepository,

@@ -23,7 +23,8 @@ pub enum OciError {
     /// The registry responded with an unexpected status.
     #[error("the registry refuses {action}: {reason}")]
     Rejected {
-        /// Completes "the registry refuses …".
+        /// The refused operation, such as "to list tags". It follows "the registry refuses" in the
+        /// message.
         action: &'static str,
         reason: String,
         /// The code of the registry's first error, such as `DENIED`.

@@ -23,7 +23,7 @@ use provender_foundation::json::JsonError;
 
 /// The media type of packages.
 const ZIP_MEDIA_TYPE: &str = "archive/zip";
-/// The media type of a mirror's other files.
+/// The media type of a mirror's files that are not packages, such as catalogs.
 const FILE_MEDIA_TYPE: &str = "application/vnd.provender.file";
 const EMPTY_MEDIA_TYPE: &str = "application/vnd.oci.empty.v1+json";
 /// The content of the configuration that each image manifest has to have.
@@ -34,10 +34,10 @@ const TITLE_ANNOTATION: &str = "org.opencontainers.image.title";
 /// The tag that the manifest was made for.
 const VERSION_ANNOTATION: &str = "org.opencontainers.image.version";
 
-/// Larger files are not embedded.
+/// The size limit for a file whose content is embedded in its descriptor.
 const MAX_EMBEDDED_BYTES: usize = 32 << 10;
 
-/// OpenTofu refuses larger manifests.
+/// The size limit for a manifest. OpenTofu refuses larger ones.
 pub(crate) const MAX_MANIFEST_BYTES: u64 = 4 << 20;
 
 /// The `artifactType` of a manifest: one of OpenTofu's three, or that of a mirror's own files.
@@ -48,7 +48,7 @@ pub enum ArtifactType {
     /// The package for one platform.
     Target,
     Module,
-    /// Files that only mirrors have.
+    /// A mirror's own files, such as catalogs, which OpenTofu does not read.
     File,
 }
 
@@ -86,7 +86,8 @@ pub struct Descriptor {
     pub(crate) media_type: String,
     pub digest: Sha256Digest,
     pub size: u64,
-    /// Kept as text, because other programs may add entries with types that we do not know.
+    /// The `artifactType` of the referenced manifest. It stays text, because other programs may add
+    /// types that we do not know.
     artifact_type: Option<String>,
     pub platform: Option<Platform>,
     annotations: BTreeMap<String, String>,
@@ -312,7 +313,7 @@ impl OciManifest {
         serde_json::json!(raw).to_string().into_bytes()
     }
 
-    /// The only package; `None` if OpenTofu refuses the manifest.
+    /// The manifest's package layer. `None` unless there is exactly one, as OpenTofu requires.
     pub fn package(&self) -> Option<&Descriptor> {
         let mut packages = self.content.iter().filter(|layer| layer.is_package());
         let package = packages.next()?;

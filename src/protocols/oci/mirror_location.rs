@@ -14,7 +14,7 @@ const CATALOGS: &str = "provender";
 /// is a template such as `oci://registry.example/corp/${namespace}/${type}/${hostname}`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OciMirrorLocation {
-    /// As the user wrote it.
+    /// The URL as the user wrote it, without a final slash.
     text: String,
     catalogs: OciRepository,
     template: RepositoryTemplate,

@@ -24,14 +24,16 @@ use crate::registry::blocked::reject_firewall_response;
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::{ProviderRegistryError, protocol_violation};
 
-/// Calls registries of one kind.
+/// Sends API requests to either provider registries or module registries, with service discovery
+/// and each host's token.
 #[derive(Debug)]
 pub(crate) struct ApiClient {
     pub(crate) http: Client,
     pub(crate) discovery: Arc<DiscoveryClient>,
     pub(crate) retry: RetryPolicy,
     pub(crate) kind: RegistryKind,
-    /// A hint at another source, for a registry that cannot be reached.
+    /// A hint that suggests another package source. It is added to the error if the registry cannot
+    /// be reached.
     pub(crate) alternative: Option<String>,
 }
 
@@ -39,9 +41,9 @@ pub(crate) struct ApiClient {
 pub(crate) struct ApiRequest<'a> {
     /// The host whose registry is called.
     pub(crate) host: &'a Hostname,
-    /// Relative to the URL of the service.
+    /// The path of the request, relative to the URL of the service.
     pub(crate) path: String,
-    /// Already encoded, and without the `?`.
+    /// The query string, already encoded and without the `?`.
     pub(crate) query: Option<String>,
     /// A description of the requested document, for messages.
     pub(crate) description: String,
@@ -57,7 +59,7 @@ pub(crate) struct ApiResponse {
     pub(crate) response: Response,
     host: Hostname,
     description: String,
-    /// Whether the host's token may be sent to it.
+    /// Whether the access rules allow sending the host its token.
     allows_token: bool,
     credentials: Arc<Credentials>,
 }
@@ -120,7 +122,7 @@ impl ApiClient {
         })
     }
 
-    /// A document that is not part of the API, so no token is sent.
+    /// Fetches a document outside the registry's API, such as SHA256SUMS. No token is sent.
     pub(crate) async fn fetch_document(
         &self,
         request: DocumentRequest<'_>,
@@ -215,7 +217,8 @@ impl ApiResponse {
         error(problem).with_hints(self.response.details.hints(self.resource()))
     }
 
-    /// What to do about a 404 or an empty list of versions. Registries use both to hide a package.
+    /// The hint for a 404 or an empty list of versions. Private registries use both to hide a
+    /// package from users without access.
     pub(crate) fn not_found_hint(&self, addr: &impl Display) -> Hint {
         let problem = if self.response.details.had_credentials() {
             self.credentials.refusal_hint(&self.host)

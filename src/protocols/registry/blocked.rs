@@ -1,4 +1,5 @@
-//! Registries that respond to every request with 404, which then says nothing about a package.
+//! Errors for a blocked registry, which responds to every request with 404. Such a 404 does not
+//! mean that a package is missing.
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope};

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::secret::sanitize_server_text;
 
-/// Why a version should not be chosen. The tools do not read it.
+/// A registry's reason for advising against a version. Terraform and OpenTofu do not read it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Deprecation {

@@ -11,7 +11,7 @@ use provender_foundation::json;
 
 use crate::registry::api_client::{ApiClient, ApiRequest};
 
-/// The response contains texts from the documentation of the release.
+/// The size limit for the details of a release, which include its documentation.
 const MAX_RESPONSE_SIZE: u64 = 16 << 20;
 
 /// The response to `VERSION` below a provider or a module. `provender serve` sends it, too.
@@ -21,12 +21,13 @@ pub struct ReleaseResponse {
     pub published_at: Option<Timestamp>,
 }
 
-/// What it means if the registry has no page about a release that it lists.
+/// How to treat a 404 for the publication date of a release that the registry lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MissingDatePolicy {
-    /// For providers, whose signatures have a date.
+    /// The date counts as unknown. This is for providers, whose signatures also have a date.
     Unknown,
-    /// For modules, which would otherwise escape the minimum age.
+    /// The request fails. This is for modules, which would otherwise escape the minimum release
+    /// age.
     Error,
 }
 
@@ -52,7 +53,8 @@ impl ApiClient {
             .map(|document: ReleaseResponse| document.published_at);
 
         // A `host` block may name a mirror that only implements the registry protocol. Its web
-        // server may return an HTML page or a 4xx status here, which means that the date is unknown.
+        // server may return an HTML page or a 4xx status here, which means that the date is
+        // unknown.
         if self.discovery.has_override(host) && response.response.status < 500 {
             return Ok(time.unwrap_or_default());
         }

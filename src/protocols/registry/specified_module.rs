@@ -9,7 +9,8 @@ use provender_foundation::address::RemoteModule;
 use crate::http::SpecifiedBy;
 
 /// A module source and who chose it: the user or a third party. That decides which credentials and
-/// networks a download may use (promise 6).
+/// networks a download may use, so that a third party cannot get private files into a mirror
+/// (promise 6).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SpecifiedModule {
     pub module: RemoteModule,

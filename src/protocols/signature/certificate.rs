@@ -60,7 +60,7 @@ pub(crate) struct SelfSignature<'a> {
     revocations: Vec<&'a Signature>,
 }
 
-/// A component that may sign, with the signatures that authorize it.
+/// A primary key or subkey that may sign, with the signatures that authorize it.
 #[derive(Debug)]
 pub(crate) struct ValidSigningKey<'a> {
     self_signature: SelfSignature<'a>,
@@ -93,7 +93,7 @@ impl Certificate {
         self_revocations.any(|revocation| is_in_force(revocation, now))
     }
 
-    /// The components that a signature names as its issuer.
+    /// The keys of this certificate, primary or subkeys, that `signature` names as its issuer.
     pub(crate) fn find_issuers(&self, signature: &Signature) -> Vec<ComponentKey<'_>> {
         let primary = is_issued_by(signature, &self.primary).then_some(ComponentKey::Primary);
         let subkeys = self
@@ -125,7 +125,8 @@ impl Certificate {
         self.find_self_signature(limit).ok_or(InvalidKeyReason::NoSelfSignature)
     }
 
-    /// Checks whether a component may sign at all.
+    /// Checks that the key `component` may sign: its flags must allow that, and a subkey must be
+    /// bound to the primary key.
     pub(crate) fn validate_signing_key<'a>(
         &'a self,
         component: ComponentKey<'a>,
@@ -222,7 +223,8 @@ impl Certificate {
 }
 
 impl ValidSigningKey<'_> {
-    /// The certificate's own signatures on which a verdict depends.
+    /// The signatures that authorize this key: the self-signature and, for a subkey, its binding
+    /// and back signature.
     pub(crate) fn signatures(&self) -> impl Iterator<Item = &Signature> {
         let binding =
             self.binding.iter().flat_map(|binding| [binding.signature, binding.back_signature]);
@@ -299,8 +301,8 @@ fn newest<'a>(signatures: impl Iterator<Item = &'a Signature>) -> Option<&'a Sig
     signatures.reduce(|best, next| if next.created() > best.created() { next } else { best })
 }
 
-/// Which user id's self-signature applies: the one with fewer revocations, then the one marked
-/// primary, then the newer one (facts/providers 3.7).
+/// Whether the self-signature `next` takes precedence over `best`. The user id with fewer
+/// revocations wins, then the one marked primary, then the newer one (facts/providers 3.7).
 fn is_preferred(next: &SelfSignature<'_>, best: &SelfSignature<'_>) -> bool {
     let rank = |candidate: &SelfSignature<'_>| {
         (

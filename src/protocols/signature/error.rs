@@ -27,7 +27,7 @@ pub enum SignatureError {
     NoIssuer,
     #[error("cannot read signing key {position} of {count} listed by the registry")]
     UnreadableKey {
-        /// Counted from 1.
+        /// The position of the key in the registry's list, counted from 1.
         position: usize,
         count: usize,
         source: KeyParseError,
@@ -39,7 +39,7 @@ pub enum SignatureError {
         issuers: Vec<String>,
         /// The primary keys that the registry lists.
         listed: Vec<String>,
-        /// Named and listed keys that cannot have signed, with the reasons.
+        /// The listed keys that a signature names but that may not sign, each with the reason.
         invalid_keys: Vec<(String, InvalidKeyReason)>,
     },
     #[error("key `{key_id}` uses {algorithm}, which is not supported")]

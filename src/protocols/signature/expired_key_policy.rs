@@ -5,12 +5,12 @@ use provender_foundation::address::Tool;
 /// How to treat packages signed by a key that has expired.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum ExpiredKeyPolicy {
-    /// Accept them like any other, as `terraform` does.
+    /// Accept the package without a warning, as `terraform` does.
     #[default]
     Accept,
-    /// Accept them with a warning, as `tofu` does.
+    /// Accept the package with a warning, as `tofu` does.
     Warn,
-    /// Refuse them, as `tofu` does with `OPENTOFU_ENFORCE_GPG_EXPIRATION`.
+    /// Refuse the package, as `tofu` does with `OPENTOFU_ENFORCE_GPG_EXPIRATION`.
     Reject,
 }
 

@@ -1,8 +1,9 @@
 //! The known signing keys of providers, used to verify a mirror that was carried across an air gap.
 //!
 //! A mirror contains its own list of keys, so anyone who can change the mirror can also change that
-//! list. This one is a file that is transferred through git or on paper (`--keys`). The list in the
-//! user's data directory has only revocations. There is one line for each provider and day:
+//! list. The list in this module is a separate file, which is transferred through git or on paper
+//! (`--keys`). The list in the user's data directory has only revocations. There is one line for
+//! each provider and day:
 //!
 //! ```text
 //! registry.terraform.io/hashicorp/aws C874011F0AB405110D02105534365D9472D7468F since 17 Dec 2026
@@ -36,7 +37,7 @@ pub struct KnownSigners {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("line {line} is not `ADDRESS FINGERPRINT... since DATE`")]
 pub(crate) struct KnownSignersError {
-    /// Counted from 1.
+    /// The number of the malformed line, counted from 1.
     pub(crate) line: usize,
 }
 
@@ -174,7 +175,8 @@ fn add_missing(known: &mut FirstSeenByFingerprint, more: &FirstSeenByFingerprint
     }
 }
 
-/// Fingerprints have 40 hex digits, or 64 for version 6 keys. Shorter ids can be forged.
+/// Whether `text` is a full fingerprint: 40 hex digits, or 64 for a version 6 key. Shorter key ids
+/// can be forged.
 fn is_fingerprint(text: &str) -> bool {
     matches!(text.len(), 40 | 64) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }

@@ -9,7 +9,7 @@ use provender_foundation::fs::{ConfinedPath, Durability, FileLock};
 
 use crate::signature::known_signers::KnownSigners;
 
-/// A line has about 100 bytes.
+/// The size limit for a list of keys. A line has about 100 bytes.
 const MAX_FILE_BYTES: u64 = 16 << 20;
 
 /// The lock file next to the list, held while a process adds to it.
@@ -18,9 +18,10 @@ const LOCK_FILE_NAME: &str = "signing-keys.lock";
 /// The files that list revoked and allowed keys.
 #[derive(Debug, Clone, Default)]
 pub struct SignerFiles {
-    /// This machine's list, of which only the revocations count.
+    /// The file in this machine's data directory with the revocations seen so far. Its other lines
+    /// are ignored.
     pub revoked: Option<KnownSignersFile>,
-    /// The user's list (`--keys`).
+    /// The file of allowed signing keys that the user passed with `--keys`.
     pub named: Option<KnownSignersFile>,
 }
 

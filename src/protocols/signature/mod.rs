@@ -1,10 +1,12 @@
-//! Verifies the OpenPGP signatures of SHA256SUMS documents (facts/providers 3, promise 3).
+//! Verifies the OpenPGP signatures of SHA256SUMS documents (facts/providers 3). Without this check,
+//! a download server could replace a provider (promise 3).
 //!
 //! - `verified_checksums`: [`VerifiedChecksums::verify`], the entry point, and its policies.
 //! - `openpgp`: [`verify_detached`] finds the key that made a signature. `parse_keys` reads keys,
 //!   and `certificate` decides whether they may sign.
 //! - `shasums`: [`Shasums`], the parsed document.
-//! - `known_signers`: `KnownSigners`, the keys that each provider has used before.
+//! - `known_signers`: `KnownSigners`, the keys that `--keys` allows for each provider, and the
+//!   revoked keys.
 //!
 //! A download may be signed by any key that its registry lists. Only mirrors also require a known
 //! key; `TrustPolicy` in `mirror` decides that.

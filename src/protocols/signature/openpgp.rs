@@ -39,7 +39,8 @@ use crate::signature::work_limit::{MAX_STEPS, WorkLimit};
 
 const MAX_SIGNATURE_SIZE: usize = 1 << 20;
 const MAX_SIGNATURES: usize = 64;
-/// A real signature has one issuer. Each issuer that a signature names is compared with every key.
+/// The limit on the issuers that one signature names, since each is compared with every key. A real
+/// signature has one.
 const MAX_ISSUERS: usize = 8;
 
 /// The key that made a valid signature.
@@ -47,8 +48,8 @@ const MAX_ISSUERS: usize = 8;
 pub struct Signer {
     /// The id of the primary key, even if a subkey signed: 16 upper-case hex digits.
     pub key_id: String,
-    /// The fingerprint of the primary key in upper-case hex digits. Records identify keys by it,
-    /// since ids can be forged.
+    /// The fingerprint of the primary key in upper-case hex digits. Catalogs and key lists identify
+    /// keys by it, since ids can be forged.
     pub fingerprint: String,
     /// Set if the key is outside its validity period, which is accepted and reported.
     pub expired: Option<KeyExpiry>,
@@ -150,7 +151,7 @@ impl Signatures {
         let mut packets = Vec::new();
         let mut parser = PacketParser::new(bytes);
         while let Some(body) = parser.next_ref() {
-            // Parsing a key can take minutes.
+            // Parse only signature packets, because parsing a hostile key packet can take minutes.
             let body = body.ok().filter(|body| body.packet_header().tag() == Tag::Signature);
             match body.and_then(|body| Packet::from_reader(body.packet_header(), body).ok()) {
                 Some(Packet::Signature(signature))
@@ -172,12 +173,14 @@ impl Signatures {
     }
 }
 
-/// What the search found so far, for the error message if no key matches.
+/// The state of the search for the signing key. It records the keys seen and rejected, for the
+/// error if none matches.
 #[derive(Default)]
 struct SignerSearch {
     listed: Vec<String>,
     invalid_keys: Vec<(String, InvalidKeyReason)>,
-    /// A key or digest that is not supported.
+    /// The error for a key or digest that was skipped as unsupported. It is reported if no other
+    /// key matches.
     unsupported: Option<SignatureError>,
     work_limit: WorkLimit,
 }
@@ -298,7 +301,8 @@ impl Candidate<'_> {
         })
     }
 
-    /// The checks after the cryptographic one, in the order of facts/providers 3.7.
+    /// Checks a cryptographically valid signature for unknown critical rules, revocation and
+    /// expiry, in the order of facts/providers 3.7.
     fn validate(&self, signature: &Signature, now: SystemTime) -> Result<Signer, SignatureError> {
         let key_id = self.certificate.key_id();
         if let Some(rule) = std::iter::once(signature)

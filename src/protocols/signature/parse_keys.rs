@@ -208,7 +208,7 @@ fn normalize_armor(text: &str) -> Option<String> {
     }))
 }
 
-/// What the next signature belongs to.
+/// The part of a certificate to which the next signature packet belongs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 enum SignatureTarget {
     /// No certificate is open. Everything up to the next primary key is skipped.
@@ -235,8 +235,8 @@ struct CertificateBuilder {
 }
 
 impl CertificateBuilder {
-    /// Whether the open certificate already has this packet. What follows then belongs to the first
-    /// copy.
+    /// Whether the current certificate already has this user id or subkey. If so, the signatures
+    /// that follow are attached to the first copy.
     fn select_duplicate(&mut self, tag: Tag, content: &[u8]) -> bool {
         let existing = if tag == Tag::UserId {
             self.identities.get(content).copied().map(SignatureTarget::UserIdentity)

@@ -5,7 +5,8 @@
 //! - *Two lines for one file*, one of them wrong: the first line counts, as in the tools, so both
 //!   get the same result.
 //! - *The line of another version, platform or product instead of the package's*, selected by the
-//!   registry's file name: the name must match the package (promise 3).
+//!   registry's file name: the name must match the package, or an old signed release could pass as
+//!   a new one (promise 3).
 //! - *A name that only looks like the right one* (`*name`, `./name`, other case): the registry's
 //!   name selects a line byte by byte, as in the tools, and is never used as a path.
 //! - *Malformed lines among valid ones*, to add hashes: the list as a whole then gives no hashes.
@@ -23,14 +24,15 @@ use provender_foundation::hash::{PackageHash, Sha256Digest};
 
 const MAX_LINE_LEN: usize = 64 * 1024;
 
-/// As many valid lines as fit into [`Shasums::MAX_BYTES`].
+/// The limit on the lines of a document: about as many valid lines as fit into
+/// [`Shasums::MAX_BYTES`].
 const MAX_LINES: usize = 4096;
 
 /// A parsed SHA256SUMS document, with lines of the form `DIGEST  FILENAME`. Parsing it says nothing
 /// about its signature.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shasums {
-    /// The first line of each file name.
+    /// Maps each file name to the first line that lists it.
     files: BTreeMap<Box<[u8]>, Line>,
     /// The digests of all lines in order; `None` if any line is malformed.
     digests: Option<Vec<Sha256Digest>>,

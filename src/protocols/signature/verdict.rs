@@ -23,6 +23,6 @@ pub enum Verdict {
     },
     /// Only a checksum from the source matched.
     Checksum,
-    /// There was nothing to check against.
+    /// The package source gave neither a signature nor a checksum to verify the package with.
     Unauthenticated,
 }

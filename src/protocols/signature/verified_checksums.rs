@@ -32,8 +32,8 @@ pub enum GpgEnforcement {
 }
 
 impl GpgEnforcement {
-    /// Whether this setting changes anything for providers of this host. Others need a signature
-    /// anyway.
+    /// Whether this setting makes signatures mandatory for `host`. That concerns only OpenTofu's
+    /// registry, since all other hosts need signatures anyway.
     pub fn applies_to(self, host: &Hostname) -> bool {
         self == Self::Strict && host.for_comparison() == Tool::Tofu.default_host()
     }

@@ -9,7 +9,8 @@ use std::cell::Cell;
 /// The maximum number of keys read and signatures verified. Published keys need a few dozen.
 pub(crate) const MAX_STEPS: usize = 500;
 
-/// The number of steps so far.
+/// Counts the keys parsed and signatures verified for one document, so that hostile keys cannot
+/// take unbounded time.
 #[derive(Debug, Default)]
 pub(crate) struct WorkLimit(Cell<usize>);
 
@@ -26,8 +27,8 @@ impl WorkLimit {
         self.0.set(self.0.get() + document.len() / BYTES_PER_STEP);
     }
 
-    /// Whether the limit was exceeded. All verdicts are void then, since a revocation may be among
-    /// the unchecked signatures.
+    /// Whether the limit was exceeded. No verification result can be trusted then, since a
+    /// revocation may be among the unchecked signatures.
     pub(crate) fn is_exhausted(&self) -> bool {
         self.0.get() > MAX_STEPS
     }

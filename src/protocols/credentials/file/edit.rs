@@ -15,13 +15,13 @@ use provender_foundation::task::poll_until_ready;
 
 use crate::credentials::file::format::CredentialsFile;
 
-/// Far larger than any real credentials file.
+/// The size limit for the credentials file, far above any real one.
 const MAX_FILE_SIZE: u64 = 4 << 20;
 
 /// The result of storing or removing a token, with the side effects that deserve a warning.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct EditOutcome {
-    /// `false` if there was nothing to remove.
+    /// Whether the stored tokens have changed. `false` if there was no token to remove.
     pub(crate) changed: bool,
     /// The reason why the tools cannot read the file, if any.
     pub(crate) unreadable_reason: Option<String>,
@@ -51,11 +51,12 @@ pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
 pub(crate) fn check_writable(path: &Path) -> Result<(), Diagnostic> {
     fs::create_private_dir_all(path.parent().unwrap_or(Path::new(".")))?;
 
-    // A full disk still takes an empty file.
+    // Write a few bytes, because creating an empty file succeeds even on a full disk.
     let mut probe = TempFile::create_private_beside(&ConfinedPath::from_file(path))?;
     probe.write_all(b"{}").map_err(DiskError::wrap("write", path))?;
 
-    // A file that is mounted into a container cannot be linked or replaced.
+    // Detect a file that is bind-mounted into a container. It cannot be replaced, and a hard link
+    // to it fails.
     let dir = TempDir::create_beside(&ConfinedPath::from_file(path))?;
     let linked = std::fs::hard_link(path, dir.path().join("link").unchecked());
     if linked.is_err_and(|error| error.kind() == io::ErrorKind::CrossesDevices) {
@@ -82,7 +83,7 @@ pub(crate) async fn store(
 
 /// Removes the entry for `host` from the file at `path`. Without an entry, the file is not changed.
 pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
-    // A killed run may have left a copy of the file.
+    // A killed run may have left a temporary copy of the file that still contains the token.
     if let Some(Err(error)) =
         path.parent().map(|dir| fs::remove_stale_temps(&ConfinedPath::new(dir)))
     {
@@ -112,8 +113,8 @@ fn write(path: &Path, file: &CredentialsFile) -> Result<EditOutcome, Diagnostic>
     Ok(EditOutcome { changed: true, unreadable_reason: file.unreadable_reason(), replaced_link })
 }
 
-/// Prevents two simultaneous logins from losing one of the tokens. Waiting can be interrupted
-/// before anything is changed.
+/// Locks the credentials file, so that two simultaneous logins do not overwrite each other's token.
+/// The user can interrupt the wait.
 async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
     let mut name = std::ffi::OsString::from(".");
     name.push(path.file_name().unwrap_or_default());

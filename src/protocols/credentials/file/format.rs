@@ -36,7 +36,7 @@ pub enum CredentialsFileError {
     TooDeep,
     #[error("the file is not a JSON object")]
     NotAnObject,
-    /// Only one of them would be kept.
+    /// Rewriting the file would keep only one of its `credentials` objects.
     #[error("the file contains `credentials` more than once")]
     SeveralCredentials,
     #[error("`credentials` in the file is not a JSON object")]

@@ -117,7 +117,7 @@ impl CredentialsHelper {
 /// The first paragraph of a helper's error output as one line, with `token` masked.
 pub(crate) fn error_message(bytes: &[u8], token: Option<&Secret>) -> String {
     let text = String::from_utf8_lossy(bytes);
-    // After a blank line, helpers print advice.
+    // Keep only the first paragraph, since helpers print general advice after a blank line.
     let first = text.trim().split("\n\n").next().unwrap_or_default();
     let text = first.replace('\n', " ");
 

@@ -42,8 +42,8 @@ pub(crate) fn install_helper(
     Ok(helper_path)
 }
 
-/// Whether an earlier run has installed `helper_path`. A link may be broken by now, and a copy may be
-/// that of another version.
+/// Whether an earlier run has installed `helper_path`. A link may be broken by now, and a copy may
+/// be that of another version.
 fn is_this_program(helper_path: &Path, program: &Path) -> bool {
     if let Ok(target) = std::fs::read_link(helper_path) {
         return target.file_stem() == program.file_stem();

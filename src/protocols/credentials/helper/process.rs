@@ -13,9 +13,10 @@ use tokio::process::Command;
 
 use provender_foundation::process::{ProcessTree, acquire_terminal, has_controlling_terminal};
 
-/// Far longer than any real output.
+/// The size limit for each output stream of a helper, far above any real output.
 const MAX_OUTPUT_SIZE: u64 = 1 << 20;
-/// A helper may wait for the user to unlock a keyring.
+/// The time limit for one run of a helper. It is long because the helper may wait for the user to
+/// unlock a keyring.
 const HELPER_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The exit status and output of a helper. `stdout` may contain a secret.
@@ -37,7 +38,8 @@ pub(crate) async fn run_helper(
     let mut command = Command::new(program);
     command.args(arguments);
 
-    // A helper may ask for a passphrase. In a process group of its own, the system would stop it.
+    // A helper may ask for a passphrase, so it runs in the foreground. The system stops a
+    // background process that reads from the terminal.
     let terminal = acquire_terminal().await;
     let spawn = if has_controlling_terminal() {
         ProcessTree::spawn_in_foreground

@@ -22,7 +22,8 @@ pub(crate) fn find_helper(name: &str, dirs: &[PathBuf]) -> Option<PathBuf> {
     best.map(|(_, path)| path)
 }
 
-/// Directories that are missing or unreadable are treated as empty.
+/// The programs in `dir` for the helper `name`, with their versions. A missing or unreadable
+/// directory counts as empty.
 fn list_candidates(name: &str, dir: &Path) -> Vec<(Version, PathBuf)> {
     let Ok(entries) = std::fs::read_dir(dir) else {
         return Vec::new();

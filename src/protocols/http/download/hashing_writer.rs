@@ -13,15 +13,15 @@ use tokio::task::{JoinHandle, spawn_blocking};
 use provender_foundation::fs::{DiskError, ReadBuffer, TempFile};
 use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 
-/// How many chunks may wait. The HTTP library returns up to about 400 KiB at once, so this limits
-/// the memory of a download.
+/// How many chunks may wait for the writer thread. The HTTP library returns up to about 400 KiB at
+/// once, so this limits the memory of a download.
 const QUEUE_LEN: usize = 4;
 
 /// Smaller chunks are combined into writes of this size.
 const WRITE_SIZE: usize = 256 << 10;
 
-/// How many received bytes can stay out of the file until more arrive. All earlier ones are written
-/// as soon as the worker gets to them.
+/// The most bytes that a download may keep in its write buffer while it waits for more data. A
+/// reader of the growing file cannot count on these last bytes.
 pub const MAX_BUFFERED_BYTES: u64 = WRITE_SIZE as u64;
 
 enum WriterCommand {

@@ -40,7 +40,8 @@ use crate::http::response_details::SentAuthentication;
 use crate::http::retry::rate_limiter::RateLimiter;
 use crate::http::transport_error::TransportError;
 
-/// Large enough that the time between two requests hardly counts.
+/// The size of one range request. It is large enough that the pause between two requests hardly
+/// matters.
 pub(crate) const RANGE_SIZE: u64 = 2 << 20;
 
 const CONNECTIONS: usize = 4;
@@ -52,7 +53,8 @@ const RANGE_DOWNLOAD_PERMITS: u32 = 8;
 /// chunks, not their size.
 const CHUNK_SIZE: usize = 256 << 10;
 
-/// The server that sends a package, and what identifies the file there.
+/// Everything needed to request byte ranges of a package that is being downloaded: its URL, its
+/// token, and the validator that identifies the file.
 pub struct RangeSource {
     pub(crate) client: Client,
     pub(crate) url: Url,
@@ -63,7 +65,8 @@ pub struct RangeSource {
 }
 
 impl RangeSource {
-    /// The server that sent `stream`. It gets the token only if that request carried it.
+    /// Takes the URL that sent `stream` as the source of ranges. `bearer` is kept only if the
+    /// request for that URL carried it.
     pub(crate) fn new(
         client: &Client,
         stream: &ResponseStream,
@@ -112,7 +115,8 @@ impl RangeSource {
     }
 
     async fn fetch(&self, range: Range<u64>) -> Result<Bytes, AttemptError> {
-        // A host that limits requests gets no additional ones.
+        // Fail instead of waiting for a permit, so that a rate-limited host gets no extra range
+        // requests.
         let _permit =
             self.rate_limiter().acquire().now_or_never().ok_or_else(|| self.wrong_range_error())?;
 
@@ -195,7 +199,8 @@ impl Drop for RangeRequest {
     }
 }
 
-/// The ranges of a package from a certain offset on.
+/// The parallel range requests that fetch a package from the offset `start` to its end. Their bytes
+/// are returned in order.
 pub(crate) struct RangeDownload {
     source: Arc<RangeSource>,
     start: u64,
@@ -245,7 +250,8 @@ impl RangeDownload {
         self.queue.iter().all(|request| request.is_complete.load(Ordering::Relaxed))
     }
 
-    /// Leaves the first range to the first connection, which was faster.
+    /// Cancels the first range request, because the original connection has reached that range
+    /// first. `None` if no requests remain.
     pub(crate) fn skip_first(mut self) -> Option<Self> {
         self.queue.pop_front();
         self.start += RANGE_SIZE;

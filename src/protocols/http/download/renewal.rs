@@ -11,7 +11,8 @@ use url::Url;
 
 use provender_foundation::diagnostic::Diagnostic;
 
-/// The source that named the URL of a download.
+/// Gets a new download URL from the registry or mirror that issued the first one, which may have
+/// expired.
 pub trait UrlRenewal: fmt::Debug + Send + Sync {
     /// Requests the URL of the same package again, without using a cached response.
     ///

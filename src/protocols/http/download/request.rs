@@ -20,7 +20,7 @@ pub trait DownloadProgress: Send + Sync {
     /// `bytes` more have arrived.
     fn advance(&self, bytes: u64);
 
-    /// `bytes` remain from an earlier run.
+    /// The download continues a partial file from an earlier run, which already has `bytes`.
     fn resume(&self, bytes: u64) {
         self.advance(bytes);
     }
@@ -28,8 +28,8 @@ pub trait DownloadProgress: Send + Sync {
     /// The download starts over from 0 bytes.
     fn restart(&self);
 
-    /// A download with a known digest is at byte `offset`, and its server may send other parts as
-    /// well.
+    /// Reports that the server may accept range requests, so that the receiver can fetch other
+    /// parts early. Called with the current offset, and only for downloads with a known digest.
     fn on_ranges_available(&self, _source: RangeSource, _offset: u64) {}
 
     /// Waits until `wait` is done. An implementation can let other tasks run in the meantime.
@@ -64,7 +64,8 @@ pub struct DownloadRequest {
     pub digest: Option<Sha256Digest>,
     /// The size of the package in bytes, if known from elsewhere.
     pub expected_size: Option<u64>,
-    /// The token for the host of `url`. Redirects drop it as for documents, and so does a renewal.
+    /// The token for the host of `url`. It is not sent after a redirect to another origin, or to a
+    /// renewed URL.
     pub bearer: Option<Secret>,
     /// The maximum size in bytes.
     pub max_size: u64,
@@ -77,9 +78,9 @@ pub struct DownloadRequest {
 /// A downloaded package that has not been verified.
 #[derive(Debug, Clone)]
 pub struct DownloadedFile {
-    /// Computed from the whole file. The caller compares it with the expected one.
+    /// The SHA-256 digest of the whole file. The caller must compare it with the expected digest.
     pub digest: Sha256Digest,
-    /// In bytes, including any part that was resumed.
+    /// The size of the file in bytes, including any part from an earlier run.
     pub size: u64,
     /// The URL that sent the package, after redirects.
     pub(crate) final_url: Url,

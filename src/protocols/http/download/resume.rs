@@ -27,8 +27,8 @@ impl Validator {
         }
     }
 
-    /// A date is strong if it is at least a second old, because the file cannot have changed again
-    /// within that second.
+    /// Uses `Last-Modified` as the validator if it is at least a second older than the response. A
+    /// newer file could change again without getting a new date.
     fn from_last_modified(headers: &HeaderMap) -> Option<Self> {
         let modified = httpdate::parse_http_date(header_str(headers, "last-modified")?).ok()?;
         let now = httpdate::parse_http_date(header_str(headers, "date")?).ok()?;

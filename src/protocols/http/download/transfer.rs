@@ -39,7 +39,8 @@ pub(crate) struct Transfer<'a> {
     /// The `progress_offset` at the latest renewal of the URL.
     renewed_at: Option<u64>,
     sink: HashingWriter,
-    /// `None` if there are more downloads than memory permits.
+    /// This download's share of the memory limit. `None` if no permit was free; the download runs
+    /// anyway.
     _memory_permit: Option<OwnedSemaphorePermit>,
     /// The number of bytes written since the last restart.
     offset: u64,
@@ -52,18 +53,20 @@ pub(crate) struct Transfer<'a> {
     /// Whether the existing bytes are from an earlier run. The digest will show whether they belong
     /// to the same file.
     is_from_earlier_run: bool,
-    /// Whether the file may be fetched in ranges. The digest has to show whether they fit together.
+    /// Whether the file may be fetched in parallel ranges. That needs a known digest, which shows
+    /// whether the ranges belong to one file.
     allows_ranges: bool,
     /// Whether the file combines several responses.
     is_multipart: bool,
-    /// Used to request the rest of the file.
+    /// The `ETag` or date of the file, sent in `If-Range` to resume the download.
     validator: Option<Validator>,
     /// The size announced by the server.
     total: Option<u64>,
     final_url: Url,
 }
 
-/// A complete file, which may still be the wrong one.
+/// The result of a finished transfer. The file's digest has not been compared with the expected one
+/// yet.
 pub(crate) struct TransferOutcome {
     pub(crate) downloaded: DownloadedFile,
     /// Whether the file combines several responses.
@@ -154,7 +157,8 @@ impl<'a> Transfer<'a> {
                 return Ok(());
             };
 
-            // Some servers send a wrong length, or do not end the body properly.
+            // The file may be complete despite the error: some servers send a wrong length, or do
+            // not end the body properly.
             if error.is_transient() && self.is_complete().await? {
                 return Ok(());
             }
@@ -173,7 +177,8 @@ impl<'a> Transfer<'a> {
 
     /// Replaces the URL if `error` may mean that it has expired. Otherwise fails with `error`.
     async fn renew_url(&mut self, error: HttpError) -> Result<(), HttpError> {
-        // A new URL that is refused before it has made progress has not expired.
+        // If a renewed URL is refused before any progress, expiry is not the cause, and another
+        // renewal would loop.
         let is_new = self.renewed_at == Some(self.progress_offset);
         let renewal = match &self.request.renewal {
             Some(renewal) if error.may_be_expired() && !is_new => renewal,
@@ -187,7 +192,8 @@ impl<'a> Transfer<'a> {
         self.url = self.client.url_with_credentials(&url);
         self.renewed_at = Some(self.progress_offset);
 
-        // A validator belongs to one URL. Only a digest shows that parts from two URLs fit together.
+        // A validator belongs to one URL. Only a digest shows that parts from two URLs fit
+        // together.
         if self.request.digest.is_none() {
             self.validator = None;
         }
@@ -195,7 +201,7 @@ impl<'a> Transfer<'a> {
         Ok(())
     }
 
-    /// The token, which is only for the URL of the request.
+    /// The token to send. A renewed URL gets none, since it may be on another host.
     fn bearer(&self) -> Option<&Secret> {
         if self.renewed_at.is_some() { None } else { self.request.bearer.as_ref() }
     }
@@ -411,7 +417,8 @@ impl<'a> Transfer<'a> {
         RangeDownload::try_start(self.range_source(stream)?, self.offset)
     }
 
-    /// Where to get other parts of the package, if they can be checked.
+    /// The source for range requests; `None` if ranges are off, or the validator or the total size
+    /// is unknown.
     fn range_source(&self, stream: &ResponseStream) -> Option<RangeSource> {
         if !self.allows_ranges {
             return None;
@@ -463,7 +470,8 @@ impl<'a> Transfer<'a> {
         Ok(())
     }
 
-    /// If the length was not announced, a body can end early without an error.
+    /// Fails if fewer bytes have arrived than expected. A body without an announced length can end
+    /// early without a network error.
     fn check_complete(&self) -> Result<(), AttemptError> {
         match self.expected_total() {
             Some(expected) if self.offset < expected => Err(AttemptError::Transport {

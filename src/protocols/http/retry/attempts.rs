@@ -21,7 +21,7 @@ pub(crate) struct Attempts<'a> {
     pub(crate) count: u32,
     /// How many failed attempts count against the retries.
     failures: u32,
-    /// Shows the latest retry until the request ends.
+    /// Keeps the latest retry in the progress display until the request ends.
     retrying: Option<WaitGuard>,
 }
 
@@ -51,7 +51,8 @@ impl<'a> Attempts<'a> {
         self.failures = failures;
     }
 
-    /// How long to wait after `error` before the next attempt; `None` if the request is not retried.
+    /// How long to wait after `error` before the next attempt; `None` if the request is not
+    /// retried.
     pub(crate) fn record_failure(&mut self, error: &AttemptError) -> Option<Duration> {
         self.failures += 1;
 

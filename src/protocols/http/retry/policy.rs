@@ -1,5 +1,5 @@
 //! The limits and delays of retries, and which statuses are retried (facts/providers 2.6, 2.7).
-//! `retry_loop` applies them.
+//! `attempts` applies them.
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};
@@ -131,7 +131,8 @@ pub(crate) fn parse_retry_after(
     Some(date.duration_since(now).unwrap_or(Duration::ZERO))
 }
 
-/// Random enough to spread clients, because the keys of the hasher are random.
+/// A random number for the jitter of retries, taken from the random keys of the standard hasher. It
+/// is not suitable for secrets.
 fn random() -> u32 {
     let [a, b, c, d, ..] = RandomState::new().build_hasher().finish().to_le_bytes();
     u32::from_le_bytes([a, b, c, d])

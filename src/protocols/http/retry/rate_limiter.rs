@@ -123,7 +123,8 @@ impl State {
         self.max_in_flight = (self.max_in_flight.min(self.in_flight) / 2).max(1);
         self.successes = 0;
 
-        // Reports about requests that were sent together count as one.
+        // Double the threshold only once per pause, since concurrent requests all report the same
+        // rate limit.
         if self.not_before.is_none_or(|time| time <= now) {
             self.threshold = (self.threshold * 2).clamp(1, MAX_THRESHOLD);
         }

@@ -1,4 +1,5 @@
-//! Reads the dates of a trusted certificate, and whether it may issue others (RFC 5280, 4.1, 4.2.1).
+//! Reads the dates of a trusted certificate, and whether it may issue others (RFC 5280, 4.1,
+//! 4.2.1).
 //!
 //! `webpki` parses these fields too, but does not expose them, and ignores them in a root.
 

@@ -35,9 +35,9 @@ impl LazyTlsConfigs {
 
 #[derive(Debug, Clone)]
 pub(crate) struct TlsConfigs {
-    /// For servers that may see the client certificate.
+    /// The TLS configuration for servers that may see the client certificate.
     pub(crate) with_identity: ClientConfig,
-    /// For all other servers.
+    /// The TLS configuration without the client certificate.
     pub(crate) anonymous: ClientConfig,
 }
 

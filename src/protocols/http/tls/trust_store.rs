@@ -41,7 +41,7 @@ const PEM_HEADER: &str = "-----BEGIN CERTIFICATE-----";
 pub struct TrustStore {
     bundles: Vec<PathBuf>,
     dirs: Vec<PathBuf>,
-    /// From [`Self::add_bundle`].
+    /// The extra CA certificates that [`Self::add_bundle`] has loaded.
     added: Vec<CertificateDer<'static>>,
 }
 

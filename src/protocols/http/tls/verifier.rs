@@ -25,7 +25,8 @@ pub(crate) struct CertificateVerifier {
     /// All trusted certificates. Unlike `roots`, this includes certificates that are not CAs.
     trusted: HashSet<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
-    /// The system's verifier, for what `trusted` does not cover.
+    /// The system's verifier on macOS and Windows. It is asked if the trusted certificates do not
+    /// verify a server.
     platform: Option<Arc<dyn ServerCertVerifier>>,
 }
 
@@ -38,7 +39,8 @@ impl CertificateVerifier {
     pub(crate) fn trust(&mut self, certificate: CertificateDer<'static>) -> Result<(), Error> {
         if !self.trusted.contains(&certificate) {
             // `webpki` lets every root issue certificates. A certificate that is not a CA is
-            // therefore validated, but not kept as a root (promise 5).
+            // therefore validated, but not kept as a root. Otherwise its owner could impersonate
+            // any host and collect tokens (promise 5).
             let mut discarded = RootCertStore::empty();
             let roots = if is_ca(&certificate) { &mut self.roots } else { &mut discarded };
             roots.add(certificate.clone())?;
@@ -47,7 +49,7 @@ impl CertificateVerifier {
         Ok(())
     }
 
-    /// Also accepts what `platform` accepts.
+    /// Adds the system's verifier as a fallback for certificates that this verifier refuses.
     pub(crate) fn with_platform(self, platform: Arc<dyn ServerCertVerifier>) -> Self {
         Self { platform: Some(platform), ..self }
     }
@@ -103,7 +105,8 @@ impl ServerCertVerifier for CertificateVerifier {
         };
 
         match platform.verify_server_cert(leaf, intermediates, name, ocsp_response, now) {
-            // Our error is at least as specific, and decides the hint.
+            // For these vague errors of the system's verifier, return our own error, which leads to
+            // a better hint.
             Err(Error::InvalidCertificate(
                 reason @ (CertificateError::UnknownIssuer | CertificateError::Other(_)),
             )) => {

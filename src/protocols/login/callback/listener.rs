@@ -66,9 +66,9 @@ impl CallbackListener {
     }
 }
 
-/// Browsers may use either IPv4 or IPv6 for `localhost`. If another program has the port on one of
-/// them, the port is unusable, because that program could receive the code. A machine without IPv6
-/// is fine.
+/// Binds `port` on both loopback addresses, since browsers may use either IPv4 or IPv6 for
+/// `localhost`. If another program has the port on one of them, the port is unusable, because that
+/// program could receive the code. A machine without IPv6 is fine.
 async fn bind_loopback(port: u16) -> io::Result<Vec<TcpListener>> {
     let mut sockets = vec![TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?];
     match TcpListener::bind((Ipv6Addr::LOCALHOST, port)).await {

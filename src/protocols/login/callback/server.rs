@@ -84,11 +84,12 @@ impl CallbackServer {
     }
 }
 
-/// Shared by all connections.
+/// The state that all connections of the callback server share.
 struct CallbackState {
     port: u16,
     state: OAuthState,
-    /// Taken by the first callback, because a state is valid only once.
+    /// Passes the callback to the waiting login. The first valid callback takes the sender, because
+    /// an OAuth `state` may be used only once.
     callbacks: Mutex<Option<mpsc::Sender<PendingCallback>>>,
     connections: Arc<Semaphore>,
 }
@@ -108,7 +109,7 @@ async fn accept(socket: TcpListener, state: Arc<CallbackState>) {
                     drop(permit);
                 });
             }
-            // Usually temporary, such as too many open files.
+            // Errors such as "too many open files" are usually temporary, so wait and continue.
             Err(error) => {
                 tracing::debug!("cannot accept a callback connection: {error}");
                 tokio::time::sleep(Duration::from_millis(100)).await;
@@ -178,8 +179,8 @@ impl CallbackState {
         }
     }
 
-    /// Prevents DNS rebinding: a malicious page may reach this port, but its requests have its own
-    /// host name.
+    /// Whether the `Host` header names this loopback port. The check prevents DNS rebinding: a
+    /// malicious page may reach the port, but its requests carry its own host name.
     fn has_loopback_host(&self, request: &Request<Incoming>) -> bool {
         let host = request.headers().get(HOST).and_then(|value| value.to_str().ok());
         let (name, port) = host.and_then(|host| host.rsplit_once(':')).unwrap_or_default();
@@ -212,8 +213,8 @@ fn text_response(status: StatusCode, text: &str) -> Response<Full<Bytes>> {
     build_response(status, "text/plain; charset=utf-8", format!("{text}\n"))
 }
 
-/// The URL of the page contains the code and the state, so the page must not be cached, must not
-/// send a referrer, and must not load anything.
+/// Builds a response with restrictive headers. The URL of the page contains the code and the state,
+/// so the page must not be cached, must not send a referrer, and must not load anything.
 fn build_response(
     status: StatusCode,
     content_type: &'static str,

@@ -18,7 +18,7 @@ pub struct AuthorizationRequest<'a> {
     pub authz: &'a Url,
     /// The `client` of the host's `login.v1` service (RFC 6749, section 2.2).
     pub client_id: &'a str,
-    /// If empty, no `scope` is sent.
+    /// The OAuth scopes to request. If empty, no `scope` is sent.
     pub scopes: &'a [String],
     /// The port of the callback.
     pub port: u16,

@@ -48,7 +48,7 @@ impl OAuthState {
 pub enum Callback {
     /// Access was granted (RFC 6749, section 4.1.2).
     Code {
-        /// To be exchanged for a token. Never empty.
+        /// The authorization code, to be exchanged for a token. It is never empty.
         code: Secret,
         /// The issuers (`iss`) in the callback.
         issuers: Vec<String>,

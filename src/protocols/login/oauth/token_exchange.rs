@@ -9,7 +9,7 @@ use provender_foundation::secret::RedactedUrl;
 use crate::http::{Client, PostRequest};
 use crate::login::oauth::token_response::{TokenResponse, TokenResponseError};
 
-/// The same limit as in the tools.
+/// The size limit for a token response, the same as in Terraform and OpenTofu.
 const MAX_RESPONSE_SIZE: u64 = 1 << 20;
 
 /// Posts `fields` to `endpoint`. An OAuth error is an authentication error; any other invalid

@@ -34,13 +34,14 @@ pub struct TokenResponse {
 pub enum TokenResponseError {
     #[error("the server refused the request: {0}")]
     Rejected(OAuthErrorResponse),
-    /// Redirects must not be followed.
+    /// The endpoint sent a redirect. Following it could send the authorization code to another
+    /// server.
     #[error("the token endpoint sent a redirect instead of a token{}", oauth_error_suffix(oauth_error.as_ref()))]
     Redirected {
         /// The error in the query of the redirect's target.
         oauth_error: Option<OAuthErrorResponse>,
     },
-    /// The response has no error code.
+    /// The response has an error status, but no OAuth error code.
     #[error("the token endpoint responded with status {status}")]
     Status { status: u16 },
     #[error("the token endpoint did not send a token response{}", content_type_suffix(content_type.as_deref()))]
@@ -98,7 +99,8 @@ impl TokenResponse {
     }
 }
 
-/// OTF reports errors with a redirect to the callback (facts/login 2.6).
+/// The OAuth error in the query of a redirect's target. The OTF server reports errors with such a
+/// redirect to the callback (facts/login 2.6).
 fn parse_redirect_error(location: &str) -> Option<OAuthErrorResponse> {
     let base = Url::parse("http://localhost/").ok()?;
     let target = base.join(location).ok()?;
@@ -142,7 +144,7 @@ enum Seconds {
 }
 
 impl TokenFields {
-    /// If a name is repeated, the first one counts.
+    /// Parses a form-encoded body. If a field is repeated, its first value counts.
     fn from_form(body: &[u8]) -> Self {
         let field = |name: &str| {
             let pair = form_urlencoded::parse(body).find(|(key, _)| key == name);
@@ -163,7 +165,8 @@ impl TokenFields {
         Some(OAuthErrorResponse::new(error, description))
     }
 
-    /// An error counts even if there is also a token.
+    /// Validates the token and its lifetime. An OAuth error fails the response even if it also has
+    /// a token.
     fn token_response(&self) -> Result<TokenResponse, TokenResponseError> {
         if let Some(oauth_error) = self.oauth_error() {
             return Err(TokenResponseError::Rejected(oauth_error));
@@ -178,7 +181,7 @@ impl TokenFields {
         Ok(TokenResponse { access_token: Secret::new(token), expires_in: self.expires_in()? })
     }
 
-    /// Zero and negative numbers are ignored.
+    /// The lifetime of the token in whole seconds; `None` if it is missing, zero or negative.
     fn expires_in(&self) -> Result<Option<u64>, TokenResponseError> {
         let text = match &self.expires_in {
             None => return Ok(None),

@@ -16,7 +16,7 @@ pub(crate) enum OciCredential {
     },
 }
 
-/// The user name if the secret is an identity token.
+/// The placeholder user name with which Docker marks a secret as an identity token.
 pub(super) const IDENTITY_TOKEN_USERNAME: &str = "<token>";
 
 impl OciCredential {
@@ -33,6 +33,6 @@ impl OciCredential {
 #[derive(Debug, Clone)]
 pub(crate) struct OciLogin {
     pub(crate) credential: OciCredential,
-    /// Completes "the login from".
+    /// The file or helper that has the credential, as the words after "the login from" in a hint.
     pub(crate) source: String,
 }

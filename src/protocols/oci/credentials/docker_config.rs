@@ -41,13 +41,13 @@ struct RawDockerConfig {
 struct AuthEntry {
     /// `USER:PASSWORD` in base64.
     auth: Option<String>,
-    /// Replaces an empty password.
+    /// An OAuth refresh token, which is used if `auth` has no password.
     identitytoken: Option<String>,
 }
 
 impl DockerConfig {
-    /// Entries without a login are skipped. `docker login` writes them if a helper stores the
-    /// password.
+    /// Parses the file, and skips entries without a login. `docker login` writes such entries if a
+    /// helper stores the password.
     pub(crate) fn parse(bytes: &[u8]) -> Result<Self, JsonError> {
         let RawDockerConfig { auths, cred_helpers, creds_store } = json::from_slice(bytes)?;
 

@@ -13,7 +13,7 @@ use crate::oci::credentials::docker_config::DockerConfig;
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
 use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
 
-/// Far more than any real file has.
+/// The size limit for a credentials file of Docker or Podman, far above any real one.
 const MAX_FILE_SIZE: u64 = 1 << 20;
 
 /// The entries of the files at the default paths. Like `tofu`, ignores all of them if one is
@@ -33,8 +33,8 @@ pub(super) fn read_default_entries(environment: &Environment) -> Vec<CredentialE
     entries.concat()
 }
 
-/// The entries of the file that `REGISTRY_AUTH_FILE` or `DOCKER_CONFIG` names. A broken file is only
-/// a warning, since `tofu` works without it.
+/// The entries of the file that `REGISTRY_AUTH_FILE` or `DOCKER_CONFIG` names. A broken file is
+/// only a warning, since `tofu` works without it.
 pub(super) fn read_variable_entries(
     environment: &Environment,
     variable: &str,
@@ -113,7 +113,7 @@ fn read_entries(file: &Path) -> Result<Vec<CredentialEntry>, DiskError> {
     });
 
     let helpers = config.helpers.into_iter();
-    // A helper is for a whole registry.
+    // A helper serves a whole registry, so skip keys that have a path.
     let helpers = helpers.filter(|(domain, _)| !domain.contains('/'));
     let helpers = helpers
         .map(|(domain, name)| CredentialEntry { prefix: Some(domain), source: helper(name) });

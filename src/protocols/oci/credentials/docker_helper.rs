@@ -70,7 +70,7 @@ impl DockerCredentialHelper {
     }
 }
 
-/// What a helper prints for `get`.
+/// The JSON that a Docker credential helper prints for `get`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 struct HelperResponse {
@@ -86,7 +86,8 @@ fn parse_credential(output: &[u8]) -> Result<Option<OciCredential>, JsonError> {
     Ok((!is_empty).then(|| OciCredential::from_docker(username, Secret::new(secret))))
 }
 
-/// Helpers print errors to standard output. It is shown unless it may be JSON with a password.
+/// The error message of a failed helper. Helpers print errors to standard output, but standard
+/// error is used if that output is empty or may be JSON with a password.
 fn helper_error_message(output: &HelperOutput) -> String {
     let stdout = output.stdout.trim_ascii();
     let is_text = !stdout.is_empty() && !stdout.contains(&b'{');

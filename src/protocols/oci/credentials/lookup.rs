@@ -21,13 +21,14 @@ use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
 const VARIABLES: [&str; 2] = [environment::REGISTRY_AUTH_FILE, environment::DOCKER_CONFIG];
 
 /// Finds logins as `tofu` does: `oci_credentials` and `oci_default_credentials` blocks, then the
-/// files of Podman and Docker, with their helpers. The files that variables name come before those.
+/// files of Podman and Docker, with their helpers. Unlike `tofu`, it tries the files that
+/// `REGISTRY_AUTH_FILE` and `DOCKER_CONFIG` name before the default files.
 pub struct OciCredentialStore {
     settings: OciSettings,
     environment: Environment,
     entries: OnceCell<Result<Vec<CredentialEntry>, Diagnostic>>,
     variable_entries: SingleFlightCache<&'static str, Vec<CredentialEntry>>,
-    /// By the name of the helper and the registry.
+    /// The result of each helper run, by the name of the helper and the registry.
     helper_cache: SingleFlightCache<(String, String), Result<Option<OciCredential>, Diagnostic>>,
 }
 
@@ -78,7 +79,7 @@ impl OciCredentialStore {
         }
     }
 
-    /// How to store a login that [`Self::find`] returns.
+    /// The hint on how to store a login for the repository so that [`Self::find`] finds it.
     pub(crate) fn login_hint(&self, registry: &str, repository: &str) -> String {
         if self.is_configured(registry, repository) {
             return format!(
@@ -166,7 +167,7 @@ impl OciCredentialStore {
     }
 }
 
-/// Without the logins and the environment, which hold secrets.
+/// Leaves out the logins and the environment, which hold secrets.
 impl fmt::Debug for OciCredentialStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("OciCredentialStore").finish_non_exhaustive()

@@ -30,7 +30,11 @@ const MAX_DOCUMENT_SIZE: u64 = 1 << 20;
 
 const DOCUMENT_PATH: &str = "/.well-known/terraform.json";
 
-/// Fetches `/.well-known/terraform.json` from hosts, and caches the results.
+/// Finds the services of a host in its `/.well-known/terraform.json`, or in the user's `host`
+/// block.
+///
+/// A command creates it from the CLI configuration. The registry clients share it, and also get
+/// each host's token from it. Each host is discovered at most once; failures are cached too.
 #[derive(Debug)]
 pub struct DiscoveryClient {
     http: Client,
@@ -123,7 +127,8 @@ impl DiscoveryClient {
         Err(blocked_error(host))
     }
 
-    /// The hosts that have responded so far, and that are more than a registry.
+    /// The hosts discovered so far that offer services besides the registries, such as `tfe.v2` or
+    /// `login.v1`.
     pub fn hosts_with_other_services(&self) -> Vec<Hostname> {
         self.cache.keys_where(|result| result.as_deref().is_ok_and(Services::has_other_services))
     }
@@ -222,7 +227,8 @@ fn parse_response(
         }
     }
 
-    // Most web sites answer every path with a page, so only a detour points at the network.
+    // Blame a web page on the network only after a proxy or a redirect. Otherwise the host is
+    // probably an ordinary web site, which answers every path with a page.
     if response.details.proxy.is_some() || response.details.is_redirected {
         response.reject_web_page()?;
     }
@@ -238,8 +244,8 @@ fn bad_document(url: &RedactedUrl, problem: &str) -> Diagnostic {
         .hint(format!("if you run this registry, fix its response at `{url}`"))
 }
 
-/// The header must parse, and the media type must be exactly `application/json` (facts/providers
-/// 1.8).
+/// Fails unless `Content-Type` is well-formed and has the media type `application/json`
+/// (facts/providers 1.8).
 fn require_json(response: &Response, url: &RedactedUrl) -> Result<(), Diagnostic> {
     let declared = response.content_type.as_deref();
     let media_type = declared.and_then(parse_media_type).unwrap_or_default();

@@ -28,7 +28,7 @@ fn to_json(setting: &Setting) -> Value {
     }
 }
 
-/// If members have the same name, the last one wins.
+/// Converts an HCL body to a JSON object. If members have the same name, the last one wins.
 fn to_json_object(body: &Body) -> Map<String, Value> {
     let members = body.items.iter().filter_map(|item| {
         let key = item.keys.first()?;
@@ -37,7 +37,7 @@ fn to_json_object(body: &Body) -> Map<String, Value> {
     members.collect()
 }
 
-/// Text that is not a JSON number stays a string, so no rule mistakes it for a number.
+/// Converts an HCL number. If JSON does not allow its spelling, it becomes a string.
 fn to_json_number(text: &str) -> Value {
     let parsed: Result<Number, _> = text.parse();
     parsed.map_or_else(|_| Value::String(text.to_owned()), Value::Number)

@@ -54,7 +54,7 @@ impl Default for LoginServiceResponse {
 /// The contents of `login.v1`, with defaults filled in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LoginService {
-    /// May be empty.
+    /// The OAuth client id, which may be empty.
     pub client: String,
     /// The keywords of the grant types, without duplicates. Unknown ones are kept.
     pub grant_types: Vec<String>,
@@ -187,7 +187,7 @@ impl LoginService {
     }
 }
 
-/// Elements that are not strings are skipped.
+/// The distinct keywords in `grant_types`, in order. Elements that are not strings are skipped.
 fn parse_grant_types(elements: &[Value]) -> Vec<String> {
     let mut keywords: Vec<String> = Vec::new();
     for keyword in elements.iter().filter_map(Value::as_str) {
@@ -222,8 +222,8 @@ fn parse_endpoint(
     Ok(Some(url))
 }
 
-/// As in the tools, the default applies if the value is not a list. Two equal ports mean a single
-/// port.
+/// Parses `ports`, the lowest and the highest port for the callback. As in the tools, all
+/// unprivileged ports are allowed if the value is missing or not a list.
 fn parse_ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginServiceError> {
     let Some(elements) = elements else {
         return Ok(MIN_PORT..=u16::MAX);

@@ -15,7 +15,7 @@ use crate::http::{is_https_or_loopback, is_safe_reference};
 use crate::registry::discovery::login_service::{LoginService, LoginServiceError};
 use crate::registry::discovery::service_url::resolve_service_url;
 
-/// The only service whose value is not just a URL.
+/// The id of the login service, the only service whose value is an object instead of a URL.
 pub(crate) const LOGIN_SERVICE: &str = "login.v1";
 
 /// The id of a service: its name, `.v`, and the version of its protocol.
@@ -177,8 +177,8 @@ impl Services {
 
         let url = resolve_service_url(&self.base, value).map_err(|bad| url_error(bad.reason()))?;
         // A user may configure a service without TLS in a `host` block. A document received over
-        // https may only announce one on its own host, because the service gets the token (promise
-        // 5).
+        // https may only announce one on its own host, because the token would otherwise travel
+        // unencrypted to another host (promise 5).
         if !self.redirect_chain.is_empty()
             && !is_https_or_loopback(&url)
             && !is_safe_reference(&self.host.url("/"), &url)

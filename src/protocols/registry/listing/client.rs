@@ -1,4 +1,4 @@
-//! Chooses the listing of a host.
+//! Lists the providers or modules of a host, from its paged listing or from OpenTofu's index.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -15,7 +15,7 @@ use crate::registry::listing::names::{ListedName, Listing, parse_names};
 use crate::registry::listing::paged::PagedListing;
 use crate::registry::listing::tofu_index::fetch_index;
 
-/// What to list.
+/// The host, and optionally the namespace, whose providers or modules are to be listed.
 #[derive(Clone, Copy)]
 pub struct ListingRequest<'a> {
     pub host: &'a Hostname,
@@ -31,7 +31,7 @@ impl fmt::Debug for ListingRequest<'_> {
     }
 }
 
-/// Why there is no complete list.
+/// Why a registry's providers or modules cannot be listed completely.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ListingError {
     /// The host has no registry of this kind, and therefore no such packages.
@@ -55,7 +55,7 @@ impl Classify for ListingError {
 pub struct ListingClient {
     providers: ApiClient,
     modules: ApiClient,
-    /// OpenTofu's indexes are large, and each has all namespaces.
+    /// Caches OpenTofu's indexes, since each is large and covers all namespaces.
     indexes: SingleFlightCache<RegistryKind, Listing<ListedName>>,
 }
 
@@ -148,11 +148,13 @@ async fn read_pages(
         return Ok(None);
     }
 
-    // The namespace may just be empty (facts/listings 1.5), which the whole listing shows.
+    // A registry may report an empty namespace as not found (facts/listings 1.5). Request the
+    // listing of all namespaces to see whether the host has a listing at all.
     let whole = PagedListing { api, request: ListingRequest { namespace: None, ..request } };
     let Some(first) = whole.first_page().await? else { return Ok(None) };
 
-    // Terraform's registry is known to list by namespace, and has hundreds of pages.
+    // Terraform's registry supports listing by namespace, so the namespace is empty. Do not read
+    // the hundreds of pages of its whole listing.
     let host = request.host;
     if host.for_comparison() == Tool::Terraform.default_host() && !api.discovery.has_override(host)
     {

@@ -34,7 +34,8 @@ impl ListedName {
     }
 
     pub(super) fn to_module(&self, host: &Hostname) -> Option<ModuleAddr> {
-        // With all four parts, a slash in one of them is an error, and the tool does not matter.
+        // The text has all four parts of an address. So a slash inside a part fails to parse, and
+        // the tool's default host is never used.
         let text = format!("{host}/{}/{}/{}", self.namespace, self.name, self.target.as_ref()?);
         ModuleAddr::parse(&text, Tool::Terraform).ok()
     }

@@ -4,7 +4,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use provender_foundation::json::{invalid_as_none, null_as_default};
 
-/// The response to `GET {SERVICE}[NAMESPACE]?limit=N&offset=N`. It has the list of its service.
+/// The response to `GET {SERVICE}[NAMESPACE]?limit=N&offset=N`. Either `providers` or `modules` is
+/// set, depending on the service.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ListingPage {
@@ -27,7 +28,7 @@ pub struct PageMeta {
     pub limit: Option<usize>,
     #[serde(deserialize_with = "invalid_as_none")]
     pub current_offset: Option<usize>,
-    /// `None` on the last page.
+    /// The offset of the next page; `None` on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_offset: Option<usize>,
 }
@@ -49,7 +50,8 @@ pub struct ListingEntry {
     pub internal: Option<bool>,
 }
 
-/// Go writes an empty list as `null`. Only a document without the field is not a listing.
+/// Reads `null` as an empty list, as Go servers write it. `None` is left for a missing field, which
+/// means that the document is not a listing.
 fn null_as_empty<'de, D>(deserializer: D) -> Result<Option<Vec<ListingEntry>>, D::Error>
 where
     D: Deserializer<'de>,

@@ -14,15 +14,18 @@ use crate::registry::listing::page::{ListingEntry, ListingPage, PageMeta};
 
 /// The number of entries to request. A registry may send fewer, or more.
 const PAGE_LIMIT: usize = 100;
-/// A real page has less than 100 KiB, but a registry may ignore `limit` and send all its entries.
+/// The size limit for a page. A real page has less than 100 KiB, but a registry may ignore `limit`
+/// and send all its entries.
 const MAX_PAGE_SIZE: u64 = 16 << 20;
 
-/// Several times as many as a public registry has.
+/// The limit on the names in a listing, several times as many as a public registry has.
 const MAX_NAMES: usize = 100_000;
 const MAX_PAGES: usize = 10_000;
-/// A registry that hides entries after paging may send empty pages before the last one.
+/// The limit on consecutive empty pages. A registry that filters entries after paging may send some
+/// before the last page.
 const MAX_EMPTY_PAGES: usize = 100;
-/// How often a listing is read again before it has to show no further name.
+/// How often a listing is read again to catch names that moved between pages. If the last pass
+/// still finds new names, the listing fails.
 const MAX_REPEATS: usize = 4;
 
 /// The paged listing of a host, or of one of its namespaces.
@@ -74,7 +77,8 @@ impl PagedListing<'_> {
         Err(self.incomplete(PagingError::Unstable))
     }
 
-    /// See facts/listings 1.6.
+    /// Warns that Terrareg may leave internal modules out of a listing without a namespace
+    /// (facts/listings 1.6).
     fn warn_about_internal_modules(&self, page: &Page) {
         let is_marked = |entry: &ListingEntry| entry.internal.is_some();
 
@@ -89,8 +93,9 @@ impl PagedListing<'_> {
         }
     }
 
-    /// An offset may advance by more than a page's entries. That is harmless if the registry hides
-    /// some, but not if it caps `limit` and advances by the requested one. So gaps are requested too.
+    /// Reads all pages once, starting with `first`. If the offset advances by more than a page's
+    /// entries, the gap is requested too. That tells a registry that hides entries from one whose
+    /// paging skips them, which is an error.
     async fn read_once(&self, first: Page) -> Result<BTreeSet<ListedName>, Diagnostic> {
         let mut cursor = Cursor::default();
         let mut names_in_gaps = BTreeSet::new();
@@ -181,7 +186,7 @@ enum PagingError {
     Endless { pages: usize },
 }
 
-/// The position in a listing, and what has been read before it.
+/// The position in a paged listing, with the names and pages that have been read so far.
 #[derive(Default)]
 struct Cursor {
     offset: usize,
@@ -189,7 +194,8 @@ struct Cursor {
     pages: usize,
     /// The number of pages since the last entry.
     empty_pages: usize,
-    /// These cover the versions, since one module's versions may fill several pages.
+    /// The hashes of the pages so far, to detect a repeated page. They include the versions, since
+    /// one module's versions may fill several pages.
     page_hashes: HashSet<u64>,
     hasher: RandomState,
 }

@@ -15,10 +15,12 @@ use crate::registry::api_client::ApiClient;
 use crate::registry::discovery::RegistryKind;
 use crate::registry::listing::names::{ListedName, Listing};
 
-/// The real documents have tens of megabytes, because they list every version.
+/// The size limit for an index. The real documents have tens of megabytes, because they list every
+/// version.
 const MAX_INDEX_SIZE: u64 = 256 << 20;
 
-/// The timeout of API calls is too short for such a document. A stalled download still ends early.
+/// The extra time for downloading an index, which is too large for the timeout of API calls. A
+/// stalled download still ends early.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(1000);
 
 #[derive(Deserialize)]
@@ -34,7 +36,8 @@ struct IndexEntry {
     is_blocked: bool,
 }
 
-/// Downloads the index. It is on another host than the registry, so it gets no token (promise 5).
+/// Downloads OpenTofu's index without a token. The index is on another host, which must not learn
+/// the registry's token (promise 5).
 pub(super) async fn fetch_index(api: &ApiClient) -> Result<Listing<ListedName>, Diagnostic> {
     let packages = api.kind.plural();
     let url = format!("https://api.opentofu.org/registry/docs/{packages}/index.json");

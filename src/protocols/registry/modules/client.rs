@@ -32,9 +32,10 @@ use crate::registry::providers::protocol_violation;
 use crate::registry::published_at::MissingDatePolicy;
 use crate::registry::specified_module::SpecifiedModule;
 
-/// Real `versions` responses have a few hundred kilobytes, including the readme texts.
+/// The size limit for a `versions` response. Real ones have a few hundred kilobytes, including the
+/// readme texts.
 const MAX_VERSIONS_SIZE: u64 = 16 << 20;
-/// A `download` response contains one URL.
+/// The size limit for a `download` response, which contains one URL.
 const MAX_DOWNLOAD_RESPONSE_SIZE: u64 = 1 << 20;
 /// The header with the location, in lower case.
 const LOCATION_HEADER: &str = "x-terraform-get";
@@ -49,8 +50,8 @@ pub enum ModuleLocation {
 }
 
 impl ModuleLocation {
-    /// Whether this location can take the place of `first`. A signature can be anywhere in a URL,
-    /// so only the module's directory and the archive's checksum are compared.
+    /// Whether this renewed location names the same package as `first`. Any part of a signed URL
+    /// may change, so only the subdirectory and the archive's checksum are compared.
     fn can_replace(&self, first: &Self) -> bool {
         let keeps_checksum = first.checksum().is_none() || first.checksum() == self.checksum();
         keeps_checksum && self.subdir() == first.subdir()
@@ -63,7 +64,8 @@ impl ModuleLocation {
         }
     }
 
-    /// The checksum that the archive is verified with. Other getters would ignore it.
+    /// The `checksum` parameter of an HTTP source. `None` for other getters, which would not verify
+    /// it.
     fn checksum(&self) -> Option<ModuleChecksum> {
         let Self::Source(SpecifiedModule { module, .. }) = self else { return None };
         if !module.getter().is_http() {
@@ -206,7 +208,8 @@ impl ModuleRegistryClient {
             return Err(error.hint(response.not_found_hint(addr)));
         };
 
-        // A list with warnings or invalid versions explains itself.
+        // Only a completely empty response counts as not found. If it has warnings or invalid
+        // versions, these tell the user more.
         if versions == AvailableModuleVersions::default() {
             let message = format!("the registry has no versions of module `{addr}`");
             return Err(ErrorKind::NotFound.error(message).hint(response.not_found_hint(addr)));
@@ -320,7 +323,8 @@ impl ModuleRegistryClient {
     }
 }
 
-/// A web server with plain files sends the header only if it is configured to.
+/// The error for a `download` response without a location. The usual cause is a mirror on a static
+/// web server that is not configured to send the header.
 fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) -> Diagnostic {
     let message = format!(
         "the response from `{url}` has no `X-Terraform-Get` header with the location of module `{addr}` {version}"

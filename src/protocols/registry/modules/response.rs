@@ -25,10 +25,11 @@ const MAX_REPORTED: usize = 5;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(crate) struct ModuleVersionsResponse {
-    /// Only the first one counts.
+    /// The listed modules. Only the first entry is read.
     #[serde(deserialize_with = "json::null_as_default")]
     pub(crate) modules: Vec<Option<ListedModule>>,
-    /// As in a provider's list. `provender serve` sends them, and the tools do not read them.
+    /// Messages for the user, as in a provider's list of versions. `provender serve` sends them,
+    /// and the tools do not read them.
     #[serde(deserialize_with = "json::invalid_as_none")]
     pub(crate) warnings: Option<Vec<String>>,
 }
@@ -57,12 +58,13 @@ pub(crate) struct ListedModuleVersion {
 /// The versions of a module that a registry or mirror offers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AvailableModuleVersions {
-    /// In the order of the response, because the first of several versions with equal precedence is
-    /// selected.
+    /// The valid versions in the order of the response, because the first of several versions with
+    /// equal precedence is selected.
     pub versions: Vec<ModuleVersion>,
-    /// When OpenTofu's registry found the releases (facts/serving 5.2), by their normal form.
+    /// When OpenTofu's registry found the releases (facts/serving 5.2), by normalized version.
     pub discovered: BTreeMap<ModuleVersion, Timestamp>,
-    /// Why the registry advises against a version, by its normal form. Safe to print.
+    /// Why the registry advises against a version, by normalized version. The texts are sanitized
+    /// for printing.
     pub deprecations: BTreeMap<ModuleVersion, String>,
     /// The first few versions that cannot be parsed, as received.
     pub unparsable: Vec<String>,

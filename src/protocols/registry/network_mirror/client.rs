@@ -32,11 +32,11 @@ use crate::registry::network_mirror::index::MirrorIndex;
 use crate::registry::network_mirror::version::{ArchiveEntry, VersionDocument};
 use crate::registry::providers::ProviderRegistryError;
 
-/// 10,000 versions take about 200 KiB.
+/// The size limit for `index.json`. 10,000 versions take about 200 KiB.
 const MAX_INDEX_SIZE: u64 = 8 << 20;
-/// A version has a few dozen archives with a few hashes each.
+/// The size limit for `VERSION.json`. A version has a few dozen archives with a few hashes each.
 const MAX_VERSION_DOCUMENT_SIZE: u64 = 4 << 20;
-/// See facts/providers 8.4.
+/// The redirect limit for a network mirror's documents (facts/providers 8.4).
 const MAX_REDIRECTS: usize = 5;
 
 /// The URL and hashes of one package in a network mirror.
@@ -152,9 +152,9 @@ impl NetworkMirrorClient {
             .map_err(|source| malformed_error(&response, &description, &source))?)
     }
 
-    /// A 404 violates the protocol only if the index lists the version (facts/providers 8.3).
-    /// `terraform` and `tofu` always treat it as a failure, so they cannot continue with the next
-    /// installation method.
+    /// Fetches `VERSION.json`, and returns it with its final URL. A 404 violates the protocol only
+    /// if the index lists the version (facts/providers 8.3). `terraform` and `tofu` always treat it
+    /// as a failure, so they cannot continue with the next installation method.
     async fn fetch_version_document(
         &self,
         id: &PackageId,
@@ -210,15 +210,16 @@ impl NetworkMirrorClient {
             ..DocumentRequest::new(url, max_size)
         };
 
-        // The mirror's CA certificate and credentials apply to its packages, too.
+        // The user has configured this mirror, so packages on the same server get the access of a
+        // server that the user named.
         self.http.access_rules().add_user_origin(&self.base);
         let result = self.http.get(&request).await;
         result.with_context(|| format!("cannot get {description} from the network mirror"))
     }
 
-    /// Resolved as a relative reference: a base without a final slash loses its last segment, and a
-    /// query string is dropped (facts/providers 8.1). A host with a port would be read as a scheme
-    /// (facts/providers 8.2).
+    /// The URL of the document `name` of a provider. It is resolved as a relative reference: a base
+    /// without a final slash loses its last segment, and a query string is dropped
+    /// (facts/providers 8.1). A host with a port would be read as a scheme (facts/providers 8.2).
     fn document_url(&self, addr: &ProviderAddr, name: &str) -> Result<Url, Diagnostic> {
         let host = addr.hostname();
         let path = format!("{}/{}/{}/{name}", host.for_comparison(), addr.namespace(), addr.ty());

@@ -25,7 +25,8 @@ struct IndexResponse {
     versions: BTreeMap<String, Option<IndexEntry>>,
 }
 
-/// The protocol reserves the members of this object.
+/// The value for a version in `index.json`: an empty object, whose members the protocol reserves
+/// for future use.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct IndexEntry {}
 

@@ -32,9 +32,10 @@ use crate::registry::providers::response::{
 use crate::registry::published_at::MissingDatePolicy;
 use crate::signature::{Shasums, SigningKey};
 
-/// Real `versions` responses stay below 1 MiB; 10,000 releases for ten platforms take about 4 MiB.
+/// The size limit for a `versions` response. Real ones stay below 1 MiB; 10,000 releases for ten
+/// platforms take about 4 MiB.
 const MAX_VERSIONS_SIZE: u64 = 8 << 20;
-/// A `download` response contains URLs and a few keys.
+/// The size limit for a `download` response, which contains URLs and a few signing keys.
 const MAX_PACKAGE_RESPONSE_SIZE: u64 = 4 << 20;
 
 /// The validated `download` response for one package. Its signature and digest are not verified
@@ -62,7 +63,12 @@ pub struct RegistryPackageMeta {
     pub is_own_release: bool,
 }
 
-/// A client for the origin registries of providers.
+/// A client for the origin registries of providers (`providers.v1`). It lists versions, and gets
+/// the download metadata of packages.
+///
+/// A command creates one client for all hosts, with a [`DiscoveryClient`] that finds each registry.
+/// Responses are limited in size and validated, but nothing is authenticated here: the caller
+/// verifies the signature and the archive.
 #[derive(Debug)]
 pub struct ProviderRegistryClient {
     api: ApiClient,
@@ -88,7 +94,8 @@ impl ProviderRegistryClient {
         }
     }
 
-    /// Sets a hint at another source, for a registry that cannot be reached.
+    /// Sets a hint that suggests another package source. It is shown if a registry cannot be
+    /// reached.
     #[must_use]
     pub fn with_alternative(mut self, hint: Option<String>) -> Self {
         self.api.alternative = hint;
@@ -140,7 +147,8 @@ impl ProviderRegistryClient {
 
     /// Requests a new URL for the archive of package `id`, which was announced with `digest`.
     ///
-    /// Fails like [`Self::package`], and if the registry now announces another archive (promise 3).
+    /// Fails like [`Self::package`], and if the registry now announces another digest, since the
+    /// verified signature would not cover that archive (promise 3).
     pub async fn renew_download_url(
         &self,
         id: &PackageId,
@@ -206,7 +214,8 @@ impl ProviderRegistryClient {
         let versions = AvailableVersions::parse(&response.response.body);
         let versions = versions.map_err(|source| response.malformed_error(&source))?;
 
-        // A list with warnings or invalid versions explains itself.
+        // Only a completely empty response counts as not found. If it has warnings or invalid
+        // versions, these tell the user more.
         if versions == AvailableVersions::default() {
             return Err(no_such_provider(addr, &response));
         }
@@ -272,7 +281,8 @@ impl ProviderRegistryClient {
 
         match versions.versions.iter().find(|entry| is_requested(entry)) {
             None => no_such_version(id, newest_where(&|_| true)),
-            // Some registries list platforms that they do not have, so the 404 counts.
+            // Some registries list platforms that they do not have, so trust the 404 even if the
+            // platform is listed.
             Some(entry) => platform_not_published(
                 id,
                 &other_platforms(&entry.platforms, &id.platform),
@@ -293,7 +303,7 @@ fn no_such_provider(addr: &ProviderAddr, response: &ApiResponse) -> ProviderRegi
         format!("the registry has no versions of provider `{addr}`")
     };
 
-    // The public registries hide nothing.
+    // The public registries hide no providers, so a hint about tokens would mislead.
     let hint =
         if addr.is_implied() { hint!("check the address") } else { response.not_found_hint(addr) };
 
@@ -317,8 +327,8 @@ fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryE
     ProviderRegistryError::NotFound(ErrorKind::NotFound.error(message).hint(hint).hint(upgrade))
 }
 
-/// `published` are the platforms of this version, and `newest` is the newest version for this
-/// platform.
+/// The error for a version that lacks the requested platform. `published` are the version's
+/// platforms, and `newest` is the newest version that has the requested one.
 fn platform_not_published(
     id: &PackageId,
     published: &[Platform],
@@ -353,7 +363,8 @@ fn platform_not_published(
     ProviderRegistryError::NoPlatform(error.with_reason(reason))
 }
 
-/// The other platforms; empty if there are too many to read, since a registry may list thousands.
+/// The `platforms` except `missing`, for a hint. Empty if there are too many to show, since a
+/// registry may list thousands.
 fn other_platforms(platforms: &[Platform], missing: &Platform) -> Vec<Platform> {
     const MAX_PLATFORMS: usize = 50;
     if platforms.len() > MAX_PLATFORMS {

@@ -72,7 +72,7 @@ impl From<&Platform> for ListedPlatform {
 /// A valid version that a source offers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AvailableVersion {
-    /// Occurs only once in its list.
+    /// The version number, which is unique within [`AvailableVersions`].
     pub version: Version,
     /// Plugin protocol versions as written, e.g. `5.0`. Empty if not listed.
     pub protocols: Vec<String>,
@@ -80,12 +80,13 @@ pub struct AvailableVersion {
     pub platforms: Vec<Platform>,
     /// When OpenTofu's registry found the release (facts/serving 5.2).
     pub discovered: Option<Timestamp>,
-    /// Why the source advises against it. Safe to print.
+    /// Why the package source advises against this version. The text is sanitized for printing.
     pub deprecation: Option<String>,
 }
 
 impl AvailableVersion {
-    /// Whether it lists only plugin protocols that neither `terraform` nor `tofu` supports.
+    /// Whether this version lists only plugin protocols that neither `terraform` nor `tofu`
+    /// supports.
     pub fn is_unsupported(&self) -> bool {
         is_supported(&self.protocols) == Ok(false)
     }
@@ -230,7 +231,8 @@ pub struct PackageResponse {
         skip_serializing_if = "BTreeMap::is_empty"
     )]
     pub packages: BTreeMap<Platform, ReportedPackage>,
-    /// Our addition: whether the release came from `provender publish`.
+    /// Whether the release came from `provender publish`. This field is our extension of the
+    /// protocol.
     #[serde(rename = "provender_published", skip_serializing_if = "std::ops::Not::not")]
     pub own_release: bool,
 }
@@ -247,7 +249,8 @@ pub struct SigningKeys {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GpgPublicKey {
-    /// Written, but never read: the id is computed from the key (facts/providers 2.10.7).
+    /// The key id, which our server sends. It is ignored in responses, because clients compute the
+    /// id from the key (facts/providers 2.10.7).
     #[serde(skip_deserializing)]
     pub key_id: String,
     #[serde(deserialize_with = "json::null_as_default")]
@@ -270,7 +273,8 @@ impl PackageResponse {
     }
 }
 
-/// Invalid entries are skipped, because nothing depends on them.
+/// The valid platforms in `listed`, sorted and without duplicates. Invalid entries are skipped,
+/// since the list is only informative.
 fn valid_platforms(listed: &[ListedPlatform]) -> Vec<Platform> {
     let names = listed.iter().map(|platform| format!("{}_{}", platform.os, platform.arch));
     let mut platforms: Vec<Platform> = names.filter_map(|name| name.parse().ok()).collect();
