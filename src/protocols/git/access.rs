@@ -50,7 +50,7 @@ impl FetchAttempts<'_> {
 
     /// Prepares the next attempt after `error`, or returns the error if none would help.
     pub(crate) async fn retry(&mut self, mut error: GitError) -> Result<(), GitError> {
-        if error.is_redirect() && self.git.publishing_client().is_some() {
+        if error.is_redirect() && self.git.mirroring_client().is_some() {
             match self.follow_redirect(error).await {
                 Ok(()) => return Ok(()),
                 Err(failure) => error = failure,
@@ -117,7 +117,7 @@ impl GitClient {
 
     /// The HTTP client with the access rules, if the fetched files go into a mirror. `None` if they
     /// stay on this machine, and under `--offline`.
-    pub(crate) fn publishing_client(&self) -> Option<&Client> {
+    pub(crate) fn mirroring_client(&self) -> Option<&Client> {
         self.http.as_ref().filter(|http| http.access_rules().purpose() != DownloadPurpose::LocalUse)
     }
 
@@ -128,7 +128,7 @@ impl GitClient {
         }
 
         let user_remote = GitRemote::with_user_credentials(source);
-        let Some(http) = self.publishing_client() else {
+        let Some(http) = self.mirroring_client() else {
             return Ok(user_remote);
         };
 
@@ -227,8 +227,8 @@ impl GitClient {
             return Err(GitError::credentials_not_allowed(url));
         }
 
-        let admitted = http.check_access(url, SpecifiedBy::ThirdParty).await;
-        let (access, mut addresses) = admitted.map_err(source_errors::request_failed)?;
+        let checked = http.check_access(url, SpecifiedBy::ThirdParty).await;
+        let (access, mut addresses) = checked.map_err(source_errors::request_failed)?;
         if access == AccessLevel::PublicNetwork {
             self.require_address_pinning(url).await?;
             if addresses.is_empty() {

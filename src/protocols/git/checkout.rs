@@ -72,7 +72,7 @@ impl GitClient {
         dest: &ConfinedPath,
         limits: ModuleLimits,
     ) -> Result<CommitId, GitError> {
-        let is_for_mirror = self.publishing_client().is_some() && !source.is_local();
+        let is_for_mirror = self.mirroring_client().is_some() && !source.is_local();
         let pointers = if is_for_mirror { self.mirrored_lfs_pointers } else { LfsPointers::Warn };
 
         let mut checkout = GitCheckout::new(source, dest, limits).with_lfs_pointers(pointers);

@@ -54,7 +54,7 @@ impl GitClient {
         workspace: &mut GitWorkspace,
         commit: &CommitId,
     ) -> Result<(), GitError> {
-        if self.publishing_client().is_some() {
+        if self.mirroring_client().is_some() {
             return Ok(());
         }
 
