@@ -3,7 +3,7 @@
 //! For threats see `packages`.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::SystemTime;
 
 use provender_foundation::address::PackageId;
@@ -482,7 +482,7 @@ impl CacheEntry {
     fn check_unpacked_files(&self, record: &CacheRecord) -> Option<CacheCorruption> {
         record.files.as_ref()?;
         let path = self.layout().unpacked(self.digest);
-        let actual = hash_dir(path.unchecked());
+        let actual = hash_directory(path.unchecked()).ok().map(|hash| hash.to_string());
         let expected = record.contents.as_ref()?.h1_directory.to_string();
 
         (actual.as_ref() != Some(&expected)).then_some(CacheCorruption {
@@ -491,8 +491,4 @@ impl CacheEntry {
             expected,
         })
     }
-}
-
-fn hash_dir(dir: &Path) -> Option<String> {
-    hash_directory(dir).ok().map(|hash| hash.to_string())
 }

@@ -30,7 +30,7 @@ use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
 use crate::cache::lifecycle::read_json;
 use crate::cache::module_sources::{ModuleCacheKey, ModulePointer};
-use crate::cache::packages::PackageCache;
+use crate::cache::packages::{PackageCache, list_names};
 
 const RECORD_SUFFIX: &str = ".json";
 
@@ -264,12 +264,7 @@ impl ModuleCache {
 
     /// The digests in the names that end in `suffix`.
     fn digests(&self, suffix: &str) -> Result<Vec<Sha256Digest>, CacheError> {
-        let dir = self.layout().modules();
-        if !dir.unchecked().is_dir() {
-            return Ok(Vec::new());
-        }
-
-        let names = fs::file_names(dir.unchecked())?;
+        let names = list_names(self.layout().modules().unchecked())?;
         Ok(names.iter().filter_map(|name| parse_digest(name, suffix)).collect())
     }
 

@@ -284,24 +284,23 @@ impl PackageCache {
 
     /// Like [`Self::remove_stale_temps`], and also removes the hashes of directories that have
     /// changed or are gone. Blocks.
-    pub(crate) fn remove_stale_files(&self) -> Result<usize, CacheError> {
-        let removed = self.remove_stale_temps()?;
+    pub(crate) fn remove_stale_files(&self) -> Result<(), CacheError> {
+        self.remove_stale_temps()?;
         self.dir_hashes.remove_orphans();
-        Ok(removed)
+        Ok(())
     }
 
     /// Removes the temporary files and directories that killed processes left beside providers, and
     /// returns their number. Blocks.
-    pub(crate) fn remove_stale_temps(&self) -> Result<usize, CacheError> {
+    pub(crate) fn remove_stale_temps(&self) -> Result<(), CacheError> {
         let layout = &self.layout;
         let dirs =
             [layout.root().clone(), layout.archives(), layout.unpacked_dirs(), layout.records()];
 
-        let mut removed = 0;
         for dir in dirs {
-            removed += provender_foundation::fs::remove_stale_temps(&dir)?;
+            provender_foundation::fs::remove_stale_temps(&dir)?;
         }
-        Ok(removed)
+        Ok(())
     }
 
     pub(crate) fn layout(&self) -> &CacheLayout {
@@ -366,6 +365,6 @@ fn detect_trust(layout: &CacheLayout) -> CacheTrust {
 }
 
 /// The names in a directory; empty if it does not exist.
-fn list_names(dir: &Path) -> Result<Vec<String>, DiskError> {
+pub(super) fn list_names(dir: &Path) -> Result<Vec<String>, DiskError> {
     if dir.is_dir() { provender_foundation::fs::file_names(dir) } else { Ok(Vec::new()) }
 }

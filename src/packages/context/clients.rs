@@ -84,7 +84,7 @@ impl RunContext<'_> {
         }
 
         Ok(Clients {
-            source: Box::new(PolicySource::new(providers, Arc::clone(&policy))),
+            source: Box::new(PolicySource { source: providers, policy: Arc::clone(&policy) }),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
             modules: ModuleResolver { policy, ..self.module_resolver(sources, modules) },
@@ -159,7 +159,7 @@ impl RunContext<'_> {
     /// Fails if the configured mirror is malformed and would be used.
     pub fn source_kind(&self, rules: FetchRules<'_>) -> Result<SourceKind, Diagnostic> {
         let configured = self.settings.configured_mirror(&self.project);
-        let configured = configured.map(|mirror| mirror.map(|setting| setting.value));
+        let configured = configured.map(|mirror| mirror.map(|mirror| mirror.location));
 
         rules.sources.source_kind(self.settings.source.as_ref(), configured)
     }

@@ -10,7 +10,7 @@ use crate::context::fetch_rules::{FetchRules, IgnoredSettings, SourceKind};
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::package_sources::is_same_dir;
 use crate::context::run_context::RunContext;
-use crate::context::settings::{Setting, SettingOrigin};
+use crate::context::settings::ConfiguredMirror;
 
 /// What a command does with a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,24 +33,25 @@ impl RunContext<'_> {
             return MirrorLocation::parse(given, &self.dir).map(Some);
         }
 
-        let Some(Setting { value, origin }) = self.settings.configured_mirror(&self.project)?
+        let Some(ConfiguredMirror { location, checkout_file }) =
+            self.settings.configured_mirror(&self.project)?
         else {
             return Ok(None);
         };
 
         // A file that came with the checkout is untrusted (promise 2).
         if access == MirrorAccess::Write
-            && let SettingOrigin::Checkout(file) = &origin
-            && !self.is_in_repository(file.parent().unwrap_or(file), &value)
+            && let Some(file) = &checkout_file
+            && !self.is_in_repository(file.parent().unwrap_or(file), &location)
         {
             let name = file.user_display();
             let file = file.display();
             return Err(ErrorKind::Usage
-                .error(format!("`{name}` names the mirror `{value}`, which is outside its repository, so it is only read"))
+                .error(format!("`{name}` names the mirror `{location}`, which is outside its repository, so it is only read"))
                 .hint(format!("to write there, name the mirror in the command or in `PROVENDER_MIRROR`, or pass `--config {file}`")));
         }
 
-        Ok(Some(value))
+        Ok(Some(location))
     }
 
     /// The packages that bypass the mirror under `rules`.
@@ -150,9 +151,9 @@ impl RunContext<'_> {
     /// Whether temporary files may lie beside the mirror in `dir`.
     fn may_write_beside(&self, dir: &Path) -> bool {
         // A file that came with the checkout does not choose where to write (promise 2).
-        if let Ok(Some(Setting { value, origin: SettingOrigin::Checkout(_) })) =
+        if let Ok(Some(ConfiguredMirror { location, checkout_file: Some(_) })) =
             self.settings.configured_mirror(&self.project)
-            && value == MirrorLocation::Dir(dir.to_owned())
+            && location == MirrorLocation::Dir(dir.to_owned())
         {
             return false;
         }

@@ -34,6 +34,7 @@ pub use mirror_choice::{MirrorAccess, resolve_mirror};
 pub use mirror_location::MirrorLocation;
 pub use options::{Recursion, RunOptions, SourceArg, not_a_directory};
 pub use overrides::DevOverride;
+pub(crate) use package_sources::is_same_dir;
 pub use package_sources::{MirrorSourceFactory, PackageSources, Sources};
 pub use remote_access::RemoteAccess;
 pub use run_context::RunContext;

@@ -369,7 +369,7 @@ impl PackageSources {
 }
 
 /// Whether two paths lead to the same directory, following links. False if one of them is missing.
-pub(super) fn is_same_dir(one: &Path, other: &Path) -> bool {
+pub(crate) fn is_same_dir(one: &Path, other: &Path) -> bool {
     match (
         provender_foundation::fs::canonicalize(one),
         provender_foundation::fs::canonicalize(other),

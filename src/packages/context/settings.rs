@@ -32,21 +32,11 @@ pub enum NetworkMode {
     Offline,
 }
 
-/// A value, and where it came from.
-#[derive(Debug, Clone)]
-pub(super) struct Setting<T> {
-    pub(super) value: T,
-    pub(super) origin: SettingOrigin,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum SettingOrigin {
-    CommandLine,
-    Variable,
-    /// The project file that `--config` or `PROVENDER_CONFIG` names.
-    NamedFile,
-    /// A project file that came with the checkout.
-    Checkout(PathBuf),
+/// A mirror that `PROVENDER_MIRROR` or a project file names.
+pub(super) struct ConfiguredMirror {
+    pub(super) location: MirrorLocation,
+    /// The project file that names the mirror, if that file came with the untrusted checkout.
+    pub(super) checkout_file: Option<PathBuf>,
 }
 
 /// The choice of `--mirror` and `--no-mirror`, or of their variables.
@@ -113,7 +103,7 @@ pub struct Settings {
     pub(super) source: Option<SourceOption>,
     /// The choice of the variables. An invalid value fails only the commands that use it.
     mirror_variable: Option<Result<SourceOption, Diagnostic>>,
-    min_age: Option<Setting<Duration>>,
+    min_age: Option<Duration>,
     /// Which archive names to accept from registries.
     pub file_names: FilenamePolicy,
     pub(super) expired_keys: Option<ExpiredKeyPolicy>,
@@ -231,23 +221,19 @@ impl Settings {
     pub(super) fn configured_mirror(
         &self,
         project: &ProjectSettings,
-    ) -> Result<Option<Setting<MirrorLocation>>, Diagnostic> {
+    ) -> Result<Option<ConfiguredMirror>, Diagnostic> {
         if let Some(variable) = self.mirror_variable.clone().transpose()? {
             let location = variable.mirror().cloned();
-            return Ok(location.map(|value| Setting { value, origin: SettingOrigin::Variable }));
+            return Ok(location.map(|location| ConfiguredMirror { location, checkout_file: None }));
         }
 
         let Some((text, file)) = project.mirror() else {
             return Ok(None);
         };
-        let value = MirrorLocation::parse(text, file.parent().unwrap_or(file))?;
-        let origin = if self.project_files.is_in_checkout() {
-            SettingOrigin::Checkout(file.to_owned())
-        } else {
-            SettingOrigin::NamedFile
-        };
+        let location = MirrorLocation::parse(text, file.parent().unwrap_or(file))?;
+        let checkout_file = self.project_files.is_in_checkout().then(|| file.to_owned());
 
-        Ok(Some(Setting { value, origin }))
+        Ok(Some(ConfiguredMirror { location, checkout_file }))
     }
 
     /// The tool of the root module in `dir`.
@@ -260,7 +246,7 @@ impl Settings {
 
     /// The value of `--min-age` or its variable, which overrides the project files.
     pub fn min_age(&self) -> Option<Duration> {
-        self.min_age.as_ref().map(|setting| setting.value)
+        self.min_age
     }
 }
 
@@ -331,17 +317,15 @@ fn allowed_env(options: &RunOptions<'_>, environment: &Environment) -> Vec<Strin
 fn min_age(
     options: &RunOptions<'_>,
     environment: &Environment,
-) -> Result<Option<Setting<Duration>>, Diagnostic> {
+) -> Result<Option<Duration>, Diagnostic> {
     if let Some(value) = options.min_age {
-        return Ok(Some(Setting { value, origin: SettingOrigin::CommandLine }));
+        return Ok(Some(value));
     }
 
     let name = environment::PROVENDER_MIN_AGE;
-    let age = environment.non_empty(name).map(parse_duration).transpose().map_err(|expected| {
+    environment.non_empty(name).map(parse_duration).transpose().map_err(|expected| {
         ErrorKind::Usage.error(format!("`{name}` is not valid: {expected}")).hint("set it to `7d`")
-    })?;
-
-    Ok(age.map(|value| Setting { value, origin: SettingOrigin::Variable }))
+    })
 }
 
 fn file_names(options: &RunOptions<'_>, environment: &Environment) -> FilenamePolicy {

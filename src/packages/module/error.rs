@@ -38,9 +38,11 @@ impl ModuleInstallError {
     /// lock entry of one call may still match the entry of another call.
     pub(crate) fn is_package_error(&self) -> bool {
         match self {
-            Self::Fetch(source) => !(self.is_offline() || source.is_subdir_error()),
-            Self::LockMismatch(_) | Self::Blocked(_) | Self::Call(_) => false,
-            Self::Other(_) => true,
+            Self::Fetch(ModuleDownloadError::Offline | ModuleDownloadError::Subdir(_))
+            | Self::LockMismatch(_)
+            | Self::Blocked(_)
+            | Self::Call(_) => false,
+            Self::Fetch(_) | Self::Other(_) => true,
         }
     }
 

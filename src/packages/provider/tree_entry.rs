@@ -1,5 +1,6 @@
 //! The entries of a directory with their types, for searches that follow no symlink.
 
+use std::fs::FileType;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::fs::{ConfinedPath, DiskError, sorted_entries};
@@ -11,46 +12,18 @@ pub(super) struct TreeEntry {
     pub(super) name: String,
     /// Relative to the root.
     pub(super) path: PathBuf,
-    pub(crate) kind: TreeEntryKind,
-}
-
-/// The type of an entry, without following symlinks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TreeEntryKind {
-    File,
-    Directory,
-    /// A link, a pipe or a device.
-    Other {
-        target_kind: TargetKind,
-    },
-}
-
-/// The type of an entry after following symlinks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum TargetKind {
-    File,
-    Directory,
-    Missing,
+    file_type: FileType,
 }
 
 impl TreeEntry {
     /// Whether it is a regular file, not a link.
     pub(super) fn is_file(&self) -> bool {
-        self.kind == TreeEntryKind::File
+        self.file_type.is_file()
     }
 
     /// Whether it is a directory, not a link.
     pub(super) fn is_directory(&self) -> bool {
-        self.kind == TreeEntryKind::Directory
-    }
-
-    /// The type of an entry after following symlinks.
-    pub(super) fn target(&self) -> TargetKind {
-        match self.kind {
-            TreeEntryKind::File => TargetKind::File,
-            TreeEntryKind::Directory => TargetKind::Directory,
-            TreeEntryKind::Other { target_kind } => target_kind,
-        }
+        self.file_type.is_dir()
     }
 }
 
@@ -65,27 +38,10 @@ pub(super) fn dir_entries(root: &ConfinedPath, dir: &Path) -> Result<Vec<TreeEnt
     }
 
     let entry = |(name, path): (String, PathBuf)| {
-        let kind = read_entry_kind(&path)?;
+        // Skip an entry that another process has just removed.
+        let file_type = path.symlink_metadata().ok()?.file_type();
         let path = path.strip_prefix(root.unchecked()).unwrap_or(&path).to_owned();
-        Some(TreeEntry { name, path, kind })
+        Some(TreeEntry { name, path, file_type })
     };
     Ok(sorted_entries(dir.unchecked())?.into_iter().filter_map(entry).collect())
-}
-
-/// The type of the entry at `path`; `None` if the entry has just been removed.
-fn read_entry_kind(path: &Path) -> Option<TreeEntryKind> {
-    let metadata = path.symlink_metadata().ok()?;
-    if metadata.is_file() {
-        return Some(TreeEntryKind::File);
-    }
-    if metadata.is_dir() {
-        return Some(TreeEntryKind::Directory);
-    }
-
-    let target_kind = match path.metadata() {
-        Ok(target) if target.is_file() => TargetKind::File,
-        Ok(target) if target.is_dir() => TargetKind::Directory,
-        Ok(_) | Err(_) => TargetKind::Missing,
-    };
-    Some(TreeEntryKind::Other { target_kind })
 }

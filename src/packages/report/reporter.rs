@@ -44,23 +44,23 @@ impl WarningMode {
 /// Receives the events of a run, from several threads at once.
 pub trait Reporter: Send + Sync {
     /// The number of packages is known; some may turn out to be present already.
-    fn on_plan(&self, packages: usize);
+    fn on_plan(&self, _packages: usize) {}
     /// The download begins. `file` grows from its start, and is not verified yet.
-    fn on_download_start(&self, id: &PackageId, file: &Path);
+    fn on_download_start(&self, _id: &PackageId, _file: &Path) {}
     /// The size in bytes is known; can be called again, with the same or another size.
-    fn on_download_size(&self, id: &PackageId, bytes: u64);
+    fn on_download_size(&self, _id: &PackageId, _bytes: u64) {}
     /// This many more bytes have arrived.
-    fn on_download_progress(&self, id: &PackageId, bytes: u64);
+    fn on_download_progress(&self, _id: &PackageId, _bytes: u64) {}
     /// This many bytes are there from an earlier run.
-    fn on_download_resume(&self, id: &PackageId, bytes: u64);
+    fn on_download_resume(&self, _id: &PackageId, _bytes: u64) {}
     /// The download starts again from the first byte.
-    fn on_download_restart(&self, id: &PackageId);
+    fn on_download_restart(&self, _id: &PackageId) {}
     /// The package enters a stage after its download.
-    fn on_stage(&self, id: &PackageId, stage: PackageStage);
+    fn on_stage(&self, _id: &PackageId, _stage: PackageStage) {}
     /// Replaces `on_finish` for a package that was only inspected, and so has no outcome.
     fn on_download_end(&self, _id: &PackageId) {}
     /// The package is done: installed, kept or failed.
-    fn on_finish(&self, outcome: &PackageOutcome);
+    fn on_finish(&self, _outcome: &PackageOutcome) {}
     /// A module has been installed, locked, mirrored or removed, or would be.
     fn on_module_change(&self, _outcome: &ModuleOutcome) {}
     /// The only upload of the run begins, with this many bytes.
@@ -88,13 +88,5 @@ pub trait Reporter: Send + Sync {
 pub struct SilentReporter;
 
 impl Reporter for SilentReporter {
-    fn on_plan(&self, _: usize) {}
-    fn on_download_start(&self, _: &PackageId, _: &Path) {}
-    fn on_download_size(&self, _: &PackageId, _: u64) {}
-    fn on_download_progress(&self, _: &PackageId, _: u64) {}
-    fn on_download_resume(&self, _: &PackageId, _: u64) {}
-    fn on_download_restart(&self, _: &PackageId) {}
-    fn on_stage(&self, _: &PackageId, _: PackageStage) {}
-    fn on_finish(&self, _: &PackageOutcome) {}
     fn note(&self, _: &str) {}
 }

@@ -13,7 +13,7 @@
 //!   archive.
 //! - *Control characters*, to forge lines of messages: refused, and escaped in messages.
 
-use std::collections::btree_map::Entry;
+use std::collections::BTreeSet;
 
 use provender_foundation::address::{CallKey, ModuleSourceId, OutsidePackageError, PackageDir};
 use provender_foundation::hash::{
@@ -35,7 +35,7 @@ impl ModuleLock {
     /// argument.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(MODULE_LOCK_NAME), |body, problems| {
-            let mut reader = Reader { lock: Self::default(), problems };
+            let mut reader = Reader { lock: Self::default(), seen_keys: BTreeSet::new(), problems };
 
             for attribute in &body.attributes {
                 reader.reject_unknown("argument", attribute.name, attribute.offset);
@@ -54,6 +54,8 @@ impl ModuleLock {
 
 struct Reader<'r> {
     lock: ModuleLock,
+    /// The labels of all `module` blocks so far, including invalid blocks, to detect duplicates.
+    seen_keys: BTreeSet<CallKey>,
     problems: &'r mut HclDecoder,
 }
 
@@ -98,16 +100,10 @@ impl Reader<'_> {
             None
         };
 
-        match self.lock.calls.entry(key) {
-            Entry::Occupied(entry) => {
-                let message = format!("module `{}` is locked twice", entry.key());
-                self.problems.add(block.labels_offset, message);
-            }
-            Entry::Vacant(entry) => {
-                // If the block is invalid, a placeholder is stored so that a second block is still
-                // detected. The file is refused anyway.
-                entry.insert(module.unwrap_or_else(placeholder));
-            }
+        if !self.seen_keys.insert(key.clone()) {
+            self.problems.add(block.labels_offset, format!("module `{key}` is locked twice"));
+        } else if let Some(module) = module {
+            self.lock.calls.insert(key, module);
         }
     }
 
@@ -194,18 +190,6 @@ impl Reader<'_> {
             },
             directory,
         })
-    }
-}
-
-/// The placeholder for an invalid block, in a file that is refused because of it.
-fn placeholder() -> LockedModule {
-    let hash = PackageHash::h1(Sha256Digest([0; 32]));
-    LockedModule {
-        source: ModuleSourceId::from_locked(""),
-        version: None,
-        identity: PackageIdentity::Directory,
-        hash: ModuleHash { visible: hash.clone(), all: hash },
-        directory: PackageDir::root(),
     }
 }
 

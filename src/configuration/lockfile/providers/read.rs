@@ -8,7 +8,6 @@
 //! - *Two blocks for one provider*, of which different readers may use different ones: refused.
 //! - *A lock hidden in a block of another type*: such blocks are kept as text and lock nothing.
 
-use std::collections::btree_map::Entry;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -138,10 +137,8 @@ impl Reader<'_> {
             let nested = (version.clone(), arguments.unknown.clone());
             self.locks.other_blocks.nested.insert(addr.clone(), nested);
         }
-        if let Entry::Vacant(entry) = self.locks.providers.entry(addr) {
-            let ProviderArguments { constraints, hashes, .. } = arguments;
-            entry.insert(Arc::new(ProviderLock { version, constraints, hashes }));
-        }
+        let ProviderArguments { constraints, hashes, .. } = arguments;
+        self.locks.providers.insert(addr, Arc::new(ProviderLock { version, constraints, hashes }));
     }
 
     fn read_arguments(&mut self, block: &Block<'_>) -> ProviderArguments {

@@ -97,7 +97,7 @@ impl ModuleDownloader {
             module = next.without_subdir();
         }
 
-        Err(ModuleDownloadError::too_many_hops(MAX_REDIRECTS))
+        Err(ModuleDownloadError::too_many_redirects(MAX_REDIRECTS))
     }
 
     /// The server's redirect for an http source that is not an archive; `None` for all other

@@ -72,11 +72,6 @@ impl From<OciError> for ModuleDownloadError {
 }
 
 impl ModuleDownloadError {
-    /// Whether the package lacks the requested subdirectory, or that directory is outside it.
-    pub(crate) fn is_subdir_error(&self) -> bool {
-        matches!(self, Self::Subdir(_))
-    }
-
     /// Wraps the `error` for a response with an unexpected `status`.
     pub(crate) fn from_status(status: u16, error: impl Into<Diagnostic>) -> Self {
         let error = error.into();
@@ -102,7 +97,7 @@ impl ModuleDownloadError {
     }
 
     /// The error for a chain of more than `limit` redirects.
-    pub(crate) fn too_many_hops(limit: usize) -> Self {
+    pub(crate) fn too_many_redirects(limit: usize) -> Self {
         source_errors::too_many_redirects(limit).into()
     }
 

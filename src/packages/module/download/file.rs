@@ -16,12 +16,20 @@ use provender_foundation::hash::Sha256Digest;
 use provender_protocols::git::source_errors;
 
 use crate::module::download::error::ModuleDownloadError;
-use crate::module::download::http::{ArchiveFile, verify_checksum};
+use crate::module::download::http::verify_checksum;
 
 #[derive(Debug)]
 pub(super) enum LocalModule {
     Directory(PathBuf),
     Archive(ArchiveFile),
+}
+
+/// An archive on disk with its expected checksum.
+#[derive(Debug)]
+pub(super) struct ArchiveFile {
+    path: PathBuf,
+    format: ModuleFormat,
+    checksum: Option<ModuleChecksum>,
 }
 
 /// The local directory that a module source refers to, if any.

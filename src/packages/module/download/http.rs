@@ -6,7 +6,7 @@
 
 use std::fs::File;
 use std::io::Read as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use html5gum::{Token, Tokenizer};
 use url::Url;
@@ -54,14 +54,6 @@ struct SourceUrl {
     url: Url,
     format: UrlFormat,
     checksum: Option<ChecksumSource>,
-}
-
-/// An archive on disk with its expected checksum.
-#[derive(Debug)]
-pub(super) struct ArchiveFile {
-    pub(super) path: PathBuf,
-    pub(super) format: ModuleFormat,
-    pub(super) checksum: Option<ModuleChecksum>,
 }
 
 impl HttpModuleDownloader {
@@ -260,9 +252,9 @@ impl HttpModuleDownloader {
         let limits = self.limits;
 
         run_blocking(move || {
-            let path = file.path().to_owned();
-            let archive = ArchiveFile { path, format, checksum };
-            let result = verify_and_unpack(&archive, &dest, limits);
+            let result = verify_checksum(file.path(), checksum.as_ref()).and_then(|()| {
+                unpack_module(file.path(), format, &dest, limits).map_err(ModuleDownloadError::from)
+            });
             file.discard();
             result
         })
@@ -376,17 +368,6 @@ fn validate_redirect(
         }
         None => Ok(next),
     }
-}
-
-/// Checks an archive, and unpacks it into the empty directory `dest`. Blocks.
-fn verify_and_unpack(
-    archive: &ArchiveFile,
-    dest: &ConfinedPath,
-    limits: ModuleLimits,
-) -> Result<(), ModuleDownloadError> {
-    verify_checksum(&archive.path, archive.checksum.as_ref())?;
-    unpack_module(&archive.path, archive.format, dest, limits)?;
-    Ok(())
 }
 
 /// Compares a file with the `expected` checksum. Reads nothing if there is none. Blocks.

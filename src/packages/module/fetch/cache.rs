@@ -152,7 +152,9 @@ impl ModuleCacheClient {
         let pointer = cache.find(key, &current_identity(origin, latest.identity, getter).await?)?;
 
         let identity = restore(&cache, pointer.clone(), dest).await?;
-        run_blocking(move || cache.set_latest(&pointer)).await.unwrap_or_else(log_error);
+        run_blocking(move || cache.set_latest(&pointer))
+            .await
+            .unwrap_or_else(|error| tracing::info!("{error}"));
         Some(identity)
     }
 
@@ -244,12 +246,6 @@ async fn check_copy(
 fn ok_or_warn<T>(result: Result<T, CacheError>) -> Option<T> {
     // All errors of this part of the cache are disk errors.
     tolerate_cache_error(result).ok().flatten()
-}
-
-/// Only logs a failed write, so that packages from a read-only cache are still used.
-#[expect(clippy::needless_pass_by_value, reason = "`unwrap_or_else` passes it by value")]
-fn log_error(error: CacheError) {
-    tracing::info!("{error}");
 }
 
 /// The identity of the source's current package, if that is known without fetching it. `latest` is

@@ -74,18 +74,6 @@ pub struct ProviderDownloader<'r> {
 #[derive(Debug, Clone, Default)]
 pub struct PackageSizes(Arc<Mutex<BTreeMap<ProviderAddr, u64>>>);
 
-impl PackageSizes {
-    fn record(&self, addr: &ProviderAddr, bytes: u64) {
-        let mut sizes = self.0.lock();
-        sizes.insert(addr.clone(), bytes);
-    }
-
-    fn last(&self, addr: &ProviderAddr) -> Option<u64> {
-        let sizes = self.0.lock();
-        sizes.get(addr).copied()
-    }
-}
-
 /// A verified package whose file is removed unless a store takes it.
 pub struct VerifiedDownload {
     pub package: VerifiedPackage,
@@ -194,7 +182,7 @@ impl ProviderDownloader<'_> {
 
     /// The size of the package or, if that is unknown, the last size seen for the same provider.
     pub fn estimated_size(&self, meta: &PackageMeta) -> u64 {
-        meta.size.or_else(|| self.sizes.last(&meta.id.addr)).unwrap_or_default()
+        meta.size.or_else(|| self.sizes.0.lock().get(&meta.id.addr).copied()).unwrap_or_default()
     }
 
     /// The size of the package, if its source or its server announces it.
@@ -408,7 +396,7 @@ struct PackageProgress<'r> {
 impl DownloadProgress for PackageProgress<'_> {
     fn set_total(&self, bytes: u64) {
         self.file.set_total_size(bytes);
-        self.sizes.record(&self.id.addr, bytes);
+        self.sizes.0.lock().insert(self.id.addr.clone(), bytes);
         self.reporter.on_download_size(self.id, bytes);
     }
 

@@ -74,7 +74,7 @@ where
     let mut items = items.into_iter();
     let slots = Arc::new(Semaphore::new(jobs));
     let mut preparing = FuturesUnordered::new();
-    let mut ready = ReadyQueue::default();
+    let mut ready: Vec<(u64, (W, Span))> = Vec::new();
     let mut working = FuturesUnordered::new();
     let mut outcomes = Vec::with_capacity(items.size_hint().0);
 
@@ -93,11 +93,11 @@ where
         tokio::select! {
             Some((prepared, span)) = preparing.next() => match prepared {
                 PreparedWork::Done(outcome) => outcomes.push(outcome),
-                PreparedWork::Work { work, size } => ready.push((work, span), size),
+                PreparedWork::Work { work, size } => ready.push((size, (work, span))),
             },
             Some(outcome) = working.next() => outcomes.push(outcome),
             slot = WorkerSlot::acquire(&slots), if !ready.is_empty() => {
-                if let Some((largest, span)) = ready.pop_largest() {
+                if let Some((largest, span)) = pop_largest(&mut ready) {
                     working.push(work(largest, slot).instrument(span));
                 }
             }
@@ -105,35 +105,12 @@ where
     }
 }
 
-/// Work that waits for a slot.
-struct ReadyQueue<W>(Vec<(u64, W)>);
-
-impl<W> Default for ReadyQueue<W> {
-    fn default() -> Self {
-        Self(Vec::new())
-    }
-}
-
-impl<W> ReadyQueue<W> {
-    fn len(&self) -> usize {
-        self.0.len()
-    }
-
-    fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    fn push(&mut self, work: W, size: u64) {
-        self.0.push((size, work));
-    }
-
-    /// Takes the largest work; of several, the one that has waited longest.
-    fn pop_largest(&mut self) -> Option<W> {
-        let sizes = self.0.iter().enumerate().rev();
-        let (index, _) = sizes.max_by_key(|(_, (size, _))| *size)?;
-        let (_, work) = self.0.remove(index);
-        Some(work)
-    }
+/// Removes the largest of the `(size, work)` pairs that wait for a slot. Ties go to the oldest.
+fn pop_largest<W>(ready: &mut Vec<(u64, W)>) -> Option<W> {
+    let sizes = ready.iter().enumerate().rev();
+    let (index, _) = sizes.max_by_key(|(_, (size, _))| *size)?;
+    let (_, work) = ready.remove(index);
+    Some(work)
 }
 
 #[cfg(test)]
@@ -149,12 +126,9 @@ mod tests {
 
     #[test]
     fn largest_is_popped_first_and_ties_are_fifo() {
-        let mut waiting = ReadyQueue::default();
-        for (work, size) in [("a", 1), ("b", 7), ("c", 0), ("d", 7)] {
-            waiting.push(work, size);
-        }
+        let mut waiting = vec![(1, "a"), (7, "b"), (0, "c"), (7, "d")];
 
-        let order: Vec<_> = std::iter::from_fn(|| waiting.pop_largest()).collect();
+        let order: Vec<_> = std::iter::from_fn(|| pop_largest(&mut waiting)).collect();
         assert_eq!(order, ["b", "d", "a", "c"]);
     }
 

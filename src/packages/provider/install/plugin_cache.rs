@@ -13,13 +13,12 @@
 //! - an install directory that is the plugin cache itself under another name: never linked to
 //!   itself.
 
-use std::path::Path;
-
 use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::fs::{ConfinedPath, FcntlLock, TempDir, copy_tree};
 use provender_foundation::hash::PackageHash;
 
 use crate::cache::{CacheEntry, CacheError, LinkMode, PackageCache, fingerprint_new_dir};
+use crate::context::is_same_dir;
 use crate::provider::fetch::streaming_unpack::UnpackMode;
 use crate::provider::install::providers_dir::{ProvidersDir, copy_verified};
 use crate::provider::verify::{VerifiedPackage, find_plugin};
@@ -218,16 +217,5 @@ impl PluginCache {
     fn lock_path(&self, id: &PackageId) -> ConfinedPath {
         let name = format!("{}.lock", id.platform);
         self.entries.dir(id).with_file_name(name)
-    }
-}
-
-/// Whether both paths lead to the same directory.
-fn is_same_dir(one: &Path, other: &Path) -> bool {
-    match (
-        provender_foundation::fs::canonicalize(one),
-        provender_foundation::fs::canonicalize(other),
-    ) {
-        (Ok(one), Ok(other)) => one == other,
-        _ => false,
     }
 }

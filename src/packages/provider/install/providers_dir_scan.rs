@@ -14,7 +14,7 @@ use provender_foundation::address::{
 use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::version::Version;
 
-use crate::provider::tree_entry::{TargetKind, TreeEntry, dir_entries};
+use crate::provider::tree_entry::{TreeEntry, dir_entries};
 
 /// The directories that a mirror has beside its hosts. They hold no providers.
 const MIRROR_DIRS: [&str; 4] = ["archives", "catalogs", "git", "modules"];
@@ -80,7 +80,7 @@ impl ProvidersDirScan {
                     }
                 }
             } else if let Some((version, platform)) = parse_packed_name(&entry.name, addr.ty())
-                && entry.target() == TargetKind::File
+                && root.unchecked().join(&entry.path).is_file()
             {
                 self.packages.push((id(version, platform), entry.path));
             }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use jiff::Timestamp;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -81,7 +81,7 @@ impl ReleasePolicy {
     ) -> Option<Box<BlockedRelease>> {
         let rejected = self.check_age(ReleaseName::provider(addr, version), limit, released);
         if rejected.is_none() {
-            self.lock_accepted().insert((addr.clone(), version.clone()), limit);
+            self.accepted.lock().insert((addr.clone(), version.clone()), limit);
         }
         rejected
     }
@@ -128,13 +128,9 @@ impl ReleasePolicy {
             if is_locked { None } else { self.rules.provider_age_limit(&id.addr, &id.version) }
         };
 
-        let limit = self.lock_accepted().get(&release).copied().or_else(unless_locked)?;
+        let limit = self.accepted.lock().get(&release).copied().or_else(unless_locked)?;
         let reason = limit.block_reason(meta.signed_at()?, Timestamp::now())?;
         Some(BlockedRelease::new(ReleaseName::provider(&id.addr, &id.version), reason))
-    }
-
-    fn lock_accepted(&self) -> MutexGuard<'_, BTreeMap<(ProviderAddr, Version), AgeLimit>> {
-        self.accepted.lock()
     }
 
     /// Records denied versions that a registry offers, so that a mirror can store their status.

@@ -11,7 +11,7 @@ use provender_foundation::address::{Hostname, Platform, ProviderAddr, parse_pack
 use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::version::Version;
 
-use crate::provider::tree_entry::{TargetKind, TreeEntry, dir_entries};
+use crate::provider::tree_entry::{TreeEntry, dir_entries};
 
 /// An archive or an unpacked directory of a provider in a filesystem mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,7 +70,7 @@ fn list_provider_packages(
                 packages.extend(list_version_packages(root, &entry.path, &version)?);
             }
         } else if let Some((version, platform)) = parse_packed_name(&entry.name, ty)
-            && entry.target() == TargetKind::File
+            && root.unchecked().join(&entry.path).is_file()
         {
             let layout = LocalLayout::Packed(root.unchecked().join(&entry.path));
             packages.push(LocalPackage { version, platform, layout });
@@ -88,7 +88,7 @@ fn list_version_packages(
 ) -> Result<Vec<LocalPackage>, DiskError> {
     let package = |entry: TreeEntry| {
         let platform = entry.name.parse().ok()?;
-        if entry.target() != TargetKind::Directory {
+        if !root.unchecked().join(&entry.path).is_dir() {
             return None;
         }
 

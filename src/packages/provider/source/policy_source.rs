@@ -25,14 +25,8 @@ use crate::provider::verify::TrustSource;
 /// which are locked. This type checks the age of each package.
 #[derive(Debug)]
 pub(crate) struct PolicySource {
-    source: Box<dyn PackageSource>,
-    policy: Arc<ReleasePolicy>,
-}
-
-impl PolicySource {
-    pub(crate) fn new(source: Box<dyn PackageSource>, policy: Arc<ReleasePolicy>) -> Self {
-        Self { source, policy }
-    }
+    pub(crate) source: Box<dyn PackageSource>,
+    pub(crate) policy: Arc<ReleasePolicy>,
 }
 
 impl PackageSource for PolicySource {
