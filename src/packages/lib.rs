@@ -1,5 +1,9 @@
 //! Finds, downloads, verifies and caches providers and modules.
 //!
+//! Start reading at [`context::RunContext`], which builds the clients of a command. For a provider,
+//! continue with [`provider::PackageSource`] and [`provider::CachedProviderFetcher`]. For a module,
+//! continue with [`module::visit_modules`] and [`module::CachedModuleFetcher`].
+//!
 //! | folder | holds |
 //! |---|---|
 //! | [`provider`] | provider sources, version selection, download, verification, the plugin cache |

@@ -15,7 +15,7 @@ use crate::lockfile::providers::LOCK_FILE_NAME;
 /// Why a lock file of either kind cannot be used.
 #[derive(Debug)]
 pub enum LockFileError {
-    /// It cannot be parsed. `name` is the kind of lock file, for messages.
+    /// The lock file cannot be parsed. `name` is the kind of lock file, for messages.
     Invalid {
         name: &'static str,
         path: PathBuf,
@@ -85,8 +85,8 @@ impl LockFileText {
     ///
     /// Fails if the file is unreadable or too large, or `read_root` refuses its path.
     pub fn read(path: &Path, read_root: Option<&ReadRoot>) -> Result<Option<Self>, DiskError> {
-        // A link through `/proc` does not count as a missing file, because it may lead to a file in
-        // another process (promise 3).
+        // A symlink through `/proc` does not count as a missing file. It may resolve in the tool's
+        // process, which would then use a lock file that was never verified (promise 3).
         if !path.exists() && fs::ResolvedPath::resolve(path).is_ok() {
             return Ok(None);
         }
@@ -105,8 +105,8 @@ impl LockFileText {
         }))
     }
 
-    /// The error for the file at `path`, which cannot be parsed. It does not quote a file outside
-    /// the repository (promise 5).
+    /// The error for the lock file at `path`, which cannot be parsed. A file outside the repository
+    /// is not quoted, because a symlink could otherwise print secrets into a log (promise 5).
     pub fn redact_error(
         self,
         name: &'static str,

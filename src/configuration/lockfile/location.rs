@@ -19,12 +19,13 @@ pub struct LockFiles {
 /// Where one lock file is read and written. None of these files has to exist.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LockFilePath {
-    /// The file that applies now.
+    /// The lock file to read: `own`, or the file in the source directory of a Terragrunt unit.
     pub current: PathBuf,
-    /// The root module's own file, which is the only one that its locks are written to.
+    /// The root module's own lock file. New locks are only ever written to this path.
     pub own: ConfinedPath,
     pub owner: LockOwner,
-    /// The file in a unit's directory, if that only repeats `current` for Terragrunt.
+    /// The lock file in a unit's directory, if it is only a copy of `current` for Terragrunt to
+    /// read.
     pub copy: Option<PathBuf>,
 }
 
@@ -32,14 +33,16 @@ pub struct LockFilePath {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LockOwner {
     Itself,
-    /// The source of the unit, as long as its file covers the unit. Then the unit gets its own.
+    /// The Terragrunt unit uses the lock file of its source module. Once that file no longer covers
+    /// the unit's requirements, the unit gets its own.
     Source,
-    /// The source of the unit, because git ignores the unit's own file.
+    /// The Terragrunt unit always uses the lock file of its source module, because git ignores the
+    /// unit's own lock file.
     OnlySource,
 }
 
 impl LockFiles {
-    /// The files of a root module that keeps them in `dir`.
+    /// The paths for a root module that keeps both lock files in `dir`.
     pub fn in_dir(dir: &ConfinedPath) -> Self {
         let path = |name| {
             let own = dir.join(name);
@@ -67,7 +70,7 @@ impl LockFilePath {
         self.current.exists()
     }
 
-    /// The directory of the unit's source, if the file belongs to that.
+    /// The directory of the Terragrunt unit's source module, if that module owns the lock file.
     pub fn source_dir(&self) -> Option<&Path> {
         match self.owner {
             LockOwner::Itself => None,

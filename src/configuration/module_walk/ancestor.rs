@@ -8,27 +8,29 @@ use provender_foundation::secret::redact_url;
 
 use crate::module_call_error::ModuleCallErrorKind;
 
-/// A module on the path from the root module to another one.
+/// One module in the chain of calls that starts at the root module. `parent` is its caller.
 #[derive(Debug, Clone)]
 pub(super) struct Ancestor {
-    /// The source and constraint of its call, or `None` for a local module.
+    /// The source and constraint of the call of this module, or `None` for a local module.
     pub(super) call_id: Option<String>,
     pub(super) package: Option<ReadRoot>,
     pub(super) dir: String,
-    /// Whether modules below it may call it.
+    /// Whether a descendant may call this module's directory without counting as a cycle.
     pub(super) is_callable: bool,
     pub(super) depth: usize,
-    /// Whether it and all of its callers are on the user's disk.
+    /// Whether this module and all of its callers are on the user's disk.
     pub(super) is_first_party: bool,
-    /// The organisation of its package, if the user names that package.
+    /// The organisation that hosts this module's package, unless a third party chose the package.
     pub(super) organisation: Option<Organisation>,
-    /// Whether it or one of its callers is behind a symlink that leads out of the repository.
+    /// Whether this module or one of its callers is behind a symlink that leads out of the
+    /// repository.
     pub(super) is_external: bool,
     pub(super) parent: Option<Arc<Ancestor>>,
 }
 
 impl Ancestor {
-    /// The start of every path. A root module in a `package` is not the user's own.
+    /// The ancestor for the root module. A root module inside a `package` counts as third-party
+    /// code.
     pub(super) fn root(package: Option<ReadRoot>) -> Self {
         Self {
             call_id: None,
@@ -43,7 +45,8 @@ impl Ancestor {
         }
     }
 
-    /// The origin of a `source` that this module calls.
+    /// Classifies who chose `source`, which this module calls: the user, the source's own
+    /// organisation, or a third party. That decides which credentials the download may use.
     pub(super) fn origin_of(&self, source: &ModuleSource) -> SourceAuthor {
         let both = self.organisation.as_ref().zip(Organisation::from_source(source));
 
@@ -56,8 +59,8 @@ impl Ancestor {
         }
     }
 
-    /// The root module as its tests see it. Calling it from them is not a cycle, because the tests
-    /// of called modules are not read.
+    /// A copy of this ancestor for calls in test files. A test may call the root module without
+    /// forming a cycle, because the tests of called modules are not read.
     pub(super) fn for_tests(&self) -> Self {
         Self { is_callable: true, ..self.clone() }
     }

@@ -28,13 +28,14 @@ pub struct GraphModule {
     pub call: Option<GraphCall>,
     /// The selected version of a registry module that was read.
     pub version: Option<ModuleVersion>,
-    /// Whether its files were available. If not, its providers and calls are unknown.
+    /// Whether the module's files were available. If not, its providers and calls are unknown.
     pub is_read: bool,
-    /// By address: one entry for each constraint, or one with empty constraints.
+    /// The module's provider requirements, sorted by address. A provider has one entry for each
+    /// constraint, or a single entry if it has no constraint.
     pub providers: Arc<[DeclaredProvider]>,
-    /// Its constraints on the version of the tool.
+    /// The module's constraints on the version of Terraform or OpenTofu.
     pub required_versions: Vec<ModuleConstraints>,
-    /// The modules that it calls.
+    /// The keys of the modules that this module calls.
     pub calls: Vec<CallKey>,
 }
 
@@ -43,10 +44,10 @@ pub struct GraphModule {
 pub struct GraphCall {
     pub caller: CallKey,
     pub name: String,
-    /// May contain secrets.
+    /// The parsed `source` argument. It may contain secrets, so redact it before printing.
     pub source: ModuleSource,
     pub constraints: Option<ModuleConstraints>,
-    /// The `version` argument, or else the `source` argument.
+    /// The position of the `version` argument, or else the `source` argument.
     pub location: Location,
 }
 

@@ -1,4 +1,4 @@
-//! A module with the values of one call.
+//! A parsed module together with the input variables that one call passes to it.
 //!
 //! Arguments can be large, and few sources depend on them. So they are evaluated only when a source
 //! or version in a called module refers to a variable.
@@ -17,9 +17,9 @@ pub(super) struct ModuleInstance {
     module: Arc<ParsedModule>,
     /// The module's inputs, without the values of `arguments`.
     inputs: ModuleInputs,
-    /// `None` if no module calls it.
+    /// The arguments of the call that leads to this module; `None` if no module calls it.
     arguments: Option<CallArguments>,
-    /// The arguments of its own calls, once any of them is needed.
+    /// The argument values of each `module` block in this module, evaluated on first use.
     passed: OnceLock<Vec<VariableValues>>,
 }
 
@@ -40,7 +40,7 @@ impl ModuleInstance {
         Arc::new(Self { module, inputs, arguments, passed: OnceLock::new() })
     }
 
-    /// Evaluates the sources and versions of its calls. Fails if a call is invalid.
+    /// Evaluates the sources and versions of this module's calls. Fails if a call is invalid.
     pub(super) fn scan(&self) -> Result<ModuleScan, ScanError> {
         match self.module.scan_without_variables(&self.inputs)? {
             Some(scan) => Ok(scan),

@@ -20,7 +20,7 @@
 //! - *A link that leaves a package on the disk*, and so leads elsewhere in the tools' copy:
 //!   refused.
 //! - *A link in the user's repository that leads out of it*: followed, but the values in the files
-//!   there are unknown (promise 5).
+//!   there count as unknown, so that they cannot leak into a request (promise 5).
 //! - *Calls whose packages would replace each other or other files*: only a [`CallKey`] gets a
 //!   directory, and each directory belongs to one call.
 //! - *Hostile configuration*: read by `configuration::scan`, which has its own limits.
@@ -75,17 +75,18 @@ const BATCH_SIZE: usize = 32;
 /// A call whose module has no known directory yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnresolvedCall {
-    /// Also the name of the package's directory.
+    /// The path of calls from the root module, which also names the package's install directory.
     pub key: CallKey,
     /// A registry or remote source, with the real host in place of an `alias`.
     pub source: ModuleSource,
-    /// The name that the call has for the host of the backend, such as `localterraform.com`.
+    /// The alias, such as `localterraform.com`, if the call uses one for the backend's host.
     pub alias: Option<Hostname>,
     /// `None` if the call has no `version`.
     pub constraints: Option<ModuleConstraints>,
     pub location: Location,
     pub origin: SourceAuthor,
-    /// Whether it is the source of a unit, and its text differs between checkouts.
+    /// Whether this is the source of a Terragrunt unit whose path depends on where the repository
+    /// is checked out. Such a source cannot be locked.
     pub is_checkout_relative: bool,
 }
 
@@ -110,10 +111,14 @@ pub(crate) type ResolvedModuleDir = (Option<PathBuf>, String, Option<ModuleVersi
 
 /// The state of a walk through a module tree: the modules read so far, the calls that wait for a
 /// directory, and the failures.
+///
+/// A command creates one walk for each root module with [`Self::start`]. The walk never downloads:
+/// [`Self::advance`] returns the calls that need a package, and the command passes each to
+/// [`Self::resolve_call`] or [`Self::skip_call`]. A call that fails does not stop the others.
 #[derive(Debug)]
 pub struct ModuleWalk {
     root_dir: PathBuf,
-    /// The same directory, as expressions see it.
+    /// The directory from which functions such as `file` resolve relative paths.
     working_dir: PathBuf,
     tool: Tool,
     workspace: Result<String, ValueRestriction>,
@@ -130,7 +135,8 @@ pub struct ModuleWalk {
     waiting: BTreeMap<CallKey, WaitingCall>,
     /// Whether the file system ignores case in directory names.
     ignores_case: bool,
-    /// The keys of all calls, in a form that differs exactly if their directories differ.
+    /// The key of each call, by its normalized directory name. This detects two calls that would be
+    /// installed in the same directory.
     keys_by_dir: BTreeMap<String, CallKey>,
     /// The directories of the downloaded packages.
     package_dirs: BTreeSet<PathBuf>,
@@ -223,15 +229,16 @@ impl ModuleWalk {
         }
     }
 
-    /// Shares the modules in packages outside the root module with other walks. These packages must
-    /// not change while `packages` exists.
+    /// Shares parsed modules with other walks through `packages`, so that a downloaded package is
+    /// parsed once. The packages' files must not change while `packages` exists.
     pub fn share_packages(&mut self, packages: &ParsedPackages) {
         self.reader.packages = Some(packages.clone());
     }
 
     /// Adds a call that is not in any module. Its module gets no arguments.
     pub fn add_unresolved(&mut self, call: UnresolvedCall) {
-        // Only a module that the user names may use the logins for its organisation (promise 6).
+        // Only a module that the user names may use the logins for its organisation. Otherwise a
+        // third party could have private modules copied into a mirror (promise 6).
         let is_first_party = call.origin != SourceAuthor::ThirdParty;
         let parent = Arc::new(Ancestor { is_first_party, ..Ancestor::root(None) });
 
@@ -240,7 +247,7 @@ impl ModuleWalk {
     }
 
     /// Reads every module whose directory is known, including the local modules that they call.
-    /// Returns the calls whose directories are unknown, ordered by key. Blocks.
+    /// Returns the calls whose directories are unknown, ordered by key. Blocks the thread.
     pub fn advance(&mut self) -> Vec<UnresolvedCall> {
         if !self.ready.is_empty() {
             share_large_stack(|| self.read_ready_modules());
@@ -257,10 +264,9 @@ impl ModuleWalk {
         }
     }
 
-    /// Sets the version of an unresolved call and its directory `dir`, as written in the manifest.
-    /// The directory is in the package that was downloaded to `package`, or in the repository if
-    /// something else put it there. Nothing outside of these is read, whatever local calls and
-    /// links say.
+    /// Supplies the module for the waiting call `key`: its `version`, and its directory `dir` as
+    /// `modules.json` spells it. The walk then reads only files inside `package`, or inside the
+    /// repository if `package` is `None`, even if local calls or symlinks lead elsewhere.
     pub fn resolve_call(
         &mut self,
         key: &str,
@@ -314,7 +320,7 @@ impl ModuleWalk {
     }
 
     /// Walks the whole tree. `fetch` returns the package, directory and version of an unresolved
-    /// call, as for `Self::resolve_call`, or `None` to drop the call. Blocks.
+    /// call, as for `Self::resolve_call`, or `None` to drop the call. Blocks the thread.
     pub fn run(&mut self, mut fetch: impl FnMut(&UnresolvedCall) -> Option<ResolvedModuleDir>) {
         loop {
             let unresolved = self.advance();
@@ -465,7 +471,7 @@ impl ModuleWalk {
         self.check_limits().map(|()| module)
     }
 
-    /// Once a limit is exceeded, no more files are read.
+    /// Fails if the tree has more than `MAX_MODULES` calls, so that no further files are read.
     fn check_limits(&self) -> Result<(), ModuleCallErrorKind> {
         if self.call_count > MAX_MODULES {
             return Err(ErrorKind::Local
@@ -475,8 +481,8 @@ impl ModuleWalk {
         Ok(())
     }
 
-    /// The read root of a module: its package, or the repository if the module is on the
-    /// user's disk, where any directory can be declared a package.
+    /// The directory in which a module may read files: its package, or the repository for a module
+    /// on the user's disk. A local source could otherwise declare the whole disk its package.
     fn read_root(&self, ready: &ReadyModule, parent: &Ancestor) -> Option<ReadRoot> {
         if parent.is_external {
             return self.repository.clone();
@@ -573,7 +579,7 @@ impl ModuleWalk {
         }
     }
 
-    /// The key of a call. Each key gets its own package directory.
+    /// Builds the key of `call`, and fails if the key is invalid or another call has its directory.
     fn register_key(
         &mut self,
         caller: &CallKey,
@@ -610,7 +616,8 @@ impl ModuleWalk {
             let joined = clean_path(&format!("{}/{path}", parent.dir));
             let dir = self.local_dir(parent, &joined)?;
 
-            // A component may be in the directory of a stack, whose `.tf` files are read anyway.
+            // A component of a Terraform Stack may have the stack's own directory as its source.
+            // That is no cycle, and those `.tf` files are read anyway.
             let is_in_stack = is_stack_file(&location.file.to_string_lossy());
             if is_in_stack && parent.check_cycle(None, Some(&dir)).is_err() {
                 return Ok(());
@@ -767,7 +774,8 @@ fn parse_call(
         if !call.is_external {
             return ModuleCallErrorKind::Source(error);
         }
-        // The error would quote the source (promise 5).
+        // The parser's error would quote text from outside the repository, which may be secret
+        // (promise 5).
         let message = "its source is invalid, and in a linked file outside the repository";
         ErrorKind::Local.error(message).hint(VALIDATE_HINT).into()
     };

@@ -20,7 +20,7 @@ pub(super) struct ReadRequest {
     pub(super) key: CallKey,
     pub(super) dir: PathBuf,
     pub(super) read_root: Option<ReadRoot>,
-    /// Whether it is in a downloaded package that other root modules may read at the same path.
+    /// Whether `dir` is in a downloaded package that other root modules may read at the same path.
     pub(super) is_shared: bool,
 }
 
@@ -33,7 +33,7 @@ impl ReadRequest {
     }
 }
 
-/// The modules that several walks read in the same packages. Clones share them.
+/// A cache of the parsed modules in downloaded packages. All walks with a clone share it.
 #[derive(Debug, Clone, Default)]
 pub struct ParsedPackages(Arc<Mutex<BTreeMap<CacheKey, Arc<ParsedModule>>>>);
 
@@ -68,7 +68,8 @@ impl ModuleReader {
         modules.collect()
     }
 
-    /// Adds the directories that this walk has not read. Returns each error with its first call.
+    /// Parses the directories that this walk has not read yet. Returns each error under the key of
+    /// the first call that needs the directory.
     fn read_new(&mut self, requests: &[&ReadRequest], tool: Tool) -> BTreeMap<CallKey, ScanError> {
         let mut new = Vec::new();
         for &request in requests {

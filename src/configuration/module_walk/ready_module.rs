@@ -21,7 +21,7 @@ pub(super) struct ReadyModule {
     /// See `UnresolvedCall::alias`.
     pub(super) alias: Option<Hostname>,
     pub(super) version: Option<ModuleVersion>,
-    /// The package that it was downloaded with. Nothing in it may lead out of the package.
+    /// The package that contains the module. No local call or symlink may lead out of it.
     pub(super) package: Option<ReadRoot>,
     pub(super) dir: String,
     /// See [`Ancestor::is_external`].
@@ -34,7 +34,8 @@ pub(super) struct ReadyModule {
 }
 
 impl ReadyModule {
-    /// This module as a caller of others.
+    /// Converts this module to the `Ancestor` of the modules that it calls. Fails on a cycle or
+    /// beyond `MAX_DEPTH`.
     pub(super) fn to_ancestor(&self) -> Result<Ancestor, ModuleCallErrorKind> {
         let ancestor = Ancestor {
             call_id: self.call_id.clone(),

@@ -31,7 +31,7 @@ pub(super) struct WalkedUnit {
     unit: Unit,
     inputs: ModuleInputs,
     root: RootModule,
-    /// The unit's own directory as a caller.
+    /// The parent for module calls that belong to the unit's own directory, not to its source.
     caller: Arc<Ancestor>,
 }
 
@@ -68,7 +68,7 @@ impl ModuleWalk {
         self.unit = Some(Arc::clone(&walked));
 
         let key = CallKey::unit_source();
-        // No module call can have the same key.
+        // Reserve the key, so that no module call gets the directory of the unit's source.
         self.keys_by_dir.insert(key.to_string(), key.clone());
 
         let started = match &walked.unit.source {
@@ -80,7 +80,8 @@ impl ModuleWalk {
             UnitSource::Package { source, version, is_checkout_relative } => {
                 self.queue_source(&walked, source, version.as_deref(), *is_checkout_relative)
             }
-            // The unit's own files may only make sense together with the source.
+            // Read nothing, because the unit's own files may be invalid without those of the
+            // source.
             UnitSource::Unknown => Ok(()),
         };
 
@@ -239,7 +240,7 @@ impl ModuleWalk {
 }
 
 /// Reads the lock file in the downloaded directory `dir`. The error quotes nothing, since the file
-/// may be a link (promise 5).
+/// may be a symlink to a secret (promise 5).
 fn read_source_locks(
     dir: &Path,
     read_root: Option<&ReadRoot>,

@@ -9,7 +9,7 @@ use provender_foundation::address::clean_path;
 use crate::eval::{EvalError, EvalResult};
 use crate::terragrunt::scope::{ARGUMENTS, Scope, optional_text};
 
-/// The download of a unit's source.
+/// Where Terragrunt downloads a unit's source, and which of the downloaded files it then changes.
 #[derive(Debug, Default)]
 pub struct UnitDownload {
     /// The `source` argument as it is evaluated, if it is known. It may contain secrets.
@@ -25,11 +25,11 @@ pub struct UnitDownload {
 /// What a `generate` block does to its file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GenerateEffect {
-    /// No downloaded file stays at its path.
+    /// The block overwrites or removes a downloaded file at its path.
     Replaces,
-    /// It keeps a downloaded file.
+    /// The block writes its file only if the source has none at that path.
     AddsIfMissing,
-    /// It depends on a value that cannot be computed, or on the downloaded file.
+    /// The effect depends on a value that cannot be computed, or on the downloaded file.
     Unknown,
 }
 
@@ -37,7 +37,8 @@ pub enum GenerateEffect {
 type GenerateTarget = Result<Option<(String, GenerateEffect)>, EvalError>;
 
 impl UnitDownload {
-    /// `files` are the merged files of the unit, with `None` for an unreadable one.
+    /// Reads the download settings from `files`: the unit's Terragrunt files in merge order, with
+    /// `None` for an unreadable file.
     pub(super) fn new(source: Option<Arc<str>>, files: &[Option<Scope<'_>>]) -> Self {
         let may_edit =
             |file: &Option<Scope<'_>>| file.as_ref().is_none_or(|scope| scope.file.has_hooks);
@@ -64,7 +65,8 @@ impl UnitDownload {
     }
 }
 
-/// The blocks and arguments of a file that generate a file, by the name under which they are merged.
+/// The blocks and arguments of a file that generate a file, by the name under which they are
+/// merged.
 fn generate_blocks(scope: &Scope<'_>) -> Vec<(String, GenerateTarget)> {
     let file = &scope.file;
     let mut blocks = Vec::new();
@@ -125,7 +127,7 @@ fn decode_effect(
         });
     }
 
-    // With the other values, Terragrunt overwrites the file or fails.
+    // Unless `if_exists` is `skip`, Terragrunt overwrites the file or fails.
     let skips = argument("if_exists")?.as_deref() == Some("skip");
     Ok(Some(if skips { GenerateEffect::AddsIfMissing } else { GenerateEffect::Replaces }))
 }

@@ -39,7 +39,8 @@ impl UnitEnvironment {
         self.allowed.keys().cloned().collect()
     }
 
-    /// The value of `name`. Fails unless it is allowed, whether or not it is set (promise 5).
+    /// The value of the environment variable `name`. Fails unless `--allow-env` names it, even if
+    /// it is unset, because a unit could otherwise send secrets in a source URL (promise 5).
     pub(super) fn get(&self, name: &str) -> Result<Option<&str>, EvalError> {
         self.allowed.get(name).map(Option::as_deref).ok_or_else(|| {
             EvalError::Restricted(ValueRestriction::NotAllowed { variable: name.to_owned() })

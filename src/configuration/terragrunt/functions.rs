@@ -37,7 +37,8 @@ pub(super) fn is_defined(name: &str) -> bool {
     name == READ_CONFIG || FUNCTIONS.iter().any(|(candidate, ..)| *candidate == name)
 }
 
-/// The part of a function's result that the attributes in `path` select.
+/// Calls the Terragrunt function `name`, and returns the part of its result that the attribute
+/// names in `path` select.
 pub(super) fn call(
     scope: &Scope<'_>,
     name: &str,
@@ -129,7 +130,8 @@ fn get_env(call: &Call<'_>) -> EvalResult {
         .ok_or_else(|| EvalError::Invalid(format!("`{}` is not set", name.escape_debug())))
 }
 
-/// Finds a file or directory. The search ends at the top of the repository (promise 5).
+/// Searches the parent directories for a name. The search ends at the top of the repository, so
+/// that a unit cannot probe for other files on the machine (promise 5).
 fn find_in_parent_folders(call: &Call<'_>) -> EvalResult {
     let context = call.scope.context;
     let names = call.argument(0).map_or(UNIT_FILES.to_vec(), |name| vec![name]);
@@ -139,7 +141,8 @@ fn find_in_parent_folders(call: &Call<'_>) -> EvalResult {
             context.limit.charge_path(name)?;
             let path = normalize_path(&dir.join(name.trim_start_matches('/')));
             if path.parent() != Some(dir) {
-                // Such a name can lead out of the repository.
+                // A name with `..` or a slash could lead out of the repository, which `find`
+                // refuses.
                 call.scope.find(&path)?;
             }
 

@@ -29,19 +29,22 @@ pub struct GeneratedFile {
     /// A clean path below the module's directory, separated by `/`.
     pub(crate) path: String,
     pub(crate) if_exists: IfExists,
-    /// May have placeholders in arguments that affect no requirement.
+    /// The text of the file. Unknown values that affect no requirement are replaced by
+    /// placeholders.
     pub(crate) contents: String,
 }
 
 /// What happens if the module or the unit has a file at the same path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum IfExists {
-    /// Also used for the `if_exists` values that make Terragrunt fail if the file exists.
+    /// The generated file wins. Also used for the `if_exists` values that make Terragrunt fail if
+    /// the file exists.
     Overwrite,
     Skip,
 }
 
-/// The file of a block, or `None` if it is disabled or of another kind.
+/// The file that a `generate` block writes; `None` if the block is disabled, or the file cannot
+/// affect requirements.
 type GenerateResult = Result<Option<GeneratedFile>, EvalError>;
 
 /// The `generate` blocks of a file, and the members of its argument `generate`, by label.
@@ -120,7 +123,8 @@ fn partial_contents(scope: &Scope<'_>, block: &Expressions) -> Option<Arc<str>> 
 
     let mut text = String::new();
     for (index, part) in parts.into_iter().enumerate() {
-        // With a second part, the result is always a string.
+        // The empty literal makes HCL convert the value to a string, which it does not do for a
+        // lone interpolation.
         let template = Expression::Template(vec![TemplatePart::Literal("".into()), part]);
         let starts_line = || text.trim_end_matches([' ', '\t']).ends_with('\n');
         let part = match scope.evaluate(&template, &[], 0).and_then(|value| expect_string(&value)) {

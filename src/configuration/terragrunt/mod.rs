@@ -2,9 +2,9 @@
 //!
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
 //! parts that decide packages. `scope` resolves references, and `functions` has Terragrunt's own
-//! functions. `download` has what `exec` needs to check a downloaded source, and
-//! `stack` the little that is needed of stacks. `template` compares their units with the originals.
-//! The rules are those of Terragrunt 1.1.
+//! functions. `download` finds the files that Terragrunt changes in a downloaded source, and
+//! `stack` reads stack files. `template` compares their units with the originals. The rules are
+//! those of Terragrunt 1.1.
 //!
 //! Only the expressions that these parts need are evaluated, so a file can use `run_cmd` or
 //! `dependency` for anything else. Attacks and their defences:

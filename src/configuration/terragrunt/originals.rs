@@ -15,8 +15,9 @@ use crate::terragrunt::stack::{Stack, Template, has_stack_file};
 pub struct OriginalFiles(RefCell<BTreeMap<PathBuf, Vec<Template>>>);
 
 impl OriginalFiles {
-    /// The real path `file`, then the file of the repository that a stack has copied it from
-    /// unchanged, and so on. Blocks.
+    /// Traces the canonical path `file` back through stack templates. Returns `file`, then the
+    /// template file of which it is an unchanged copy, then the original of that file, and so on.
+    /// Blocks the thread.
     pub fn trace(
         &self,
         file: PathBuf,
@@ -48,7 +49,8 @@ impl OriginalFiles {
                 Stack::read(dir, dir, repository.clone(), environment).templates().collect()
             });
 
-            // Promise 2: the caller may edit the original.
+            // Accept only originals inside the repository. The caller may edit them, so a stack
+            // could otherwise direct a write anywhere (promise 2).
             let originals = templates.iter().filter_map(|template| template.original_of(file));
             let mut resolved = originals.flat_map(|path| repository.resolve(&path));
             resolved.find(|path| !repository.is_denied(path) && is_equal(path))

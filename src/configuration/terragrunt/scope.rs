@@ -24,9 +24,10 @@ use crate::terragrunt::functions;
 /// The block name used for top-level arguments. Users see it in errors about a stack's values.
 pub(super) const ARGUMENTS: &str = "values";
 
-/// What the files of one unit share.
+/// The state shared while the files of one unit are evaluated: the cost limit, and caches of files
+/// and values.
 pub(super) struct UnitContext<'c> {
-    /// Absolute, with links resolved.
+    /// The unit's directory, as an absolute path with symlinks resolved.
     pub(super) unit_dir: &'c Path,
     pub(super) repository: &'c ReadRoot,
     pub(super) environment: &'c UnitEnvironment,
@@ -64,7 +65,8 @@ pub(super) struct Scope<'s> {
     pub(super) file: Rc<TerragruntFile>,
     /// The file that includes `file`, or else `file` itself. Most paths are relative to this one.
     pub(super) main: Rc<TerragruntFile>,
-    /// Terragrunt evaluates the path of an `include` block as if the file included nothing.
+    /// Whether the `path` of an `include` block is being evaluated. Terragrunt does that as if the
+    /// file included nothing.
     is_include_path: bool,
 }
 
@@ -159,7 +161,7 @@ impl<'s> Scope<'s> {
             }
         }
 
-        // Unlike Terragrunt's own functions, `file` starts at the file that calls it.
+        // Unlike Terragrunt's own functions, `file` resolves paths relative to the calling file.
         let files = self.file_access(self.file.dir());
         let evaluator = Evaluator::new(self, &files, &self.context.limit);
         evaluator.evaluate_part(expression, path, depth).map_err(EvalError::truncate)

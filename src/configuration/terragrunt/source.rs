@@ -25,7 +25,7 @@ pub enum UnitSource {
     Local {
         /// The absolute path of the directory that is copied: the part before `//`.
         package: PathBuf,
-        /// The module's directory in it, or empty.
+        /// The module's directory below `package`, or empty.
         subdir: String,
     },
     /// A remote source, or a registry module with its version constraint, if any. A git repository
@@ -33,8 +33,8 @@ pub enum UnitSource {
     Package {
         source: ModuleSource,
         version: Option<String>,
-        /// Whether it is a git repository whose path differs between checkouts: the unit's own, or
-        /// one that is named relative to it.
+        /// Whether the source is a git repository whose path differs between checkouts: the unit's
+        /// own, or one that is named relative to it.
         is_checkout_relative: bool,
     },
     /// The source cannot be computed.
@@ -103,7 +103,8 @@ impl UnitSource {
         Some(Self::Package { source, version, is_checkout_relative: false })
     }
 
-    /// A path is relative to the unit, even if an included file names it.
+    /// Parses a source that is not a `tfr://` URL. A path is relative to the unit, even if an
+    /// included file names it.
     fn parse_other(
         package: &str,
         subdir: &str,
@@ -174,8 +175,8 @@ impl UnitSource {
     }
 }
 
-/// Unlike the tools, Terragrunt knows the shorthand for GitLab, and takes a plain URL on the large
-/// hosts for a repository.
+/// Rewrites a source on GitHub, Bitbucket or GitLab to a form that the tools read as git. Unlike
+/// them, Terragrunt knows the GitLab shorthand, and clones a plain URL on these hosts.
 fn expand_hosted(package: &str) -> String {
     let bare = ["https://", "http://"].iter().find_map(|scheme| package.strip_prefix(scheme));
     let bare = bare.unwrap_or(package);

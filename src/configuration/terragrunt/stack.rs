@@ -22,7 +22,8 @@ use crate::terragrunt::template::{GeneratedCopy, GenerationStatus};
 /// The directory beside a stack file with the lock files of its generated units.
 pub const STACK_LOCKS_DIR: &str = ".provender-locks";
 
-/// The directory for the lock files of the unit in `dir`, if a stack has generated that. Blocks.
+/// The directory for the lock files of the unit in `dir`, if a stack has generated the unit. Blocks
+/// the thread.
 pub fn stack_lock_dir(dir: &Path) -> Option<ConfinedPath> {
     let dir = fs::canonicalize(dir).ok()?;
     let stack = generating_stacks(&dir).last()?;
@@ -31,13 +32,14 @@ pub fn stack_lock_dir(dir: &Path) -> Option<ConfinedPath> {
     Some(ConfinedPath::new(stack).join(STACK_LOCKS_DIR).join(names.collect::<PathBuf>()))
 }
 
-/// The stacks that have generated the real path `dir`, innermost first. Blocks.
+/// The stacks that have generated the real path `dir`, innermost first. Blocks the thread.
 pub fn generating_stacks(dir: &Path) -> impl Iterator<Item = &Path> {
     let generated = dir.ancestors().filter(|dir| dir.ends_with(GENERATED_UNITS_DIR));
     generated.filter_map(Path::parent).filter(|dir| has_stack_file(dir))
 }
 
-/// The state of the stack in the real path `dir`. Blocks.
+/// Whether the generated units of the stack in `dir`, a canonical path, exist and are up to date.
+/// Blocks the thread.
 pub fn stack_generation(
     dir: &Path,
     repository: ReadRoot,
@@ -70,9 +72,9 @@ struct StackMember {
 
 /// A directory on this machine from which a stack generates a unit or a stack.
 pub(crate) struct Template {
-    /// With links resolved.
+    /// The template's directory, with symlinks resolved.
     pub(crate) dir: PathBuf,
-    /// Where Terragrunt copies it to, if that can be computed.
+    /// The directory into which Terragrunt copies the template, if that can be computed.
     pub(crate) copy: Option<PathBuf>,
 }
 
@@ -85,7 +87,7 @@ impl Template {
 
 impl Stack {
     /// Reads the stack in `dir`, with sources that are relative to `run_dir`. Both paths must be
-    /// absolute. Blocks.
+    /// absolute. Blocks the thread.
     pub(crate) fn read(
         dir: &Path,
         run_dir: &Path,
@@ -104,7 +106,7 @@ impl Stack {
         Self { dir: dir.to_owned(), run_dir: run_dir.to_owned(), repository, members }
     }
 
-    /// The templates that exist, except those of disabled blocks. Blocks.
+    /// The templates that exist, except those of disabled blocks. Blocks the thread.
     pub(crate) fn templates(&self) -> impl Iterator<Item = Template> {
         self.members.iter().filter_map(|member| {
             let mut source = member.source.local_dir()?;
@@ -122,8 +124,8 @@ impl Stack {
         })
     }
 
-    /// Looks for all generated units and stacks. The directory of generated units stands in for
-    /// those that cannot be computed. Blocks.
+    /// The worst status among the stack's generated units and stacks. For a member whose path
+    /// cannot be computed, only the existence of `.terragrunt-stack` is checked. Blocks the thread.
     pub(crate) fn generation(&self) -> GenerationStatus {
         let states = self.members.iter().map(|member| match &member.dir {
             Ok(Some(path)) => self.member_generation(path, &member.source),
@@ -133,7 +135,8 @@ impl Stack {
         states.min().unwrap_or(GenerationStatus::Current)
     }
 
-    /// The real paths of all generated units and stacks; `None` if one is unknown or missing. Blocks.
+    /// The real paths of all generated units and stacks; `None` if one is unknown or missing.
+    /// Blocks the thread.
     pub(crate) fn member_dirs(&self) -> Option<Vec<PathBuf>> {
         let enabled = self
             .members
@@ -160,7 +163,7 @@ impl Stack {
 
 impl StackMember {
     fn read(scope: &Scope<'_>, name: &str, block: &Expressions) -> Self {
-        // Only local sources matter, and these are the same for both tools.
+        // The tool is arbitrary: only local sources matter here, and both tools parse them alike.
         let source = scope.text(name, block, "source", 0).and_then(|text| {
             UnitSource::parse(text.as_deref().unwrap_or_default(), scope.context, Tool::Tofu)
         });
@@ -210,7 +213,7 @@ fn member_dir(
 }
 
 /// The directories with lock files that the generated stack in `dir` has no unit for, relative to
-/// `dir`. The units in `removed` do not count. Blocks.
+/// `dir`. The units in `removed` do not count. Blocks the thread.
 pub(crate) fn unused_lock_dirs(dir: &Path, removed: &[PathBuf]) -> Vec<PathBuf> {
     let entries = fs::walk(&dir.join(STACK_LOCKS_DIR), WalkLimits::default()).flatten();
     let files = entries.filter(|entry| {

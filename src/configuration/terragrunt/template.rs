@@ -1,8 +1,8 @@
 //! Compares a generated unit or stack with the local template that Terragrunt has copied it from.
 //!
-//! Contents decide where they can. But Terragrunt rewrites some files, and keeps those that others
-//! have added to a copy. Such a difference counts only if the template is newer than the copy, so
-//! that generating the stack always clears it.
+//! Files are compared by content where possible. But Terragrunt rewrites some files, and keeps
+//! those that others have added to a copy. Such a difference counts only if the template is newer
+//! than the copy, so that generating the stack always clears it.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,8 @@ use crate::terragrunt::file_names::{
     AUTOINCLUDE_FILE, GENERATED_UNITS_DIR, STACK_MANIFEST_FILE, VALUES_FILE,
 };
 
-/// The names that programs write into templates and copies.
+/// The names that the comparison skips, because git, Terragrunt, the tools or `provender` write
+/// them.
 const IGNORED_NAMES: [&str; 7] = [
     ".git",
     ".terraform",
@@ -34,7 +35,7 @@ const ADDED_FILES: [&str; 2] = [VALUES_FILE, AUTOINCLUDE_FILE];
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum GenerationStatus {
     Missing,
-    /// A unit is missing beside others, or its configuration differs from that of its template.
+    /// Only some units are generated, or the configuration of a unit differs from its template.
     Stale,
     /// Only the times of files, or files other than configuration, show a change. A restored cache
     /// or a hook can cause that, too.
@@ -50,14 +51,16 @@ pub(super) struct GeneratedCopy<'r> {
 }
 
 impl<'r> GeneratedCopy<'r> {
-    /// `None` if `dir` does not exist.
+    /// Reads when `dir` was generated. Returns `None` if it does not exist.
     pub(super) fn open(dir: PathBuf, repository: &'r ReadRoot) -> Option<Self> {
-        // The time of the directory also changes when a lock file is copied into it.
+        // Prefer the manifest's time, because copying a lock file into the directory changes the
+        // directory's time.
         let generated_at = modified(&dir.join(STACK_MANIFEST_FILE)).or_else(|| modified(&dir))?;
         Some(Self { dir, generated_at, repository })
     }
 
-    /// Judges only by whether `path` is newer than the copy.
+    /// Returns `MayBeStale` if `path` was modified after the copy was generated, and else
+    /// `Current`.
     pub(super) fn compare_time(&self, path: &Path) -> GenerationStatus {
         let is_newer = modified(path).is_some_and(|time| time > self.generated_at);
         if is_newer { GenerationStatus::MayBeStale } else { GenerationStatus::Current }
@@ -83,7 +86,8 @@ impl<'r> GeneratedCopy<'r> {
                     state = state.min(self.compare_file(&name, &original, &copied));
                 }
 
-                // Terragrunt resolves the links of a template. One in a copy could form a cycle.
+                // Do not follow a symlink in the copy, since it could form a cycle. Terragrunt
+                // itself creates none there.
                 if copied.is_dir() && !copied.is_symlink() {
                     pending.push((original, copied));
                 }
@@ -96,7 +100,8 @@ impl<'r> GeneratedCopy<'r> {
     fn compare_file(&self, name: &str, original: &Path, copy: &Path) -> GenerationStatus {
         let read = |path| self.repository.read_capped(path, MAX_CONFIG_BYTES);
 
-        // The file is large, or outside of the repository (promise 5).
+        // Compare only times if the file is too large, or is outside the repository and so may be
+        // secret (promise 5).
         let Ok(expected) = read(original) else { return self.compare_time(original) };
         let actual = read(copy).ok();
         if actual.as_ref() == Some(&expected) {
@@ -119,7 +124,8 @@ fn is_configuration(name: &str) -> bool {
     !name.starts_with('.') && [".tf", ".tofu", ".hcl"].iter().any(|suffix| name.ends_with(suffix))
 }
 
-/// The search for root modules reports a directory that cannot be read.
+/// The names in `dir` without `IGNORED_NAMES`. An unreadable directory counts as empty, because the
+/// search for root modules reports it.
 fn compared_names(dir: &Path) -> BTreeSet<String> {
     let names = fs::file_names(dir).unwrap_or_default().into_iter();
     names.filter(|name| !IGNORED_NAMES.contains(&name.as_str())).collect()

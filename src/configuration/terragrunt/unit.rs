@@ -19,19 +19,24 @@ use crate::terragrunt::generate::{GeneratedFile, IfExists, generated_files};
 use crate::terragrunt::scope::{ARGUMENTS, Scope, UnitContext};
 use crate::terragrunt::source::UnitSource;
 
-/// What Terragrunt adds to the files in a unit's directory before it runs the tool.
+/// A Terragrunt unit: the source module and the generated files that Terragrunt combines with the
+/// unit's directory before it runs the tool.
+///
+/// The module walk gets a unit by evaluating `terragrunt.hcl` and its includes, without running any
+/// command. Each part that cannot be computed this way is listed in `unknown`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unit {
-    /// Its `terragrunt.hcl` or `terragrunt.hcl.json`.
+    /// The unit's `terragrunt.hcl` or `terragrunt.hcl.json`.
     pub file: PathBuf,
-    /// The files that it includes, as canonical paths.
+    /// The files that the unit includes, as canonical paths.
     pub(crate) includes: Vec<PathBuf>,
     pub source: UnitSource,
-    /// The `version` or else the `source` argument, or the start of `file` if there is none.
+    /// The position of the `version` or else the `source` argument, or the start of `file` if there
+    /// is none.
     pub(crate) source_location: Location,
     /// The generated files that the tool reads, as far as they are known.
     pub(crate) generated: Vec<GeneratedFile>,
-    /// The files that its source and `generate` blocks read, as canonical paths.
+    /// The files that the unit's source and `generate` blocks read, as canonical paths.
     pub(crate) snippets: BTreeSet<PathBuf>,
     /// The parts that cannot be computed. If there are any, the unit may require more than the
     /// other fields show.
@@ -41,7 +46,7 @@ pub struct Unit {
 /// An `include`, a source or a `generate` block that cannot be computed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnresolvedUnitPart {
-    /// Its name in messages.
+    /// The name of the part in messages, such as `include "root"`.
     pub(crate) part: String,
     pub(crate) reason: EvalError,
 }
@@ -95,7 +100,7 @@ impl Unit {
         download.unwrap_or_else(|_| UnitDownload::new(None, &[None]))
     }
 
-    /// Whether it is known to have neither a source nor generated configuration.
+    /// Whether the unit is known to have neither a source nor generated configuration.
     pub(crate) fn adds_nothing(&self) -> bool {
         self.source == UnitSource::None && self.generated.is_empty() && self.unknown.is_empty()
     }
@@ -153,7 +158,7 @@ impl Unit {
         files
     }
 
-    /// Records an included file, and returns it unless it is only exposed.
+    /// Records an included file, and returns its scope unless `merge_strategy` is `no_merge`.
     fn include<'s>(
         &mut self,
         own: &Scope<'s>,
@@ -180,7 +185,8 @@ impl Unit {
         });
     }
 
-    /// The error is `None` for an unreadable file, which is an unknown part already.
+    /// Evaluates the source that the merged `files` set. Fails with `None` if a file is unreadable,
+    /// because `unknown` already lists that file.
     fn merged_source(
         &mut self,
         files: &[Option<Scope<'_>>],
@@ -191,7 +197,7 @@ impl Unit {
         };
 
         let mut source = UnitSource::parse(&text, scope.context, tool)?;
-        // Since Terragrunt 1.1, the block can have a constraint.
+        // Since Terragrunt 1.1, the `terraform` block can have a `version` constraint.
         if let UnitSource::Package {
             source: ModuleSource::Registry(_),
             version: version @ None,
@@ -259,7 +265,8 @@ fn with_scope<T: Send>(
 }
 
 impl UnresolvedUnitPart {
-    /// Whether the part looks wrong where the unit is, e.g. because a file is missing.
+    /// Whether evaluation found a mistake, such as a missing file, and not just a value that is
+    /// unavailable.
     pub fn is_invalid(&self) -> bool {
         matches!(self.reason, EvalError::Invalid(_))
     }

@@ -16,7 +16,7 @@ use crate::report::{Action, Summary, WriteMode, pluralize};
 /// The cache that a command works on.
 pub struct CacheDir {
     pub dir: PathBuf,
-    /// `None` if nothing has been cached yet.
+    /// The opened cache; `None` if nothing has been cached yet.
     pub packages: Option<PackageCache>,
 }
 
@@ -96,7 +96,7 @@ impl CacheDir {
         CacheLocation { directory: self.dir }
     }
 
-    /// Lists the cached providers and modules with their sizes. Blocks.
+    /// Lists the cached providers and modules with their sizes. Blocks the thread.
     ///
     /// Fails if the cache's directories cannot be read.
     pub fn list(&self) -> Result<CacheListing, Diagnostic> {
@@ -163,7 +163,7 @@ impl CacheDir {
     }
 }
 
-/// Serde itself refuses a path that is not UTF-8.
+/// Serializes a path with replacement characters, because Serde refuses one that is not UTF-8.
 fn serialize_lossy<S: Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(&path.to_string_lossy())
 }

@@ -1,4 +1,5 @@
-//! Reduces the entry of a provider to what the next `install` or `lock` needs.
+//! Deletes either the archive or the unpacked files of a cached provider, since later runs need at
+//! most one of them.
 //!
 //! A trusted cache keeps the unpacked files if it has them, and otherwise the archive. Of a package
 //! that was only locked for another platform, it keeps the hashes. An untrusted cache keeps the
@@ -21,7 +22,7 @@ enum StorageForm {
 
 impl PackageCache {
     /// Deletes the redundant part of `provider`, and updates its sizes. Skips an entry that another
-    /// process is using. Blocks.
+    /// process is using. Blocks the thread.
     pub(crate) fn compact(
         &self,
         provider: &mut CachedProvider,

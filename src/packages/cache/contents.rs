@@ -14,7 +14,7 @@ pub struct CacheContents {
 }
 
 impl PackageCache {
-    /// Lists all entries without reading their files. Blocks.
+    /// Lists all entries without reading their files. Blocks the thread.
     pub(crate) fn contents(&self) -> Result<CacheContents, CacheError> {
         Ok(CacheContents { archives: self.list_archives()?, modules: self.modules().list()? })
     }

@@ -21,24 +21,24 @@ use crate::cache::lifecycle::{read_json, write_json};
 
 #[derive(Debug, Serialize, Deserialize)]
 struct DirHashEntry {
-    /// One directory with these files.
+    /// The directory that was hashed. `cache gc` removes the entry once this directory changes.
     path: PathBuf,
     h1: PackageHash,
 }
 
-/// The entries on disk, and the hashes that this run has already found. Clones share the latter.
+/// Caches the `h1:` hashes of installed directories, on disk and in memory. Clones share both.
 #[derive(Debug, Clone)]
 pub(crate) struct DirHashCache {
     dir: ConfinedPath,
     hashes: Arc<Mutex<HashMap<Sha256Digest, HashCell>>>,
 }
 
-/// The hash of a directory, once a thread has it.
+/// The hash of one directory. The first thread computes it, and other threads wait for it.
 type HashCell = Arc<OnceLock<Option<PackageHash>>>;
 
 impl DirHashCache {
     pub(crate) fn new(dir: ConfinedPath) -> Self {
-        // Removes what a killed run has left. The directory may be missing or read-only.
+        // Removes the temporary files of killed runs. The directory may be missing or read-only.
         static CLEANUP: Once = Once::new();
         CLEANUP.call_once(|| {
             if let Err(error) = provender_foundation::fs::remove_stale_temps(&dir) {
@@ -50,7 +50,7 @@ impl DirHashCache {
     }
 
     /// The `h1:` of the installed directory `dir`, from its entry or from its files. Returns `None`
-    /// if the directory does not exist, changes, or contains anything but files. Blocks.
+    /// if the directory does not exist, changes, or contains anything but files. Blocks the thread.
     pub(crate) fn hash_dir(&self, dir: &Path) -> Option<PackageHash> {
         let Some(key) = fingerprint_dir(dir).ok()? else {
             return hash_directory(dir).ok();
@@ -86,7 +86,8 @@ impl DirHashCache {
         }
     }
 
-    /// Stores the hash of all directories with hard links to these `files` of `dir`.
+    /// Stores `h1` as the hash of any directory that consists of hard links to the `files` of
+    /// `dir`.
     pub(crate) fn insert_for_hard_links(
         &self,
         dir: &Path,

@@ -42,10 +42,11 @@ pub struct CachedPackage {
     pub(crate) h1_directory: PackageHash,
 }
 
-/// What an entry has to hold to replace a download.
+/// The part of a provider package that a caller needs. A cache entry with that part saves a
+/// download.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NeededContent {
-    /// The record is enough.
+    /// Only the hashes, which are in the entry's JSON record.
     Hashes,
     /// The unpacked files, or the archive.
     Files,
@@ -84,7 +85,7 @@ impl PackageCache {
         Ok(self.try_lock_entry(digest)?.filter(|entry| !entry.is_read_only()))
     }
 
-    /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
+    /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks the thread.
     pub(crate) fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
         let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
         let lock = match FileLock::exclusive(&self.layout().lock(digest), on_wait) {
@@ -109,8 +110,8 @@ impl CacheEntry {
         self.digest
     }
 
-    /// The archive of package `id`, if the entry has what is `needed`. Checks the archive's file
-    /// only if it will be read. Blocks.
+    /// The archive of package `id`, if the entry has the `needed` content. Checks the archive's
+    /// file only if it will be read. Blocks the thread.
     pub(crate) fn find(
         &self,
         id: &PackageId,
@@ -128,7 +129,7 @@ impl CacheEntry {
             return Ok(Some(archive));
         }
 
-        // Whatever has damaged the files may also have damaged the archive.
+        // If the unpacked files are damaged, the archive may be too, so hash all of its bytes.
         self.archive(if record.files.is_some() {
             CheckLevel::Content
         } else {
@@ -136,7 +137,8 @@ impl CacheEntry {
         })
     }
 
-    /// The archive, if it exists and matches its digest. A damaged one is deleted. Blocks.
+    /// The archive, if it exists and matches its digest. A damaged one is deleted. Blocks the
+    /// thread.
     pub(crate) fn archive(&self, level: CheckLevel) -> Result<Option<IntactArchive>, CacheError> {
         let record = self.read_record();
         let cached = CachedArchive {
@@ -157,7 +159,8 @@ impl CacheEntry {
             return Ok(None);
         };
 
-        // After a restore, the new fingerprint saves the next use from reading the archive.
+        // Restoring a CI cache changes the archive's metadata. Record the new fingerprint, so that
+        // the next run need not hash the archive.
         if record.is_some_and(|record| record.archive != archive.fingerprint()) {
             self.edit_record(|record| record.archive = archive.fingerprint())
                 .unwrap_or_else(|error| tracing::debug!("{error}"));
@@ -168,7 +171,7 @@ impl CacheEntry {
     }
 
     /// The package `id` and the hashes published with it, if an earlier run verified it and the
-    /// lock file's hashes `locked` match the archive. Blocks.
+    /// lock file's hashes `locked` match the archive. Blocks the thread.
     pub(crate) fn lookup(
         &self,
         id: &PackageId,
@@ -202,7 +205,7 @@ impl CacheEntry {
 
     /// Adds a package, its archive if it is new, its verdict and the hashes published with it.
     /// Unpacks the files unless they are already there unchanged. Returns `None` if they are for
-    /// another provider type, or if a read-only cache lacks them. Blocks.
+    /// another provider type, or if a read-only cache lacks them. Blocks the thread.
     ///
     /// Fails if the archive is not a valid package, or the entry cannot be written. The entry is
     /// then as usable as before, and `file` still holds the archive if it was not moved into the
@@ -218,7 +221,8 @@ impl CacheEntry {
         record.was_installed = true;
 
         if file.is_none() && self.has_intact_files(&record) {
-            // The files are usable even if the disk is full, and there may be no archive.
+            // Only log a failed update of the record: the unpacked files are usable even on a full
+            // disk, and there may be no archive to fall back to.
             self.complete(&mut record, old.as_ref(), package, published)
                 .unwrap_or_else(|error| tracing::info!("{error}"));
         } else if self.is_read_only() {
@@ -231,7 +235,7 @@ impl CacheEntry {
         Ok(self.cached_package(&record, package.id()))
     }
 
-    /// The unpacked files of package `id`, if the entry has them unchanged. Blocks.
+    /// The unpacked files of package `id`, if the entry has them unchanged. Blocks the thread.
     pub(crate) fn unpacked_files(&self, id: &PackageId) -> Option<CachedPackage> {
         let record = self.read_record().filter(|record| self.has_intact_files(record))?;
         self.cached_package(&record, id)
@@ -244,7 +248,7 @@ impl CacheEntry {
         })
     }
 
-    /// Like [`Self::insert`], but does not unpack the archive. Blocks.
+    /// Like [`Self::insert`], but does not unpack the archive. Blocks the thread.
     pub(crate) fn insert_archive(
         &self,
         package: &VerifiedPackage,
@@ -264,7 +268,7 @@ impl CacheEntry {
     }
 
     /// Like [`Self::insert_archive`] for an untrusted cache, which gets a copy of the archive. Its
-    /// record only serves to list the package. Blocks.
+    /// record only serves to list the package. Blocks the thread.
     pub(crate) fn insert_copy(
         &self,
         package: &VerifiedPackage,
@@ -281,7 +285,8 @@ impl CacheEntry {
         self.complete(&mut record, old.as_ref(), package, published)
     }
 
-    /// Compares the archive and the files with the recorded hashes. Changes nothing. Blocks.
+    /// Compares the archive and the files with the recorded hashes. Changes nothing. Blocks the
+    /// thread.
     pub(crate) fn find_corruptions(&self) -> Result<Vec<CacheCorruption>, CacheError> {
         let mut corruptions = Vec::new();
         let record = self.read_record();
@@ -306,7 +311,7 @@ impl CacheEntry {
 
     /// Deletes the files with these `corruptions`, because a changed file with an unchanged
     /// fingerprint would otherwise be used. Files are unpacked from the archive again when they are
-    /// next needed. Blocks.
+    /// next needed. Blocks the thread.
     pub(crate) fn remove_corrupted(
         &self,
         corruptions: &[CacheCorruption],
@@ -319,12 +324,12 @@ impl CacheEntry {
         if corruptions.is_empty() { Ok(()) } else { self.remove_files() }
     }
 
-    /// Deletes only the archive. Blocks.
+    /// Deletes only the archive. Blocks the thread.
     pub(crate) fn remove_archive(&self) -> Result<(), CacheError> {
         self.remove_part(&self.layout().archive(self.digest), |record| record.archive = None)
     }
 
-    /// Deletes only the unpacked files. Blocks.
+    /// Deletes only the unpacked files. Blocks the thread.
     pub(crate) fn remove_files(&self) -> Result<(), CacheError> {
         self.remove_part(&self.layout().unpacked(self.digest), |record| record.files = None)
     }
@@ -338,13 +343,14 @@ impl CacheEntry {
             return Ok(());
         }
 
-        // Deleting has to work on a full disk. Each use checks that the recorded parts exist.
+        // Only log a failed update of the record, because deleting must work on a full disk.
+        // Readers check that the recorded files exist.
         self.edit_record(unlist).unwrap_or_else(|error| tracing::info!("{error}"));
         Ok(fs::remove_dir_all(path)?)
     }
 
     /// Deletes the entry, including a partial download. The record goes first, so that it never
-    /// describes missing files. Blocks.
+    /// describes missing files. Blocks the thread.
     pub(crate) fn remove(&self) -> Result<(), CacheError> {
         if self.is_read_only() {
             return Ok(());
@@ -372,7 +378,7 @@ impl CacheEntry {
         self.cache.trusted_record(self.digest)
     }
 
-    /// Changes the record, if there is one. That does not count as a use.
+    /// Applies `edit` to the entry's record, if it has one, without updating the time of last use.
     fn edit_record(&self, edit: impl FnOnce(&mut CacheRecord)) -> Result<(), CacheError> {
         match self.cache.read_record(self.digest) {
             Some(mut record) if !self.is_read_only() => {
@@ -437,8 +443,8 @@ impl CacheEntry {
         Ok(FileFingerprint::read(archive.unchecked())?)
     }
 
-    /// Adds the verification of `package` to `record` and the index, and writes the record unless it
-    /// equals the `old` one.
+    /// Adds the verification of `package` to `record` and the index, and writes the record unless
+    /// it equals the `old` one.
     fn complete(
         &self,
         record: &mut CacheRecord,

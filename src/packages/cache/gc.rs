@@ -145,7 +145,7 @@ pub(crate) async fn collect_cache_garbage(
     run_blocking(work).await
 }
 
-/// Returns the number of freed bytes.
+/// Compacts the entry of each provider, and returns the number of freed bytes.
 fn compact_all(
     cache: &PackageCache,
     providers: &mut [CachedProvider],
@@ -161,8 +161,8 @@ fn compact_all(
     Ok(freed)
 }
 
-/// Gives each entry that has only hashes the last use of its version on any platform. They take no
-/// space, and save `lock` a download.
+/// Treats an entry that has only hashes as used whenever its version was used on any platform. Such
+/// entries take almost no space, and save `lock` a download.
 fn keep_hashes_of_used_versions(providers: &mut [CachedProvider]) {
     let mut versions = BTreeMap::new();
     for provider in &*providers {

@@ -1,5 +1,5 @@
-//! Marks packages as used that a run keeps installed, and so does not read from the cache. The
-//! next job may need them from there.
+//! Updates the last use of cached packages that are already installed. The run does not read them
+//! from the cache, so `cache gc` would otherwise delete packages that the next CI job needs.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,8 @@ use provender_foundation::version::ModuleVersion;
 use crate::cache::module_sources::ModuleCacheKey;
 use crate::cache::packages::PackageCache;
 
-/// The packages that this run has marked. Thousands of root modules may keep the same ones.
+/// The packages that this run has marked as used, so that each is marked once. Thousands of root
+/// modules may keep the same ones.
 #[derive(Debug, Default)]
 pub(crate) struct MarkedPackages {
     providers: BTreeSet<PackageId>,

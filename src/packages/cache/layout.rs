@@ -76,7 +76,7 @@ impl CacheLayout {
         self.root.join("index")
     }
 
-    /// The directories whose contents are trusted.
+    /// All subdirectories of the cache. Each is checked for symlinks and for being world-writable.
     pub(crate) fn subdirs(&self) -> [ConfinedPath; 9] {
         [
             self.archives(),

@@ -4,12 +4,12 @@ use std::fmt;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
-/// What keeps a run from relying on its package cache.
+/// The reason why the package cache cannot replace the network in an offline run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CacheLimitation {
     /// Set by `--no-cache`.
     Disabled,
-    /// It has no directory, or that cannot be opened.
+    /// The cache has no directory, or the directory cannot be opened.
     Unavailable,
     InCheckout,
     WorldWritable,
@@ -44,7 +44,8 @@ impl CacheLimitation {
         cause.context("`--offline` forbids downloading it")
     }
 
-    /// Like [`Self::offline_error`], with the rule for modules in an untrusted cache.
+    /// Like [`Self::offline_error`], with a hint that says which modules an untrusted cache can
+    /// supply.
     pub(crate) fn offline_module_error(self) -> Diagnostic {
         match self {
             Self::Disabled | Self::Unavailable | Self::NeedsSource => self.offline_error(),

@@ -1,7 +1,7 @@
 //! How the files of a provider get from the package cache to where the tools run them.
 //!
-//! `terraform` and `tofu` leave an installed provider alone if the lock file has its `h1:` hash, and
-//! otherwise unpack over it. So only such providers are hard-linked. Plans and people write to
+//! `terraform` and `tofu` leave an installed provider alone if the lock file has its `h1:` hash,
+//! and otherwise unpack over it. So only such providers are hard-linked. Plans and people write to
 //! modules, so those never are.
 //!
 //! Cached files stay writable. Without a lock file, `terraform init` unpacks a provider over its
@@ -16,7 +16,7 @@ use provender_foundation::fs::CopyOptions;
 /// The value of `--link-mode`. Each mode falls back to a copy if the file system requires it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum LinkMode {
-    /// A clone, which shares blocks until it is written to, or else a hard link.
+    /// A copy-on-write clone (reflink) if the file system supports it, or else a hard link.
     #[default]
     Auto,
     /// Installed files share their inodes, so a write to one changes all of them.

@@ -53,7 +53,8 @@ impl PackageCache {
 }
 
 impl ModuleReleaseIndex {
-    /// The versions of a module whose packages are cached; none in an untrusted cache. Blocks.
+    /// The versions of a module whose packages are cached; none in an untrusted cache. Blocks the
+    /// thread.
     pub(crate) fn versions(
         &self,
         addr: &ModuleAddr,
@@ -75,7 +76,8 @@ impl ModuleReleaseIndex {
         Ok(versions)
     }
 
-    /// The package of a version according to its registry, even if it is not cached. Blocks.
+    /// The package of a version according to its registry, even if it is not cached. Blocks the
+    /// thread.
     pub(crate) fn find(
         &self,
         addr: &ModuleAddr,
@@ -86,12 +88,12 @@ impl ModuleReleaseIndex {
         (stored_version == *version).then_some(release)
     }
 
-    /// Whether the package of a release is recorded in the cache. Blocks.
+    /// Whether the package of a release is recorded in the cache. Blocks the thread.
     pub(crate) fn is_cached(&self, release: &CachedRelease, identity: &PackageIdentity) -> bool {
         self.cache.modules().find(release.key, identity).is_some()
     }
 
-    /// Records which package a registry returned for a version. Blocks.
+    /// Records which package a registry returned for a version. Blocks the thread.
     pub(crate) fn insert(
         &self,
         addr: &ModuleAddr,

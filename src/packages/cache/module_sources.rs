@@ -34,7 +34,7 @@ impl ModuleCacheKey {
     }
 }
 
-/// A package that a source has supplied, and the digest of its tree.
+/// Maps a module source and a commit or archive digest to the cached directory tree with its files.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ModulePointer {
     pub(super) key: ModuleCacheKey,
@@ -43,7 +43,8 @@ pub(crate) struct ModulePointer {
 }
 
 impl ModuleCache {
-    /// The package `identity` of a source, if it is cached. Does not check its files. Blocks.
+    /// The package `identity` of a source, if it is cached. Does not check its files. Blocks the
+    /// thread.
     pub(crate) fn find(
         &self,
         key: ModuleCacheKey,
@@ -53,17 +54,18 @@ impl ModuleCache {
             .filter(|pointer| pointer.key == key && pointer.identity == *identity)
     }
 
-    /// The last known package of a source, if it is cached. Blocks.
+    /// The last known package of a source, if it is cached. Blocks the thread.
     pub(crate) fn latest(&self, key: ModuleCacheKey) -> Option<ModulePointer> {
         self.read_pointer(&self.latest_path(key)).filter(|pointer| pointer.key == key)
     }
 
-    /// Records a package as the current one of its source. Blocks.
+    /// Records a package as the current one of its source. Blocks the thread.
     pub(crate) fn set_latest(&self, pointer: &ModulePointer) -> Result<(), CacheError> {
         write_json(&self.latest_path(pointer.key), pointer)
     }
 
-    /// Tells other processes that this one downloads the source; `None` if one of them does.
+    /// Takes the lock that tells other processes that this source is being downloaded. Returns
+    /// `None` if another process holds it.
     pub(crate) fn try_lock_download(
         &self,
         key: ModuleCacheKey,

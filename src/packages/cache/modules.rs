@@ -45,7 +45,7 @@ pub(crate) struct ModuleCache {
 pub struct CachedModule {
     pub(crate) digest: Sha256Digest,
     pub identity: PackageIdentity,
-    /// As shown in messages.
+    /// The module source without secrets, as shown in messages.
     pub source: String,
     /// The total size of all files.
     pub bytes: u64,
@@ -53,7 +53,7 @@ pub struct CachedModule {
     pub(crate) last_used: Option<SystemTime>,
 }
 
-/// What the `cache` commands show about a tree. No lookup depends on its fields.
+/// The JSON record of a cached module tree. Only the `cache` commands use its fields.
 #[derive(Serialize, Deserialize)]
 struct TreeRecord {
     source: String,
@@ -69,13 +69,14 @@ impl PackageCache {
 }
 
 impl ModuleCache {
-    /// Whether the pointers can be believed. If not, a tree may be any package.
+    /// Whether the cache's mapping from sources to files is trusted. If not, the caller must verify
+    /// the files against the module lock.
     pub(crate) fn is_trusted(&self) -> bool {
         !self.cache.is_shared()
     }
 
     /// Marks the `locked` package of a source as used or, if that is not cached, its latest one.
-    /// Blocks.
+    /// Blocks the thread.
     pub(crate) fn mark_used(&self, key: ModuleCacheKey, locked: Option<&PackageIdentity>) {
         let locked = locked.and_then(|locked| self.find(key, locked));
 
@@ -85,20 +86,21 @@ impl ModuleCache {
     }
 
     /// Keeps `cache gc` from deleting any module while the lock exists. A lock for each package
-    /// would need too many open files. Blocks.
+    /// would need too many open files. Blocks the thread.
     pub(crate) fn lock_for_reading(&self) -> Result<FileLock, CacheError> {
         Ok(FileLock::shared(&self.layout().module_readers_lock(), warn_about_waiting)?)
     }
 
     /// The directory of a package, which then counts as used. The caller holds
-    /// [`Self::lock_for_reading`], verifies the files, and does not change them. Blocks.
+    /// [`Self::lock_for_reading`], verifies the files, and does not change them. Blocks the thread.
     pub(crate) fn use_in_place(&self, pointer: &ModulePointer) -> PathBuf {
         self.cache.mark_used(pointer.tree);
         self.tree_path(pointer.tree).unchecked().to_owned()
     }
 
     /// Copies a package into the empty directory `dest` and returns whether it was complete and
-    /// unchanged. If not, `dest` may contain anything, and a damaged tree is dropped. Blocks.
+    /// unchanged. If not, `dest` may contain anything, and a damaged tree is dropped. Blocks the
+    /// thread.
     pub(crate) fn copy_to(
         &self,
         pointer: &ModulePointer,
@@ -120,11 +122,13 @@ impl ModuleCache {
             return Ok(false);
         }
 
-        // The problem is at the destination, or the tree was replaced just now.
+        // The cached tree is intact, so either writing to `dest` failed, or another process has
+        // just replaced the tree.
         Ok(copied.map(|_| false)?)
     }
 
-    /// Adds the package with the files in `dir`. `source` is its text without secrets. Blocks.
+    /// Adds the package with the files in `dir`. `source` is its text without secrets. Blocks the
+    /// thread.
     pub(crate) fn insert(
         &self,
         key: ModuleCacheKey,
@@ -173,7 +177,7 @@ impl ModuleCache {
         Ok(digest)
     }
 
-    /// Lists all trees, sorted by source and identity. Blocks.
+    /// Lists all trees, sorted by source and identity. Blocks the thread.
     pub(crate) fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
         let digests = self.digests(RECORD_SUFFIX)?.into_iter();
         let mut modules: Vec<_> = digests.filter_map(|digest| self.stat(digest)).collect();
@@ -182,7 +186,8 @@ impl ModuleCache {
         Ok(modules)
     }
 
-    /// Deletes a tree if its files do not match its name, and returns the difference. Blocks.
+    /// Deletes a tree if its files do not match its name, and returns the difference. Blocks the
+    /// thread.
     pub(crate) fn remove_if_corrupted(
         &self,
         digest: Sha256Digest,
@@ -202,7 +207,7 @@ impl ModuleCache {
     }
 
     /// Deletes a tree, or returns `false` if a process is reading modules in place. Waits for the
-    /// tree's lock. Blocks.
+    /// tree's lock. Blocks the thread.
     pub(crate) fn remove(&self, digest: Sha256Digest) -> Result<bool, CacheError> {
         let _lock = self.lock(digest)?;
         let Some(_readers) = FileLock::try_exclusive(&self.layout().module_readers_lock())? else {
@@ -214,7 +219,7 @@ impl ModuleCache {
     }
 
     /// Removes leftovers of killed processes, trees without a record, and pointers without a tree.
-    /// Blocks.
+    /// Blocks the thread.
     pub(crate) fn remove_stale_files(&self) -> Result<(), CacheError> {
         let dir = self.layout().modules();
         if dir.checked()?.is_dir() {

@@ -11,8 +11,8 @@
 //! - a mirror's claim about a package reaches projects that use the registry: each verification is
 //!   stored with its source;
 //! - a verification for one package passed off as verification for another with the same bytes:
-//!   verdicts are stored for each address, version, platform and digest, and `package` decides when
-//!   they count;
+//!   verdicts are stored for each address, version, platform and digest, and `provider::verify`
+//!   decides when they count;
 //! - two processes that fill, repair or delete the same entry: entries are locked, and only the
 //!   process that holds the lock changes them;
 //! - a process that is killed at any time: archive, files, index and record are written in this
@@ -45,17 +45,23 @@ use crate::cache::record::CacheRecord;
 const CACHEDIR_TAG_NAME: &str = "CACHEDIR.TAG";
 const CACHEDIR_TAG: &[u8] = b"Signature: 8a477f597d28d172789f06886806bc55\n";
 
-/// A handle to the cache directory. Clones refer to the same cache.
+/// The directory in which providers and modules are stored by content, for all root modules of a
+/// user.
+///
+/// `RunContext` opens the cache, and clones refer to the same directory. Several processes may use
+/// it at once, because entries change only under a file lock. Provider archives enter it only as a
+/// `VerifiedPackage`. If the cache is world-writable or inside the checkout, it is untrusted, and
+/// its files are copied and hashed before use.
 #[derive(Debug, Clone)]
 pub struct PackageCache {
     layout: CacheLayout,
     dir_hashes: DirHashCache,
     trust: CacheTrust,
-    /// The keys whose signatures no longer count.
+    /// Revoked signing keys. A cached package that one of them signed is not used.
     revocations: RevokedKeys,
-    /// Whether packages from OpenTofu's registry count without a signature.
+    /// Whether packages from OpenTofu's registry are accepted without a signature.
     enforcement: GpgEnforcement,
-    /// What `localterraform.com` stands for. Packages are recorded under their real host.
+    /// The host that `localterraform.com` stands for. Packages are recorded under their real host.
     backend_host: Option<Hostname>,
     /// Whether this handle or a clone of it has added anything.
     has_grown: Arc<AtomicBool>,
@@ -67,10 +73,10 @@ pub struct PackageCache {
 /// Who can write to a cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum CacheTrust {
-    /// Only its owner, and users whom the owner has allowed.
+    /// Only the cache's owner, and users whom the owner has allowed, can write to it.
     Trusted,
-    /// Every user, or the author of the repository that contains it, so its records are not
-    /// trusted.
+    /// Every user, or the author of the surrounding repository, can write to the cache, so its
+    /// records may be forged.
     Untrusted,
 }
 
@@ -80,7 +86,7 @@ pub struct CachedProvider {
     pub digest: Sha256Digest,
     /// The packages with this archive and their verdicts; empty if the record is missing.
     pub packages: Vec<(PackageId, Verdict)>,
-    /// Includes a partial download.
+    /// The size of the archive in bytes, including a partial download.
     pub archive_bytes: u64,
     pub(crate) unpacked_bytes: u64,
     /// When the entry was last used, if known.
@@ -135,7 +141,7 @@ impl PackageCache {
         }
     }
 
-    /// The cached hashes of installed directories; `None` if the cache is shared.
+    /// The cached hashes of installed directories; `None` if the cache is untrusted.
     pub(crate) fn dir_hashes(&self) -> Option<&DirHashCache> {
         (!self.is_shared()).then_some(&self.dir_hashes)
     }
@@ -157,18 +163,19 @@ impl PackageCache {
         Self { revocations, enforcement, ..self }
     }
 
-    /// A handle for the root modules whose backend is on this host.
+    /// A handle to the same cache that resolves `localterraform.com` to `backend_host`.
     #[must_use]
     pub fn with_backend_host(&self, backend_host: Option<&Hostname>) -> Self {
         Self { backend_host: backend_host.cloned(), ..self.clone() }
     }
 
-    /// The name of package `id` in the records and the index.
+    /// The package `id` with `localterraform.com` replaced by the real host, as the cache records
+    /// it.
     pub(crate) fn real_id(&self, id: &PackageId) -> PackageId {
         PackageId { addr: id.addr.resolve_alias(self.backend_host.as_ref()), ..id.clone() }
     }
 
-    /// Whether a package counts only if it is signed.
+    /// Whether the cached package `id` may only be used if it is signed.
     pub(crate) fn needs_signature(&self, id: &PackageId) -> bool {
         self.enforcement.applies_to(id.addr.hostname())
     }
@@ -198,7 +205,7 @@ impl PackageCache {
 
     /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
     /// deleted with the last handle to the cache or one of its entries. Partial downloads stay in
-    /// `dir`. Blocks.
+    /// `dir`. Blocks the thread.
     ///
     /// Fails if the directories cannot be created.
     pub fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
@@ -243,13 +250,13 @@ impl PackageCache {
         }
     }
 
-    /// The known archives of package `id`. Blocks.
+    /// The known archives of package `id`. Blocks the thread.
     pub(crate) fn archive_digests(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
         let names = list_names(self.layout.index(&self.real_id(id)).unchecked())?;
         Ok(names.iter().filter_map(|name| parse_digest(name, "")).collect())
     }
 
-    /// The platforms for which the cache has packages of this version. Blocks.
+    /// The platforms for which the cache has packages of this version. Blocks the thread.
     pub(crate) fn platforms(
         &self,
         addr: &ProviderAddr,
@@ -260,7 +267,7 @@ impl PackageCache {
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
-    /// Lists the provider archives, sorted by digest. Blocks.
+    /// Lists the provider archives, sorted by digest. Blocks the thread.
     pub(crate) fn list_archives(&self) -> Result<Vec<CachedProvider>, CacheError> {
         let mut digests = Vec::new();
         for (dir, suffix) in [
@@ -283,15 +290,15 @@ impl PackageCache {
     }
 
     /// Like [`Self::remove_stale_temps`], and also removes the hashes of directories that have
-    /// changed or are gone. Blocks.
+    /// changed or are gone. Blocks the thread.
     pub(crate) fn remove_stale_files(&self) -> Result<(), CacheError> {
         self.remove_stale_temps()?;
         self.dir_hashes.remove_orphans();
         Ok(())
     }
 
-    /// Removes the temporary files and directories that killed processes left beside providers, and
-    /// returns their number. Blocks.
+    /// Removes the temporary files and directories that killed processes left beside providers.
+    /// Blocks the thread.
     pub(crate) fn remove_stale_temps(&self) -> Result<(), CacheError> {
         let layout = &self.layout;
         let dirs =

@@ -13,7 +13,7 @@ use crate::cache::packages::PackageCache;
 use crate::provider::verify::ContentHashes;
 
 impl PackageCache {
-    /// The known contents of all cached archives of package `id`. Blocks.
+    /// The known contents of all cached archives of package `id`. Blocks the thread.
     fn known_contents(&self, id: &PackageId) -> Result<Vec<ContentHashes>, CacheError> {
         let digests = self.archive_digests(id)?.into_iter();
         Ok(digests
@@ -22,7 +22,7 @@ impl PackageCache {
     }
 
     /// The platforms that these locked `hashes` of a provider cover, as far as the cache knows its
-    /// packages, each with its locked `h1:` hashes. Blocks.
+    /// packages, each with its locked `h1:` hashes. Blocks the thread.
     ///
     /// Fails if the cache cannot be read.
     pub fn locked_platforms(
@@ -44,7 +44,8 @@ impl PackageCache {
         Ok(locked)
     }
 
-    /// The `h1:` hashes of the cached archives that have one of these `zh:` hashes. Blocks.
+    /// The `h1:` hashes of the cached archives that have one of these `zh:` hashes. Blocks the
+    /// thread.
     pub fn content_hashes(&self, archives: &[PackageHash]) -> Vec<PackageHash> {
         archives
             .iter()
@@ -55,7 +56,7 @@ impl PackageCache {
     }
 
     /// The `h1:` of an installed directory. Its files are read only if they changed since the last
-    /// time. Returns `None` if the directory contains anything but files. Blocks.
+    /// time. Returns `None` if the directory contains anything but files. Blocks the thread.
     pub fn hash_installed_dir(&self, dir: &Path) -> Option<PackageHash> {
         self.dir_hashes()?.hash_dir(dir)
     }

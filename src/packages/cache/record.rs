@@ -18,11 +18,12 @@ pub(crate) struct CacheRecord {
     pub(crate) size: u64,
     /// The fingerprint of the archive when its digest was verified; `None` once it is deleted.
     pub(crate) archive: Option<FileFingerprint>,
-    /// The hashes found by unpacking or inspecting it, with the provider type.
+    /// The hashes found by unpacking or inspecting the archive, with the provider type.
     pub(crate) contents: Option<ContentHashes>,
     /// The fingerprints of the unpacked files, if the entry has them.
     pub(crate) files: Option<BTreeMap<String, PortableFingerprint>>,
-    /// Whether a run has needed more than the hashes.
+    /// Whether a run has needed the package's files, so that `cache gc` must keep more than the
+    /// hashes.
     pub(crate) was_installed: bool,
     /// The verifications of all packages with these bytes.
     pub(crate) verifications: Vec<(PackageId, CachedVerification)>,

@@ -15,7 +15,8 @@ use crate::cache::record::CacheRecord;
 
 const OWNER_EXECUTABLE: u32 = 0o100;
 
-/// A directory, and what its record says about it. All operations block.
+/// The unpacked directory of a cached provider, with its recorded fingerprints and hash. All
+/// methods do blocking I/O.
 pub(crate) struct UnpackedFiles<'u> {
     dir: ConfinedPath,
     recorded: &'u BTreeMap<String, PortableFingerprint>,
@@ -24,7 +25,7 @@ pub(crate) struct UnpackedFiles<'u> {
 }
 
 impl<'u> UnpackedFiles<'u> {
-    /// `None` if the record lists no files, or is not trusted.
+    /// The unpacked files of `record`; `None` if it lists no files, or the cache is untrusted.
     pub(crate) fn new(cache: &'u PackageCache, record: &'u CacheRecord) -> Option<Self> {
         Some(Self {
             dir: cache.layout().unpacked(record.digest),
@@ -55,7 +56,8 @@ impl<'u> UnpackedFiles<'u> {
             return Ok(());
         }
 
-        // Installed files must not change, and a write to them must not get the old time.
+        // Break hard links first. Otherwise the repair would also change installed files, and could
+        // hide a write to them by resetting its time.
         fs::break_hard_links(&self.dir)?;
         if self.has_recorded_hash() {
             fs::restore_fingerprints(&self.dir, self.recorded)?;

@@ -104,7 +104,7 @@ pub(crate) async fn verify_cache(
 }
 
 /// Deletes the damaged cache files of `packages`, whose installed files were found damaged. The
-/// installed files may be hard links to the cache, with unchanged fingerprints. Blocks.
+/// installed files may be hard links to the cache, with unchanged fingerprints. Blocks the thread.
 ///
 /// Fails if the cache cannot be read, or an entry cannot be locked or deleted.
 pub fn remove_damaged_packages(

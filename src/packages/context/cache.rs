@@ -12,13 +12,13 @@ use crate::context::options::RunOptions;
 /// The location and settings of a run's package cache, which is opened when it is first needed.
 #[derive(Clone)]
 pub struct RunCache {
-    /// `None` with `--no-cache`, or without a home directory.
+    /// The cache directory; `None` with `--no-cache`, or without a home directory.
     dir: Option<PathBuf>,
     /// Whether the cache is in the checkout. Some CI systems only keep files from there.
     is_in_checkout: bool,
     /// Whether the user named the directory.
     is_explicit: bool,
-    /// Set by `--no-cache`.
+    /// Whether `--no-cache` has turned the cache off.
     is_disabled: bool,
     pub link_mode: LinkMode,
     /// Set when the cache is first opened for writing.
@@ -43,7 +43,8 @@ impl RunCache {
         let cache_dir = if options.no_cache { None } else { cache_dir };
         let is_in_checkout = cache_dir.as_ref().is_some_and(|dir| checkout.contains(dir));
 
-        // A pull request could add a symlink at this path.
+        // Refuse a symlink in the checkout, because a pull request could use it to redirect the
+        // cache's writes.
         let cache_dir = cache_dir.filter(|dir| !is_in_checkout || !dir.is_symlink());
 
         let link_mode = link_mode(options, environment)?;

@@ -38,7 +38,7 @@ pub struct Clients {
     /// The tools' plugin cache, if configured.
     pub plugin_cache: Option<PluginCache>,
     pub modules: ModuleResolver,
-    /// `None` if offline.
+    /// The client that lists the providers and modules of a registry; `None` if offline.
     pub listing: Option<ListingClient>,
     package_retry: RetryPolicy,
     pub expired_keys: ExpiredKeyPolicy,
@@ -46,7 +46,7 @@ pub struct Clients {
 }
 
 impl Clients {
-    /// A fetcher for providers, with the default signature policy of each source.
+    /// A downloader for providers, with the default signature policy of each source.
     pub fn downloader<'r>(
         &'r self,
         reporter: &'r dyn Reporter,
@@ -263,7 +263,8 @@ impl RunContext<'_> {
         });
     }
 
-    /// The tools' plugin cache, if configured. A relative path starts from `--chdir`, as in the tools.
+    /// The tools' plugin cache, if configured. A relative path starts from `--chdir`, as in the
+    /// tools.
     fn plugin_cache(&self, config: &CliConfig, tool: Tool) -> Option<PluginCache> {
         let unlocked = if config.plugin_cache_may_break_dependency_lock_file {
             UnlockedEntryPolicy::Accept
@@ -273,7 +274,8 @@ impl RunContext<'_> {
 
         // Removes redundant components, because links will contain the path.
         let dir: PathBuf = self.dir.join(config.plugin_cache_dir.as_ref()?).components().collect();
-        // Behind a link in the repository, entries are read but not written (promise 2).
+        // Confine writes above any symlink in the checkout. Entries behind it are then only read,
+        // so a pull request cannot redirect writes (promise 2).
         let root = self
             .settings
             .checkout

@@ -8,7 +8,8 @@ use provender_settings::CliConfig;
 use crate::context::run_context::RunContext;
 
 impl RunContext<'_> {
-    /// The tokens in variables, in `config` and in its helper.
+    /// The registry tokens from `TF_TOKEN_*` variables, the CLI configuration and its credentials
+    /// helper.
     pub fn credentials(&self, config: &CliConfig) -> Credentials {
         self.credentials_paths().credentials(self.environment, config)
     }

@@ -23,7 +23,8 @@ use crate::provider::AcceptedLayouts;
 pub struct FetchRules<'a> {
     pub sources: SourceChoice<'a>,
     pub credentials: SentCredentials,
-    /// Who receives the packages, which limits the hosts that may be asked.
+    /// Whether the packages are for this machine or for a mirror. That limits the hosts that may be
+    /// contacted.
     pub download_purpose: DownloadPurpose,
     pub ignored_settings: IgnoredSettings,
     /// Whether packages that match `direct` in the project file bypass the mirror.
@@ -132,7 +133,8 @@ impl<'a> FetchRules<'a> {
         allows_missing_mirror: false,
     };
 
-    /// Like [`Self::MIRROR`], for packages that a third party names, such as a client of the server.
+    /// Like [`Self::MIRROR`], for packages that a third party names, such as a client of the
+    /// server.
     pub const MIRROR_ON_REQUEST: Self = Self {
         sources: SourceChoice::Registries,
         download_purpose: DownloadPurpose::PublishOnRequest,

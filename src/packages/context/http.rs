@@ -52,7 +52,8 @@ impl RunContext<'_> {
             .map_err(|error| error.with_kind(ErrorKind::Local))
     }
 
-    /// As in Go, the upper-case variable has precedence, and an invalid value means no proxy.
+    /// Reads the proxy variables. As in Go, the upper-case name has precedence, and an invalid
+    /// value means no proxy.
     fn proxies(&self) -> Proxies {
         let variable = |name: &str| {
             let mut names = [name.to_owned(), name.to_lowercase()].into_iter();
@@ -62,7 +63,7 @@ impl RunContext<'_> {
             let (name, value) = variable(name)?;
             let url = ProxyUrl::parse(&name, value);
             if url.is_none() {
-                // The value may contain a password.
+                // Do not print the value, because it may contain a password.
                 tracing::warn!(
                     "ignoring `{name}`, which is not a URL such as `http://proxy.example.com:3128`"
                 );

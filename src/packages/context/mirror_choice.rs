@@ -23,7 +23,8 @@ impl RunContext<'_> {
     /// The mirror that an argument names, or else `PROVENDER_MIRROR`, or else the project file.
     ///
     /// Fails if the location is malformed, or if `access` is `Write` and a project file in the
-    /// checkout names a mirror outside its repository (promise 2).
+    /// checkout names a mirror outside its repository. A pull request could otherwise direct writes
+    /// anywhere (promise 2).
     pub fn mirror_location(
         &self,
         given: Option<&str>,
@@ -39,7 +40,8 @@ impl RunContext<'_> {
             return Ok(None);
         };
 
-        // A file that came with the checkout is untrusted (promise 2).
+        // A pull request can edit this project file, so it must not direct writes out of the
+        // repository (promise 2).
         if access == MirrorAccess::Write
             && let Some(file) = &checkout_file
             && !self.is_in_repository(file.parent().unwrap_or(file), &location)
@@ -129,7 +131,7 @@ impl RunContext<'_> {
 
     /// Keeps temporary files on the disk of the mirror in `dir`, if that is safe.
     ///
-    /// Fails if they would be in the mirror.
+    /// Fails if the system's temporary directory is in the mirror.
     pub fn choose_temp_dir_for_mirror(&self, dir: &Path) -> Result<(), Diagnostic> {
         let temp_dir = temp_dir(self.environment);
         if resolve(&temp_dir).starts_with(resolve(dir)) {
@@ -150,7 +152,8 @@ impl RunContext<'_> {
 
     /// Whether temporary files may lie beside the mirror in `dir`.
     fn may_write_beside(&self, dir: &Path) -> bool {
-        // A file that came with the checkout does not choose where to write (promise 2).
+        // If a project file in the checkout names the mirror, a pull request could choose a parent
+        // directory outside the repository (promise 2).
         if let Ok(Some(ConfiguredMirror { location, checkout_file: Some(_) })) =
             self.settings.configured_mirror(&self.project)
             && location == MirrorLocation::Dir(dir.to_owned())
@@ -182,7 +185,8 @@ impl RunContext<'_> {
     }
 }
 
-/// The value of `--mirror` for a process in another directory than `base`.
+/// Resolves a `--mirror` directory against `base`, for a process that runs elsewhere. A URL is
+/// returned unchanged.
 pub fn resolve_mirror(base: &Path, text: &str) -> String {
     match MirrorLocation::parse(text, base) {
         Ok(MirrorLocation::Dir(dir)) => dir.display().to_string(),

@@ -45,7 +45,7 @@ impl MirrorLocation {
         }
     }
 
-    /// Whether its files can be listed and written, which a web server does not allow.
+    /// Whether the mirror's files can be listed and written, which a web server does not allow.
     pub fn has_file_access(&self) -> bool {
         !matches!(self, Self::Http(_))
     }
@@ -70,12 +70,14 @@ fn parse_oci_url(text: &str) -> Result<OciMirrorLocation, Diagnostic> {
     })
 }
 
-/// Plain http is accepted only on this machine, where `provender serve` needs no certificate.
+/// Parses the URL of a mirror. Plain http is accepted only on loopback, where `provender serve`
+/// needs no certificate.
 fn parse_http_url(text: &str) -> Result<Url, Diagnostic> {
     let is_allowed =
         |url: &Url| matches!(url.scheme(), "http" | "https") && is_https_or_loopback(url);
 
-    // Messages name the mirror even if the run refuses it, or never contacts it.
+    // Register tokens in the URL's path for redaction now, because messages show even a URL that is
+    // refused.
     let parsed = Url::parse(text).ok().inspect(register_path_tokens);
 
     let Some(mut url) = parsed.filter(is_allowed) else {

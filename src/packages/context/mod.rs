@@ -1,4 +1,5 @@
-//! Turns the options and the environment of a run into what commands work with.
+//! Turns the options and the environment of a run into the settings, clients and caches of a
+//! command.
 //!
 //! `settings` resolves `options`, variables and project files once, and `run_context` adds the
 //! state of the run to make a [`RunContext`]. `clients` has the one constructor of package sources.

@@ -20,7 +20,7 @@ pub struct RunOptions<'a> {
     pub chdir: Option<&'a Path>,
     pub config: Option<&'a Path>,
     pub ignores_project_file: bool,
-    /// Empty without `--tool`, and two for `--tool both`.
+    /// The tools that `--tool` names: none without the option, and two for `--tool both`.
     pub tools: &'a [Tool],
 
     /// The root module that decides the tool, unless it is the one in `chdir`.
@@ -68,7 +68,7 @@ pub enum SourceArg<'a> {
     /// Variables and project files decide.
     #[default]
     Configured,
-    /// A directory or URL.
+    /// The directory or URL of the mirror to read from.
     Mirror(&'a str),
     /// A configured mirror is ignored.
     NoMirror,

@@ -35,8 +35,8 @@ impl fmt::Display for DevOverride {
     }
 }
 
-/// The providers in the directories `dirs`, and the running ones. An invalid variable is left to
-/// the tools, which refuse it.
+/// Combines the `dev_overrides` directories in `dirs` with the providers in
+/// `TF_REATTACH_PROVIDERS`. An invalid variable is ignored here, because the tools report it.
 pub(super) fn dev_overrides(
     dirs: BTreeMap<ProviderAddr, PathBuf>,
     environment: &Environment,

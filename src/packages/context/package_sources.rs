@@ -39,12 +39,12 @@ use crate::provider::{
 /// Where providers and modules come from.
 pub struct Sources {
     pub providers: Box<dyn PackageSource>,
-    /// `None` if modules come from their origins.
+    /// The mirror that supplies modules; `None` if modules come from their origins.
     pub modules: Option<Arc<dyn ModuleMirror>>,
 }
 
-/// Builds the sources that read mirrors, with the clients and signature rules of `sources`.
-/// The `mirror` module implements it, because only that module knows the format of a mirror.
+/// Builds the sources that read mirrors, with the clients and signature rules of `sources`. The
+/// `provender-mirror` crate implements it, because only that crate knows the format of a mirror.
 pub trait MirrorSourceFactory: Send + Sync {
     /// The sources of the mirror at `location`, which is opened on first use.
     fn mirror(
@@ -70,7 +70,8 @@ pub struct PackageSources {
     pub http: Client,
     pub credentials: Arc<Credentials>,
     pub retry: RetryPolicy,
-    /// Shared by all sources, so that each host is asked only once.
+    /// The service discovery client. It is shared by all sources, so that each host is asked only
+    /// once.
     pub discovery: Arc<DiscoveryClient>,
     pub tool: Tool,
     pub enforcement: GpgEnforcement,
@@ -82,7 +83,8 @@ pub struct PackageSources {
     pub cache_limitation: Option<CacheLimitation>,
     /// Base of the relative paths in installation methods: the directory of the root module.
     pub(crate) dir: PathBuf,
-    /// What `localterraform.com` stands for. Installation methods see the alias, as in the tools.
+    /// The host that `localterraform.com` stands for. Installation methods see the alias, as in the
+    /// tools.
     pub(super) backend_host: Option<Hostname>,
     pub(crate) implied_dirs: Vec<PathBuf>,
     /// The directories of `-plugin-dir`, or the name of the variable that cannot be parsed.
@@ -333,7 +335,8 @@ impl PackageSources {
         if self.checkout.contains(dir) { SourceTrust::Checkout } else { SourceTrust::Trusted }
     }
 
-    /// `-plugin-dir` replaces all other methods (facts/providers 6.10).
+    /// The sources for the directories of `-plugin-dir`, which replace all installation methods
+    /// (facts/providers 6.10).
     fn plugin_dir_chain(&self, dirs: &[PathBuf]) -> SourceChain {
         const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
 

@@ -37,7 +37,7 @@ impl RemoteAccess {
         }
     }
 
-    /// The access of `tool`, whose CLI configuration may have other logins.
+    /// A copy that reads OCI logins from the CLI configuration of `tool`.
     pub(super) fn for_tool(&self, tool: Tool) -> Self {
         if tool == self.tool {
             self.clone()

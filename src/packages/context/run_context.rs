@@ -25,6 +25,10 @@ use crate::provider::ReleasePolicy;
 use crate::report::Reporter;
 
 /// The settings of a run for one directory and tool, and the factory for its clients and caches.
+///
+/// `cli` creates the context and passes it to a use case. Methods such as [`Self::for_root`] derive
+/// a copy for another root module or tool. All copies share the revoked keys, the release policies
+/// and the listed git refs. Creating a context makes no request.
 #[derive(Clone)]
 pub struct RunContext<'e> {
     pub settings: Arc<Settings>,
@@ -38,7 +42,7 @@ pub struct RunContext<'e> {
     pub project: ProjectSettings,
     /// The project files whose rules decide the status of versions in a mirror.
     mirror_rule_files: ProjectSettings,
-    /// What `localterraform.com` stands for in the addresses of providers.
+    /// The host that `localterraform.com` stands for in the addresses of providers.
     pub(super) backend_host: Option<Hostname>,
 
     pub cache: RunCache,
@@ -161,8 +165,9 @@ impl<'e> RunContext<'e> {
         Ok(Self { project, ..self.with_tool(tool) })
     }
 
-    /// A copy of the context for `mirror` and `mirror verify`. Teams share a mirror, so the rules of
-    /// a project file only select versions, unless the user has named that file.
+    /// A copy of the context for `mirror` and `mirror verify`. Teams share a mirror, so a project
+    /// file may change the status of stored versions only if the user has named that file. Other
+    /// project files only select versions.
     #[must_use]
     pub fn for_mirroring(&self) -> Self {
         let mut context = self.clone();

@@ -21,7 +21,7 @@ use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::{Recursion, RunOptions, SourceArg};
 
 const DEFAULT_JOBS: usize = 24;
-/// More jobs would only exhaust the limit on open files.
+/// The upper limit for `--jobs`. More jobs would only exhaust the limit on open files.
 const MAX_JOBS: usize = 1000;
 
 /// Whether a run may use the network.
@@ -73,7 +73,8 @@ impl SourceOption {
     }
 }
 
-/// The settings of a run. They never change.
+/// The options, environment variables and project files of a run, resolved in that order of
+/// precedence. `RunContext::new` creates the settings, and they never change.
 #[derive(Clone)]
 pub struct Settings {
     pub working_dir: PathBuf,
@@ -99,9 +100,10 @@ pub struct Settings {
     /// `--platform`, if given.
     pub(super) platforms: Option<BTreeSet<Platform>>,
 
-    /// The choice of the command line, if any.
+    /// The value of `--mirror` or `--no-mirror`, if either is given.
     pub(super) source: Option<SourceOption>,
-    /// The choice of the variables. An invalid value fails only the commands that use it.
+    /// The value of `PROVENDER_MIRROR` or `PROVENDER_NO_MIRROR`. An invalid value fails only the
+    /// commands that use it.
     mirror_variable: Option<Result<SourceOption, Diagnostic>>,
     min_age: Option<Duration>,
     /// Which archive names to accept from registries.
@@ -119,8 +121,8 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// `dir` is `--chdir`. Fails if a `--var-file` is missing, or if an option, a project file or a
-    /// `PROVENDER_*` variable is invalid.
+    /// Resolves the settings. `dir` is `--chdir`. Fails if a `--var-file` is missing, or if an
+    /// option, a project file or a `PROVENDER_*` variable is invalid.
     pub(super) fn new(
         options: &RunOptions<'_>,
         environment: &Environment,
@@ -183,8 +185,8 @@ impl Settings {
         })
     }
 
-    /// The settings of a recursive run in `dir` that has these variables and options, but does not
-    /// select root modules with them. `project` has the project files of `dir`.
+    /// A copy of the settings for a recursive search of `dir`, without `--root` and `--exclude`.
+    /// `project` has the project files of `dir`.
     pub(super) fn for_search_in(
         &self,
         dir: &Path,

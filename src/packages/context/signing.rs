@@ -53,7 +53,8 @@ impl RunContext<'_> {
         Some(cache.with_signature_rules(self.shared.revocations.clone(), self.enforcement()))
     }
 
-    /// Strict only if `OPENTOFU_ENFORCE_GPG_VALIDATION` is exactly `true`.
+    /// Whether packages from OpenTofu's registry must be signed. They must only if
+    /// `OPENTOFU_ENFORCE_GPG_VALIDATION` is exactly `true`.
     pub fn enforcement(&self) -> GpgEnforcement {
         let variable = environment::OPENTOFU_ENFORCE_GPG_VALIDATION;
         match self.environment.get(variable) {
@@ -62,7 +63,7 @@ impl RunContext<'_> {
         }
     }
 
-    /// The user's choice, or else the tool's default.
+    /// How to treat signatures by expired keys: as `--expired-keys` says, or else as `tool` does.
     pub fn expired_keys(&self, tool: Tool) -> ExpiredKeyPolicy {
         let variable = environment::OPENTOFU_ENFORCE_GPG_EXPIRATION;
         let is_enforced = self.environment.get(variable) == Some("true");

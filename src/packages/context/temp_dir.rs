@@ -10,7 +10,8 @@ use std::sync::OnceLock;
 use provender_foundation::fs::{TempDir, available_space, canonicalize, is_mount_point};
 use provender_settings::{Environment, temp_dir};
 
-/// With fewer free bytes beside the mirror, the system's directory is used if it has more.
+/// If the mirror's disk has fewer free bytes than this, temporary files go to the system's
+/// directory, provided that it has more space.
 const LOW_SPACE: u64 = 1 << 30;
 
 /// The directory for the temporary files of a run.
@@ -18,14 +19,14 @@ const LOW_SPACE: u64 = 1 << 30;
 pub(super) struct TempLocation {
     system: PathBuf,
     mirror: OnceLock<PathBuf>,
-    /// Tested on first use; `None` if the mirror's parent is unsuitable.
+    /// The mirror's parent directory, which is tested on first use; `None` if it is unsuitable.
     beside_mirror: OnceLock<Option<PathBuf>>,
 }
 
 impl TempLocation {
     pub(super) fn new(environment: &Environment) -> Self {
-        // Modules that are unpacked here may only read below their resolved directory, and
-        // `path.module` has to match it.
+        // Canonicalize the path. A module that is unpacked here may only read files below its
+        // canonical directory, so `path.module` must be canonical too.
         let system = temp_dir(environment);
 
         Self {

@@ -17,7 +17,7 @@ pub enum ModuleInstallError {
     Fetch(#[from] ModuleDownloadError),
     #[error(transparent)]
     LockMismatch(#[from] Box<ModuleMismatch>),
-    /// The rules do not allow the versions that one call accepts.
+    /// Every version that the call accepts is denied or held back.
     #[error(transparent)]
     Blocked(#[from] Box<BlockedRelease>),
     /// A failure of one call, which other calls of the same package need not have.

@@ -18,9 +18,9 @@ pub struct ModuleJob {
     pub call: UnresolvedCall,
     /// The lock entry that the package has to match.
     pub locked: Option<LockedModule>,
-    /// Where the commit of that entry may be, if the package is a git branch.
+    /// Where in the repository the locked commit may be, if the source names a git branch.
     pub commit_scope: CommitScope,
-    /// For modules from registries. `None` until it is selected.
+    /// The version of a registry module; `None` until it is selected.
     pub version: Option<ModuleVersion>,
     /// The version in the module lock, if another one may be selected. The minimum age does not
     /// apply to it.
@@ -32,7 +32,7 @@ pub struct ModuleJob {
 }
 
 impl ModuleJob {
-    /// A call that keeps the version of its lock entry.
+    /// Creates a job for `call` that keeps the version of its lock entry, if it has one.
     pub fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
         let version = locked.as_ref().and_then(|locked| locked.version.clone());
         let commit_scope = CommitScope::Repository;

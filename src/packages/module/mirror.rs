@@ -29,6 +29,10 @@ pub struct MirroredRelease {
 type OfferedVersion = (ModuleVersion, Option<Diagnostic>);
 
 /// A mirror that has the packages of all remote module sources.
+///
+/// The `provender-mirror` crate implements this trait. A `ModuleResolver` with a mirror asks it in
+/// place of registries, git servers and web servers. Only local sources and those in the `direct`
+/// setting bypass it.
 pub trait ModuleMirror: fmt::Debug + Send + Sync {
     /// The versions of a registry module.
     ///

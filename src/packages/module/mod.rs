@@ -2,7 +2,7 @@
 //!
 //! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
 //! - `resolve` selects a version and asks the registry for the location of its package.
-//! - `fetch` takes a package from the cache, or downloads it with a `download`.
+//! - `fetch` takes a package from the cache, or downloads it through `download`.
 //! - `mirror` lets a mirror replace registries and getters, for `--mirror`.
 //! - `lock` compares calls and packages with the module lock.
 //! - `install` fills `.terraform/modules`, or a directory of its own.

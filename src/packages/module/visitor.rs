@@ -19,7 +19,11 @@ use crate::module::resolve::releases::OfflineVersions;
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::report::module_span;
 
-/// A command that follows the calls of modules.
+/// The steps in which commands differ when they follow module calls.
+///
+/// Installing, resolving and mirroring each implement this trait. For each level of the module
+/// tree, [`visit_modules`] calls `next_calls`, then `fetch` for each package, then `record` for
+/// each call. Only `fetch` runs concurrently, so results are recorded in a fixed order.
 #[expect(async_fn_in_trait, reason = "the walk is never sent to another thread")]
 pub trait ModuleVisitor {
     /// The result of fetching one module.
@@ -68,7 +72,8 @@ pub async fn visit_modules<V: ModuleVisitor>(mut visits: Vec<ModuleVisit<'_, V>>
     }
 }
 
-/// Removes the visits that have ended. Returns the calls of the others, each with its visit's index.
+/// Removes the visits that have ended. Returns the calls of the others, each with its visit's
+/// index.
 async fn next_level<V: ModuleVisitor>(
     visits: &mut Vec<ModuleVisit<'_, V>>,
 ) -> Vec<(usize, ModuleJob)> {
@@ -89,7 +94,8 @@ async fn resolve_level<V: ModuleVisitor>(
     level: Vec<(usize, ModuleJob)>,
     jobs: usize,
 ) -> Vec<PackageCalls> {
-    // Promise 6: the access of a request must not depend on which calls have started before it.
+    // Register all hosts before the first request. Otherwise timing would decide whether a request
+    // may use the user's logins or private network (promise 6).
     for (index, job) in &level {
         visits[*index].resolver.register_call_host(&job.call);
     }
@@ -139,8 +145,8 @@ async fn fetch_package<V: ModuleVisitor>(
 }
 
 impl ResolvedModuleJob {
-    /// Equal for calls that need the same package. Locked packages come first, because the cache
-    /// may have them even if the source fails.
+    /// A sort key that is equal for calls that need the same package. Locked packages come first,
+    /// because the cache may have them even if the source fails.
     fn package_key(&self) -> (String, bool, Option<PackageIdentity>) {
         let locked = self.job.locked_package().map(|locked| locked.identity.clone());
         (self.package.key(), locked.is_none(), locked)

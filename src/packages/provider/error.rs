@@ -27,7 +27,7 @@ pub enum PackageError {
     Unpacked(Diagnostic),
     #[error(transparent)]
     ExpiredKey(Diagnostic),
-    /// The lock file of one root module has other hashes.
+    /// The package matches none of the hashes in a root module's lock file.
     #[error(transparent)]
     LockMismatch(Diagnostic),
     /// A local file or directory cannot be read or written.

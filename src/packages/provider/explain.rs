@@ -57,7 +57,8 @@ pub struct ExplainedMethod {
     pub is_applicable: bool,
     /// Why the method applies or not.
     pub reason: String,
-    /// `None` if the method does not apply or failed.
+    /// The number of versions that the method offers; `None` if the method does not apply or
+    /// failed.
     #[serde(rename = "versions")]
     pub version_count: Option<usize>,
     /// Why the method lists no versions.

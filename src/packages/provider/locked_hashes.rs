@@ -22,9 +22,9 @@ pub enum LockMode {
 pub enum LockedHashes<'l> {
     /// Nothing is locked; any verified package is accepted.
     Unlocked,
-    /// One of these has to match, if any has a known scheme (facts/providers 3.12).
+    /// One of these hashes has to match, if any has a known scheme (facts/providers 3.12).
     Locked(&'l [PackageHash]),
-    /// One of these has to match (`--locked`).
+    /// One of these hashes has to match, even if none has a known scheme (`--locked`).
     Required(&'l [PackageHash]),
 }
 

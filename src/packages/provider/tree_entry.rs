@@ -8,27 +8,27 @@ use provender_foundation::fs::{ConfinedPath, DiskError, sorted_entries};
 /// An entry of a directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct TreeEntry {
-    /// Has replacement characters if it is not Unicode.
+    /// The file name, with replacement characters if it is not Unicode.
     pub(super) name: String,
-    /// Relative to the root.
+    /// The path relative to the root of the search.
     pub(super) path: PathBuf,
     file_type: FileType,
 }
 
 impl TreeEntry {
-    /// Whether it is a regular file, not a link.
+    /// Whether the entry is a regular file, not a link.
     pub(super) fn is_file(&self) -> bool {
         self.file_type.is_file()
     }
 
-    /// Whether it is a directory, not a link.
+    /// Whether the entry is a directory, not a link.
     pub(super) fn is_directory(&self) -> bool {
         self.file_type.is_dir()
     }
 }
 
 /// The entries of `dir` below `root`, sorted by name; empty if `dir` does not exist. The root has
-/// to exist. Blocks.
+/// to exist. Blocks the thread.
 ///
 /// Fails if the path has a symlink below its root, or the directory cannot be listed.
 pub(super) fn dir_entries(root: &ConfinedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {

@@ -13,11 +13,11 @@ pub enum Action {
     Locked,
     /// Hashes would be added to a lock file (`--dry-run`).
     WouldLock,
-    /// Already present and intact.
+    /// The package was already present and intact.
     Kept,
     /// Would be downloaded (`--dry-run`).
     WouldFetch,
-    /// Not published for the platform.
+    /// The provider has no package for this platform.
     Skipped,
     /// Deleted from the package cache, or removed from a module lock.
     Removed,
@@ -25,7 +25,7 @@ pub enum Action {
     WouldRemove,
     /// Verified without findings.
     Verified,
-    /// The error or the findings say why.
+    /// The package has failed. Its error or its findings say why.
     Failed,
 }
 

@@ -66,7 +66,7 @@ pub struct Totals {
     /// The number of packages for each action that occurs.
     #[serde(flatten)]
     actions: BTreeMap<Action, usize>,
-    /// Includes the failures that concern no single package.
+    /// The number of failures, including those that concern no single package.
     failed: usize,
     /// The size of the new packages. A package that several root modules use counts once.
     bytes: u64,
@@ -96,7 +96,7 @@ impl Totals {
 pub struct PackageRow {
     /// `provider` or `module`.
     kind: &'static str,
-    /// For a module, its source.
+    /// The address of a provider, or the source of a module.
     address: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<String>,

@@ -19,7 +19,7 @@ pub struct Finding {
     pub expected: Option<String>,
     /// What the problem means, if the kind and the values do not say it.
     pub explanation: Option<String>,
-    /// Replaces the hint of its kind.
+    /// A hint that replaces the default hint of the finding's kind.
     pub hint: Option<Hint>,
     /// Only if several lock files are verified: the path of the root module below the searched
     /// directory.
@@ -50,7 +50,7 @@ pub struct ModuleSubject {
     pub key: String,
     /// The normalized source, without secrets.
     pub source: String,
-    /// Only for modules from registries.
+    /// The version, if the module comes from a registry.
     pub version: Option<String>,
     /// Only for modules from git: the tag or commit, for text output.
     pub revision: Option<String>,
@@ -86,7 +86,7 @@ pub enum FindingKind {
 pub enum Fixability {
     /// Fetching the package again, or writing a new index, may repair it.
     Automatic,
-    /// The user has to decide.
+    /// `--fix` cannot repair the problem, because the user has to decide how.
     Manual,
 }
 
@@ -201,7 +201,7 @@ struct FindingKindSpec {
     description: &'static str,
     invalidates_verdict: bool,
     fixability: Fixability,
-    /// Built on demand, because the other facts are needed for every finding.
+    /// Builds the hint. It is a function, because most lookups need only the other fields.
     hint: Option<fn() -> Hint>,
 }
 
@@ -323,7 +323,7 @@ impl Finding {
         Self { needs_install: true, ..self }
     }
 
-    /// Whether a plain `lock` repairs it.
+    /// Whether a plain `lock` repairs this problem.
     pub fn needs_lock(&self) -> bool {
         let is_lock_hint = |hint: &Hint| *hint == update_locks_hint(LockSuggestion::repair());
         (self.kind == FindingKind::Unlocked && !self.needs_install)

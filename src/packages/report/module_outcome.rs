@@ -19,21 +19,21 @@ pub struct ModuleOutcome {
     pub key: String,
     /// The normalized source, without secrets.
     pub source: String,
-    /// Only for modules from registries.
+    /// The version, if the module comes from a registry.
     pub version: Option<String>,
     /// Only for modules from git: the tag or commit, for text output.
     pub revision: Option<String>,
-    /// The locked version or revision that it replaces.
+    /// The version or git revision that was locked before, if the run has changed it.
     pub previous: Option<String>,
     /// What the run did with the module.
     pub action: Action,
     /// The cause, if the module failed.
     pub error: Option<Diagnostic>,
-    /// Only if the run has several root modules.
+    /// The path of the root module, if the run has several.
     pub root: Option<String>,
-    /// Whether its call names a full commit id.
+    /// Whether the module call names a full commit id.
     pub is_pinned: bool,
-    /// Whether `install` has found no lock entry for its call, although it needs one.
+    /// Whether `install` has found no lock entry for the module call, although it needs one.
     pub is_unlocked: bool,
 }
 

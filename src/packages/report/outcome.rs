@@ -17,11 +17,12 @@ use crate::report::reasons::attribute_to_registry;
 /// Versions of providers.
 pub type Releases = BTreeSet<(ProviderAddr, Version)>;
 
-/// The releases that only patterns lead to, each with the hints that leave out the matched modules
-/// which require it.
+/// The provider releases that were selected only because of an address pattern. Each has hints that
+/// say how to exclude the matched modules that require it.
 pub type MatchedReleases = BTreeMap<(ProviderAddr, Version), BTreeSet<String>>;
 
-/// Whether `error` alone shows that a release will always fail. A login may repair a refusal.
+/// Whether `error` alone shows that a release will always fail. An authentication error does not,
+/// since a login may fix it.
 pub fn is_broken_release(error: &Diagnostic) -> bool {
     error.is_permanent() && error.kind() != ErrorKind::Authentication
 }
@@ -96,7 +97,8 @@ pub struct Summary {
     pub modules: Vec<ModuleOutcome>,
     /// The versions that a mirror denies, holds back or allows again.
     pub policy: BTreeSet<PolicyOutcome>,
-    /// The releases that were selected only by patterns or as older ones of many.
+    /// The releases that the run can do without: only an address pattern selects them, or they are
+    /// older matches under `--latest` or `--all-versions`.
     pub optional: Releases,
     pub matched: MatchedReleases,
     /// Failures that concern no single package, such as an address without a matching version.
@@ -171,8 +173,8 @@ impl Summary {
         &skipped - &present
     }
 
-    /// Errors for the versions that matched modules require, and that were skipped for every
-    /// platform.
+    /// Errors for provider versions that lack all requested platforms, and that a module selected
+    /// by an address pattern requires.
     pub fn unusable_module_errors(&self) -> Vec<Diagnostic> {
         let error = |release: &(ProviderAddr, Version)| {
             let hints = self.matched.get(release).filter(|hints| !hints.is_empty())?;
@@ -185,8 +187,9 @@ impl Summary {
         self.skipped_releases().iter().filter_map(error).collect()
     }
 
-    /// Adds the `deny` block to the permanent failures of optional releases. If all packages of a
-    /// named provider have failed, the cause is not one release.
+    /// Adds a hint with a `deny` block to each permanent failure of an optional release. An
+    /// explicitly named provider gets no hint if all its packages have failed, since one release is
+    /// then not the cause.
     pub fn suggest_denials(&mut self) {
         let succeeded = self
             .packages

@@ -18,9 +18,9 @@ pub enum PolicyDecision {
     Denied,
     HeldBack,
     Deprecated,
-    /// It was denied or deprecated before.
+    /// The version is allowed again, after it was denied or deprecated.
     Allowed,
-    /// Another mirror has used its number for an own release.
+    /// The version number is taken, because a release was published under it in another mirror.
     Reserved,
 }
 

@@ -8,8 +8,8 @@ use provender_foundation::version::ModuleVersion;
 
 use crate::report::revision::git_revision;
 
-/// The error for a lock file that `lock` would change. `facts` say what `message` says, without the
-/// names of calls.
+/// The error for a lock file that `lock` would change. `facts` repeat `message` without the names
+/// of calls, so that the errors of several root modules can be merged.
 pub fn outdated_lock_error(message: String, facts: Vec<ReasonDetail>) -> Diagnostic {
     ErrorKind::Difference.error(message).with_reason(ReasonKind::OutdatedLocks.with(facts))
 }
@@ -19,7 +19,8 @@ pub fn update_locks_hint(lock: LockSuggestion) -> Hint {
     hint!("run ").command(lock).text(" and commit the result")
 }
 
-/// A fact about the package of a module, with its version or git `ref`. `source` has no secrets.
+/// An error detail that states `predicate` about a module, with its version or git `ref`. `source`
+/// has no secrets.
 pub fn module_fact(source: &str, version: Option<&ModuleVersion>, predicate: &str) -> ReasonDetail {
     let (address, version) = if source.starts_with("git::") {
         (short_repository(source), git_revision(source, None))
@@ -30,7 +31,8 @@ pub fn module_fact(source: &str, version: Option<&ModuleVersion>, predicate: &st
     ReasonDetail { version, ..ReasonDetail::new(format!("module `{address}`"), predicate) }
 }
 
-/// The fact that the package of `new` replaces that of `old`.
+/// An error detail of the form "old -> new", for a module whose package differs from its lock
+/// entry.
 pub fn replacement_fact(old: ReasonDetail, new: ReasonDetail) -> ReasonDetail {
     if old.subject == new.subject && old.version == new.version {
         return ReasonDetail { predicate: "differs from its lock entry".to_owned(), ..old };

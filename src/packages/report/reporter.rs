@@ -41,7 +41,11 @@ impl WarningMode {
     }
 }
 
-/// Receives the events of a run, from several threads at once.
+/// Receives the progress events of a run, from several threads at once.
+///
+/// A use case gets a reporter from `RunContext::reporter`, and `cli` implements the display. Events
+/// are only for progress, and are ignored by default. The results of a run are in the value that
+/// the use case returns.
 pub trait Reporter: Send + Sync {
     /// The number of packages is known; some may turn out to be present already.
     fn on_plan(&self, _packages: usize) {}
@@ -51,7 +55,7 @@ pub trait Reporter: Send + Sync {
     fn on_download_size(&self, _id: &PackageId, _bytes: u64) {}
     /// This many more bytes have arrived.
     fn on_download_progress(&self, _id: &PackageId, _bytes: u64) {}
-    /// This many bytes are there from an earlier run.
+    /// The download resumes after `bytes` bytes that an earlier run has left.
     fn on_download_resume(&self, _id: &PackageId, _bytes: u64) {}
     /// The download starts again from the first byte.
     fn on_download_restart(&self, _id: &PackageId) {}

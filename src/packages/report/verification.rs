@@ -25,7 +25,8 @@ pub struct VerifyReport {
     /// Whether `--fix` was tried or can be tried.
     pub fix_state: FixState,
     pub verified_against: VerifiedAgainst,
-    /// Whether it covers all root modules of `--recursive`, so that hints are about all of them.
+    /// Whether the report covers all root modules of `--recursive`, so that hints are about all of
+    /// them.
     pub is_recursive: bool,
     /// Whether packages are missing because none is installed, as in a fresh clone. One error then
     /// stands for these findings.
@@ -35,7 +36,7 @@ pub struct VerifyReport {
 /// The reference that packages were compared with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum VerifiedAgainst {
-    /// A lock file, whatever the signatures say.
+    /// Packages were compared with the hashes in a lock file, and not with signatures.
     #[default]
     LockFile,
     /// The publishers' signed checksums, where available.
@@ -45,10 +46,10 @@ pub enum VerifiedAgainst {
 /// Whether hints suggest `--fix`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum FixState {
-    /// It can be tried.
+    /// `--fix` has not been tried, so hints suggest it.
     #[default]
     Available,
-    /// It was tried, or cannot be used.
+    /// `--fix` was already tried, or cannot be used.
     Unavailable,
 }
 
@@ -137,7 +138,8 @@ impl VerifyReport {
         let mut findings: Vec<_> =
             self.specific_findings().filter(|finding| !finding.fixed).collect();
 
-        // Findings with the same repair as these errors are printed as a part of them.
+        // Findings that `lock` repairs are merged into the error about outdated lock files, so that
+        // one cause gives one error.
         let mut unlocked = Vec::new();
         if self.outdated_lock_errors().next().is_some() {
             findings.retain(|finding| {
@@ -228,7 +230,8 @@ pub struct CheckedDetails {
 struct FindingsByPackage<'f>(BTreeMap<(&'f ProviderAddr, Option<&'f Version>), Vec<&'f Finding>>);
 
 impl<'f> FindingsByPackage<'f> {
-    /// An unknown file beside packages is not a problem of the packages, so it is left out.
+    /// Groups `findings` by provider and version. An unknown file beside packages is not a problem
+    /// of the packages, so it is left out.
     fn new(findings: &'f [Finding]) -> Self {
         let mut all = BTreeMap::<_, Vec<_>>::new();
         for finding in findings {

@@ -4,7 +4,7 @@
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WriteMode {
     Write,
-    /// `--dry-run` and `--check`.
+    /// The command only reports its changes, as with `--dry-run` and `--check`.
     DryRun,
 }
 

@@ -9,10 +9,10 @@ use provender_foundation::version::ModuleVersion;
 /// The module lock, which is in the root module's directory, next to the tools' lock file.
 pub const MODULE_LOCK_NAME: &str = ".provender.lock.hcl";
 
-/// The locked modules in the order of the file, which is bytewise by key.
+/// The contents of `.provender.lock.hcl`: the exact package of each module call that is not local.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ModuleLock {
-    /// By key, as in the manifest of installed modules.
+    /// The entries by call key, such as `vpc.subnets`, in the order of the file.
     pub calls: BTreeMap<CallKey, LockedModule>,
 }
 
@@ -23,7 +23,7 @@ pub struct LockedModule {
     pub source: ModuleSourceId,
     /// The version, for modules from registries.
     pub version: Option<ModuleVersion>,
-    /// The identity of the package when it was downloaded.
+    /// The commit or archive digest that the package had when it was downloaded.
     pub identity: PackageIdentity,
     pub hash: ModuleHash,
     /// The module's directory in the package. The lock file records it only if it differs from the
@@ -42,8 +42,9 @@ impl LockedModule {
 }
 
 impl ModuleLock {
-    /// Whether `installed` is the hash of an installed package of `locked`. Hidden files may only
-    /// be missing if another call has the same package.
+    /// Whether installed files with the hash `installed` match the entry `locked`. Hidden files may
+    /// be missing if another call uses the same package, because the tools copy a package without
+    /// them.
     pub fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
         *installed == locked.hash
             || (locked.hash.matches_copy(installed) && self.has_several_uses(locked))

@@ -11,8 +11,8 @@ use provender_foundation::version::{Version, VersionConstraints};
 /// 5.1).
 pub const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 
-/// The selections in a lock file, in its order (facts/providers 5.8). Clones share them, since a
-/// run can have thousands of lock files open.
+/// The contents of `.terraform.lock.hcl`, in the file's order (facts/providers 5.8). Clones share
+/// the entries, since a run can have thousands of lock files open.
 ///
 /// # Examples
 ///
@@ -51,8 +51,8 @@ pub struct UnknownLockBlocks {
     pub(crate) before: String,
     /// The blocks after the first provider.
     pub(crate) after: String,
-    /// The unknown arguments and blocks in `provider` blocks. They describe one version, and stay
-    /// as long as that does.
+    /// The text of unknown arguments and blocks inside each `provider` block, with the version that
+    /// was locked. The text is dropped when that version changes.
     pub(crate) nested: BTreeMap<ProviderAddr, (Version, String)>,
 }
 

@@ -28,7 +28,8 @@ use crate::lockfile::providers::locks::{Locks, ProviderLock};
 pub enum NonCanonicalConstraints {
     /// Refuse the file, as the tools do.
     Reject,
-    /// Accept them, and drop invalid ones. For callers that rewrite the constraints.
+    /// Accept non-canonical constraints, and drop invalid ones. For callers that rewrite them
+    /// anyway.
     Accept,
 }
 
@@ -95,7 +96,8 @@ impl Reader<'_> {
         self.problems.add(attribute.offset, format!("unexpected argument `{}`", attribute.name));
     }
 
-    /// Newer releases may write blocks of unknown types.
+    /// Saves the text of a block of an unknown type, which a newer release of the tools may have
+    /// written.
     fn keep_block(&mut self, block: &Block<'_>) {
         let Locks { providers, other_blocks } = &mut self.locks;
         let side =
@@ -188,7 +190,7 @@ impl Reader<'_> {
         value.and_then(read).unwrap_or_default()
     }
 
-    /// Reads a value that must be written as it is displayed.
+    /// Parses the string `value`, and reports a problem unless it is in canonical form.
     fn read_canonical<T: FromStr<Err: Classify> + ToString>(
         &mut self,
         argument: &str,

@@ -52,7 +52,7 @@ pub fn parse_header_tool(text: &str) -> Option<Tool> {
 struct Block<'l> {
     addr: &'l ProviderAddr,
     lock: &'l ProviderLock,
-    /// Lines that are not understood.
+    /// The unknown arguments and nested blocks, which are written back unchanged.
     nested: &'l str,
 }
 

@@ -32,7 +32,7 @@ use crate::module::download::error::ModuleDownloadError;
 /// How many objects of a directory are fetched at once.
 const MAX_CONCURRENT_DOWNLOADS: usize = 16;
 
-/// The object or directory that a source names.
+/// Downloads the object or directory that an `s3::` or `gcs::` module source names.
 #[derive(Debug)]
 pub(super) struct BucketModuleDownloader {
     reader: ObjectReader,
@@ -208,8 +208,8 @@ impl BucketCredentials {
             Self::None => endpoint_settings(environment).await.with_variables([
                 ("AWS_SKIP_SIGNATURE", "true"),
                 ("GOOGLE_SKIP_SIGNATURE", "true"),
-                // Never sent. Without it, the library reads the file of `gcloud`, and fails for
-                // the types that it does not know.
+                // This dummy token is never sent. Without it, `object_store` reads the credentials
+                // file of `gcloud`, and fails on credential types that it does not know.
                 (environment::GOOGLE_OAUTH_ACCESS_TOKEN, "unused"),
             ]),
         })
@@ -230,7 +230,8 @@ async fn endpoint_settings(environment: &Environment) -> BucketSettings {
 
 fn missing_profile_error(profile: &str) -> Diagnostic {
     let error = format!("the AWS profile `{profile}` does not exist, or has no credentials");
-    // The name comes from a configuration, so it must not be in a command.
+    // The profile name comes from an untrusted configuration, so keep it out of a command that
+    // users paste.
     let hint = "run `aws configure --profile NAME`, or remove `aws_profile` from the module source";
     ErrorKind::Authentication.error(error).hint(hint)
 }

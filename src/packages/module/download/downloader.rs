@@ -35,9 +35,9 @@ const MAX_REDIRECTS: usize = 10;
 /// Downloads the packages of remote module sources, without the cache.
 #[derive(Debug, Clone)]
 pub struct ModuleDownloader {
-    /// `None` with `--offline`.
+    /// The HTTP client; `None` with `--offline`.
     pub http: Option<Client>,
-    /// `None` with `--offline`.
+    /// The client for OCI registries; `None` with `--offline`.
     pub oci: Option<OciClient>,
     /// How often to try again after a transient error.
     pub retry: RetryPolicy,
@@ -221,7 +221,8 @@ impl ModuleDownloader {
         getter.fetch_archive(url, near, self.tool).await
     }
 
-    /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks.
+    /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks the
+    /// thread.
     ///
     /// Fails if the URL names no supported archive format, the archive is damaged, unsafe or over
     /// the limits, or `dest` cannot be written.

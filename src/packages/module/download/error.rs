@@ -101,7 +101,8 @@ impl ModuleDownloadError {
         source_errors::too_many_redirects(limit).into()
     }
 
-    /// The error for a source on the disk that a downloaded module names (promise 5).
+    /// The error for a downloaded module that names a source on the local disk, through which it
+    /// could read private files (promise 5).
     pub fn local_path_in_download() -> Self {
         source_errors::local_path_in_download().into()
     }

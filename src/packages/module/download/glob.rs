@@ -21,7 +21,7 @@ enum GlobToken {
 }
 
 impl Glob {
-    /// `None` if the pattern is malformed.
+    /// Parses a pattern; `None` if it is malformed.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let mut parts = Vec::new();
         let mut rest = text.chars().peekable();
@@ -44,7 +44,7 @@ impl Glob {
     pub(super) fn is_match(&self, name: &str) -> bool {
         let mut parts = &self.0[..];
         let mut rest = name.chars();
-        // The tokens and the text after the last `*`.
+        // The point to backtrack to: the tokens and the text after the last `*`.
         let mut retry = None;
 
         loop {

@@ -33,11 +33,11 @@ use crate::module::download::error::ModuleDownloadError;
 
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
-/// How much of a page is read. The location is in its head.
+/// How many bytes of an HTML page are searched for the `terraform-get` meta element.
 const MAX_PAGE_SIZE: u64 = 1 << 20;
 /// The maximum size of a checksum file.
 const MAX_CHECKSUM_FILE_SIZE: u64 = 1 << 20;
-/// The default of Go's HTTP client, which `terraform` and `tofu` use for packages.
+/// The redirect limit of Go's HTTP client, which `terraform` and `tofu` use for packages.
 const MAX_REDIRECTS: usize = 10;
 
 /// Downloads module packages from http(s) URLs, or from a bucket.
@@ -57,7 +57,8 @@ struct SourceUrl {
 }
 
 impl HttpModuleDownloader {
-    /// The location that the server returns, unless the URL is an archive.
+    /// Asks the server at `url` for the module's real source (`X-Terraform-Get`). Returns `None` if
+    /// the URL names an archive.
     pub(super) async fn resolve_redirect(
         &self,
         url: &str,
@@ -82,7 +83,8 @@ impl HttpModuleDownloader {
         validate_redirect(final_url.as_str(), SpecifiedModule { module, specified_by }).map(Some)
     }
 
-    /// The location, and the URL that returned it after redirects.
+    /// Requests `url` with `terraform-get=1`. Returns the module source in the response, and the
+    /// final URL after HTTP redirects.
     async fn fetch_location(&self, url: &mut Url) -> Result<(String, Url), ModuleDownloadError> {
         let mut pairs = query_pairs(url.query().unwrap_or_default()).unwrap_or_default();
         pairs.retain(|(key, _)| key != "terraform-get");
@@ -370,7 +372,7 @@ fn validate_redirect(
     }
 }
 
-/// Compares a file with the `expected` checksum. Reads nothing if there is none. Blocks.
+/// Compares a file with the `expected` checksum. Reads nothing if there is none. Blocks the thread.
 ///
 /// Fails if the file cannot be read, and with `ErrorKind::Verification` if its checksum differs.
 pub fn verify_checksum(

@@ -1,7 +1,7 @@
 //! Getters, which download the package of a remote module source.
 //!
-//! `downloader` selects one by the source's scheme or `GETTER::` prefix: `http`, `bucket` (`s3::` and
-//! `gcs::`), `oci`, `file`, or `provender_protocols::git`. A new getter is added to
+//! `downloader` selects one by the source's scheme or `GETTER::` prefix: `http`, `bucket` (`s3::`
+//! and `gcs::`), `oci`, `file`, or `provender_protocols::git`. A new getter is added to
 //! `ModuleDownloader::fetch_package`. `subdir` finds the module's directory in the package.
 
 mod bucket;

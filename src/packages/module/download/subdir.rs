@@ -27,7 +27,8 @@ const MAX_NAMES: usize = 20_000;
 pub enum Subdir {
     /// The directory of a registry module, taken literally.
     Literal(PackageDir),
-    /// The directory of any other source. It may contain wildcards, and must have exactly one match.
+    /// The directory of any other source. It may contain wildcards, and must have exactly one
+    /// match.
     Pattern(PackageDir),
 }
 
@@ -54,10 +55,10 @@ impl Subdir {
         run_blocking(move || self.find(&root)).await
     }
 
-    /// Finds the directory in the package in `root`. Blocks.
+    /// Finds the directory in the package in `root`. Blocks the thread.
     ///
-    /// Fails with [`ModuleDownloadError::Subdir`] if no directory or more than one matches. Also fails
-    /// if a symlink leads out of the package.
+    /// Fails with [`ModuleDownloadError::Subdir`] if no directory or more than one matches. Also
+    /// fails if a symlink leads out of the package.
     pub fn find(&self, root: &Path) -> Result<PackageDir, ModuleDownloadError> {
         match self {
             Self::Literal(dir) if dir.to_path(root).is_dir() => check_inside(root, dir.clone()),
@@ -72,10 +73,10 @@ fn no_subdir(subdir: &PackageDir) -> ModuleDownloadError {
     ModuleDownloadError::Subdir(ErrorKind::NotFound.error(message))
 }
 
-/// Finds the only directory of the package in `root` that matches `pattern`. Blocks.
+/// Finds the only directory of the package in `root` that matches `pattern`. Blocks the thread.
 ///
-/// Fails with [`ModuleDownloadError::Subdir`] if no directory or more than one matches. Also fails if
-/// a symlink leads out of the package.
+/// Fails with [`ModuleDownloadError::Subdir`] if no directory or more than one matches. Also fails
+/// if a symlink leads out of the package.
 pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, ModuleDownloadError> {
     let ambiguous = |count| {
         let message = format!("the package has {count} directories that match `{pattern}`");

@@ -29,7 +29,8 @@ use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock::verify::{UnverifiedModule, check_package};
 use crate::provider::tolerate_cache_error;
 
-/// The other process may be stopped, or wait for a password. A second download does no harm.
+/// How long to wait for another process that downloads the same module. That process may be stopped
+/// or wait for a password, and a second download does no harm.
 const MAX_DOWNLOAD_WAIT: Duration = Duration::from_secs(60);
 const ANNOUNCE_WAIT_AFTER: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
@@ -56,8 +57,8 @@ impl ModuleCacheClient {
         self.cache.as_ref().filter(|cache| cache.is_trusted() || is_verified)
     }
 
-    /// If the cache lacks the package, waits while another process downloads it. Returns a lock
-    /// if it is this process's turn.
+    /// If the cache lacks the package, waits while another process downloads it. Returns a lock if
+    /// this process should download the package.
     pub(crate) async fn await_download(
         &self,
         ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
@@ -77,7 +78,7 @@ impl ModuleCacheClient {
         let start = Instant::now();
         let mut is_announced = false;
         while start.elapsed() < MAX_DOWNLOAD_WAIT && find().is_none() {
-            // In a read-only cache, everybody downloads.
+            // A read-only cache cannot be locked, so each process downloads without waiting.
             if let Some(lock) = cache.try_lock_download(key).ok()? {
                 return Some(lock);
             }
@@ -147,7 +148,7 @@ impl ModuleCacheClient {
         let cache = self.cache.clone().filter(ModuleCache::is_trusted)?;
         let key = origin.cache_key(&resolved.package);
 
-        // A first run has nothing in the cache, so no request is needed.
+        // If the cache has no package of this source, do not ask the server for its current commit.
         let latest = cache.latest(key)?;
         let pointer = cache.find(key, &current_identity(origin, latest.identity, getter).await?)?;
 

@@ -43,8 +43,9 @@ struct NewPackage {
     fetched: ModuleDownload,
     /// See [`PackageCopy::is_current`].
     is_current: bool,
-    /// The origin that has replaced a refused one. The package is remembered only under that
-    /// origin: otherwise a registry could supply the files for a URL of somebody else.
+    /// The new location from the registry, if the first URL was refused. The package is recorded
+    /// only under the new location. Otherwise a registry could supply the files for somebody else's
+    /// URL.
     renewed: Option<ModulePackageSource>,
 }
 
@@ -54,20 +55,20 @@ impl NewPackage {
     }
 }
 
-/// The uses of a package. Locked while the package is fetched.
+/// The copies of one package that this run has written. The mutex is held during the fetch.
 type PackageCopies = Arc<Mutex<Vec<PackageCopy>>>;
 
 /// A package that was fetched to be read, and not yet compared with the module lock.
 pub struct FetchedModulePackage {
     pub downloaded: UnverifiedModule,
-    /// The module's directory in it, according to its call and the registry.
+    /// The module's directory in the package, according to its call and the registry.
     pub subdir: Subdir,
 }
 
 /// A package that was put into a directory.
 pub(crate) struct InstalledPackage {
     pub(crate) identity: PackageIdentity,
-    /// The module's directory in it.
+    /// The module's directory in the package.
     pub(crate) subdir: PackageDir,
 }
 
@@ -75,6 +76,9 @@ pub(crate) struct InstalledPackage {
 /// from an earlier use in this run or from the cache, without any request. Otherwise the source is
 /// resolved to its current package, and that package comes from an earlier use, from the cache, or
 /// from a download, which is added to the cache.
+///
+/// A command creates a fetcher for each `ModuleResolver`. Concurrent calls of the same package wait
+/// for one download, and a failure of the cache never fails a fetch.
 pub struct CachedModuleFetcher<'g> {
     resolver: &'g ModuleResolver,
     releases: Option<ModuleReleaseIndex>,
@@ -127,8 +131,8 @@ impl<'g> CachedModuleFetcher<'g> {
         OfflineVersions::Cache(self.releases.as_ref())
     }
 
-    /// Puts the package of a call into the directory `target`, replacing what is there. If it is not
-    /// the locked package, `target` does not change.
+    /// Puts the package of a call into the directory `target`, replacing what is there. If it is
+    /// not the locked package, `target` does not change.
     pub(crate) async fn install(
         &self,
         resolved: &ResolvedModuleJob,
@@ -307,7 +311,8 @@ impl<'g> CachedModuleFetcher<'g> {
             ModulePackage::Remote(module) if self.resolver.mirror_for(module).is_some()
         );
         let cached = if is_from_mirror {
-            // Only the mirror may say what the source points to.
+            // Skip the cache, because the mirror may have another package for this source than the
+            // origin.
             None
         } else if resolved.job.locked_package().is_some() {
             self.cache.restore_repacked(resolved, origin, content).await
@@ -327,7 +332,8 @@ impl<'g> CachedModuleFetcher<'g> {
             if let (ModulePackage::Release(addr, version), ModulePackageSource::Cached { .. }) =
                 (&resolved.package, origin)
             {
-                // The cache has lost the package.
+                // The cached package is gone or damaged, so ask the registry for its location after
+                // all.
                 located = self.query_registry(addr, version).await?.0;
                 &located
             } else {
@@ -340,10 +346,12 @@ impl<'g> CachedModuleFetcher<'g> {
         let identity = fetched.identity();
         let is_current = !resolved.job.is_locked_commit(&identity);
 
-        // The user may set up git-lfs before the next run.
+        // Do not cache a checkout with unresolved LFS pointers, since the user may set up git-lfs
+        // before the next run.
         let is_partial = matches!(identity, PackageIdentity::Commit(_))
             && self.resolver.getter.git.has_lfs_pointers(content.unchecked()).await;
-        // The cache also serves runs without the mirror, and only a commit id verifies the files.
+        // Do not cache a mirror's package unless a commit id verifies it, because the cache also
+        // serves runs that do not trust this mirror.
         let is_unverified = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));
         if !is_partial && !is_unverified {
             self.cache.insert(resolved, origin, identity, content.unchecked()).await;
@@ -352,7 +360,8 @@ impl<'g> CachedModuleFetcher<'g> {
         Ok(NewPackage { fetched, is_current, renewed })
     }
 
-    /// Downloads a package into `content`. Also returns the origin that has replaced a refused one.
+    /// Downloads a package into `content`. Also returns the registry's new location, if the first
+    /// URL was refused.
     async fn download(
         &self,
         resolved: &ResolvedModuleJob,

@@ -1,7 +1,8 @@
 //! Reads locked module packages where they are in the package cache.
 //!
-//! Each package is hashed once in a run, and used only if it matches the lock entry (promise 4).
-//! Otherwise the caller falls back to a copy, which repairs the cache or reports the problem.
+//! Each package is hashed once in a run, and used only if it matches the lock entry, since cached
+//! files may have changed (promise 4). Otherwise the caller falls back to a copy, which repairs the
+//! cache or reports the problem.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -50,7 +51,8 @@ impl InPlacePackages {
             return None;
         }
 
-        // A module from this disk is read with the rules of the repository, which exclude caches.
+        // A module with a local source may only read files of the repository, and never a cache, so
+        // it needs a copy.
         if matches!(origin, ModulePackageSource::Source(source) if source.module.is_local_path()) {
             return None;
         }

@@ -12,7 +12,7 @@ use crate::module::mirror::MirroredRelease;
 /// Where a module package is fetched from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ModulePackageSource {
-    /// Fetched by a getter.
+    /// A remote module source, such as a git repository or the URL of an archive.
     Source(SpecifiedModule),
     /// An archive that the registry itself serves.
     Direct(DirectArchive),
@@ -24,7 +24,8 @@ pub enum ModulePackageSource {
 }
 
 impl ModulePackageSource {
-    /// Identifies uses of the same package by their exact text, as the tools do (facts/modules 1.6).
+    /// Identifies uses of the same package by their exact text, as the tools do (facts/modules
+    /// 1.6).
     pub(crate) fn key(&self) -> String {
         match self {
             Self::Source(module) => module.module.package().to_owned(),
@@ -36,11 +37,13 @@ impl ModulePackageSource {
         }
     }
 
-    /// The key of its packages in the cache, if `package` has led here.
+    /// The cache key for downloads from this location. `package` is the package as the call names
+    /// it.
     pub(crate) fn cache_key(&self, package: &ModulePackage) -> ModuleCacheKey {
         match self {
             Self::Cached { key, .. } => *key,
-            // A registry may sign each address anew, so the version is the only lasting name.
+            // A registry may return a differently signed URL each time, so the key is the module's
+            // address and version.
             Self::Direct(_) => ModuleCacheKey::from_source(&package.key()),
             Self::Source(source) if is_unchecked_archive(&source.module) => {
                 ModuleCacheKey::from_source(&package.key())
@@ -61,7 +64,8 @@ impl ModulePackageSource {
         }
     }
 
-    /// Local files are not copied to the cache, but clones of local repositories are.
+    /// Whether a package from this location is added to the cache. Local files are not, but clones
+    /// of local repositories are.
     pub(crate) fn is_cacheable(&self) -> bool {
         match self {
             Self::Source(module) => module.module.getter() != Getter::File,

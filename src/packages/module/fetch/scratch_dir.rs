@@ -19,7 +19,7 @@ pub struct ScratchDir {
     dir: OnceCell<TempDir>,
     /// The number of paths handed out.
     count: AtomicUsize,
-    /// The packages that are read in the cache instead.
+    /// The directories of packages that are read directly from the cache, for `display_path`.
     cached: Mutex<HashSet<PathBuf>>,
 }
 
@@ -45,8 +45,8 @@ impl ScratchDir {
         Ok(dir.path().join(index.to_string()))
     }
 
-    /// Deletes the package that contains `path`, if it is in this directory. What cannot be deleted
-    /// now is deleted with the directory.
+    /// Deletes the package that contains `path`, if it is in this directory. Files that cannot be
+    /// deleted now are deleted with the directory.
     pub async fn discard_package(&self, path: &Path) {
         let Some(dir) = self.dir.get().map(TempDir::path) else { return };
         let Ok(relative) = path.strip_prefix(dir.unchecked()) else { return };
@@ -58,7 +58,7 @@ impl ScratchDir {
         }
     }
 
-    /// Makes messages show a package in the cache like one in this directory.
+    /// Registers the cached package in `dir`, so that messages show its path as `<package>`.
     pub(crate) fn add_cached_package(&self, dir: &Path) {
         self.cached.lock().insert(dir.to_owned());
     }

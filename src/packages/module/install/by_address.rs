@@ -27,9 +27,9 @@ use crate::report::{Action, ModuleOutcome, Summary, labelled_span};
 pub struct InstallModuleRequest {
     /// The module, with its directory in the package.
     pub module: RegistryModule,
-    /// `None` allows any version.
+    /// The version constraints; `None` allows any version.
     pub constraints: Option<ModuleConstraints>,
-    /// Must be empty or absent.
+    /// The destination directory, which must be empty or absent.
     pub dir: PathBuf,
 }
 

@@ -97,13 +97,13 @@ impl ModuleChanges {
         }
     }
 
-    /// Whether `other` has all of these paths.
+    /// Whether every path that differs here also differs in `other`.
     pub(crate) fn is_subset(&self, other: &Self) -> bool {
         let others: BTreeSet<_> = other.names().collect();
         self.names().all(|name| others.contains(name))
     }
 
-    /// Whether the changes to the package in `dir` affect any of `files`. Blocks.
+    /// Whether the changes to the package in `dir` affect any of `files`. Blocks the thread.
     pub(crate) fn affects_any(&self, dir: &Path, files: &[ResolvedPath]) -> bool {
         let Ok(dir) = fs::canonicalize(dir) else { return false };
         let mut paths: BTreeSet<_> = self.names().map(|name| dir.join(name)).collect();
@@ -158,7 +158,8 @@ impl fmt::Display for ModuleChanges {
 #[derive(Clone, Copy)]
 pub struct ChangeFinder<'c> {
     pub fetcher: &'c CachedModuleFetcher<'c>,
-    /// Must exist as long as `fetcher`, which reuses the packages in it.
+    /// The directory for fetched packages. It must exist as long as `fetcher`, which reuses the
+    /// packages in it.
     pub scratch: &'c ScratchDir,
     pub modules_dir: &'c ModulesDir,
     pub lock: &'c ModuleLock,

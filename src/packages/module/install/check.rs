@@ -1,4 +1,5 @@
-//! Checks that the tool would load the locked modules, and changes nothing (promise 4).
+//! Checks, without changing anything, that the installed modules are the locked ones. The tool
+//! ignores the module lock, and would plan with stale modules (promise 4).
 //!
 //! It follows the calls as `install` does. Where a call cannot be followed, the manifest stands in
 //! for it, because the tool only runs if the two agree.
@@ -34,7 +35,8 @@ pub struct ModuleCheck {
     pub denied: Vec<Diagnostic>,
     /// The modules whose files could not be compared, each with the cause.
     pub uncompared: Vec<(CallKey, Diagnostic)>,
-    /// One line for each module whose changed files stay.
+    /// One warning for each module that `install` would keep although some of its files have
+    /// changed.
     pub warnings: Vec<String>,
     /// The calls that no longer match their lock entries, and so are not compared with them.
     pub unmatched: Vec<CallKey>,
@@ -157,7 +159,7 @@ impl TreeChecker<'_> {
         calls.any(|call| pinned_commit(&call).is_some())
     }
 
-    /// The call that the manifest has a record for.
+    /// Reconstructs the call `key` from its record in `modules.json`.
     fn listed_call(&self, key: &CallKey) -> Option<UnresolvedCall> {
         let tool = self.root.tool;
         let listed = self.tree.manifest.records.get(key)?;
@@ -238,8 +240,8 @@ impl TreeChecker<'_> {
         None
     }
 
-    /// The installed commit of `call`, if it is not the locked or pinned one. A clone or the install
-    /// record shows that even if the locked package is not available.
+    /// The installed commit of `call`, if it is not the locked or pinned one. A clone or the
+    /// install record shows that even if the locked package is not available.
     fn find_other_commit(
         &self,
         call: &UnresolvedCall,
@@ -259,8 +261,8 @@ impl TreeChecker<'_> {
         (installed != expected).then_some(installed)
     }
 
-    /// The tools load each module from the directory in the manifest, even a local one. In a locked
-    /// package, that has to be `dir`, which was checked.
+    /// Reports a module in a locked package if `modules.json` points elsewhere than `dir`. The
+    /// tools load the directory in that file, so they would read files that were not checked.
     fn check_dir(&mut self, key: &CallKey, dir: &str) {
         let resolve = |dir: &str| fs::canonicalize(self.root.dir.join(dir)).ok();
 

@@ -1,7 +1,7 @@
 //! Finds the clones from which the tools may have copied a locked module.
 //!
-//! The tools clone a package once, and copy it without `.git` for further calls (facts/modules 3.3).
-//! Only the clone says which commit these copies have.
+//! The tools clone a package once, and copy it without `.git` for further calls (facts/modules
+//! 3.3). Only the clone says which commit these copies have.
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::CallKey;
@@ -16,11 +16,12 @@ use crate::module::install::modules_dir::ModulesDir;
 pub(super) struct ConflictingClone {
     pub(super) commit: CommitId,
     pub(super) files: FileList,
-    /// Those other calls.
+    /// The calls that lock another commit, and whose files may be copies of this clone.
     pub(super) calls: Vec<CallKey>,
 }
 
-/// Reads these clones. Blocks.
+/// Finds the installed git clones whose commit differs from the one that other calls of the same
+/// package have locked. Blocks the thread.
 pub(super) fn read_other_clones(
     modules_dir: &ModulesDir,
     manifest: &ModulesManifest,

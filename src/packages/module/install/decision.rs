@@ -1,13 +1,14 @@
-//! Decides whether the directory of a locked call stays. `install`, its preview and the shim all go
-//! by this decision, and `installed` makes the observations for it.
+//! Decides whether the installed directory of a locked module call is kept or replaced. `install`,
+//! its dry run and the shim all use this decision. The module `installed` collects its input.
 //!
-//! Plans write to `path.module`, and another machine may apply them. So changed files stay and are
-//! named, unless a fact shows that they are not the work of a plan (promise 4).
+//! Plans write to `path.module`, and another machine may apply them. So changed files are kept with
+//! a warning. Changes that cannot come from a plan are replaced, or the tool would run code that is
+//! not locked (promise 4).
 
 /// What happens to a locked module in which files other than its configuration have changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ChangedFiles {
-    /// They stay, and are named.
+    /// Keeps the changed files, and names them in a warning.
     Keep,
     /// Replaces the module if a file of its package is changed or missing, as `init -upgrade` does.
     Restore,
@@ -15,10 +16,10 @@ pub enum ChangedFiles {
     MoveAside,
 }
 
-/// What is installed for a locked call.
+/// The contents found in the install directory of a locked module call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ObservedModule {
-    /// No complete package.
+    /// The directory is missing, or its package is incomplete.
     Nothing,
     /// Another source, or a package that was installed for another lock entry.
     OtherModule,
@@ -29,7 +30,7 @@ pub(super) enum ObservedModule {
     Files(InstallOrigin, ModuleDifference),
 }
 
-/// What is known about the origin of installed files.
+/// Where the installed files of a module came from. That decides which differences are tolerated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum InstallOrigin {
     /// A directory that the manifest lists for the call, so a plan may have written to it.
@@ -38,7 +39,7 @@ pub(super) enum InstallOrigin {
     Unlisted,
     /// A symlink to the source itself, whose changes need a new lock entry.
     Link,
-    /// Git tracks the differences.
+    /// Git tracks the differing files, so they came with the checkout and not from a plan.
     Checkout,
 }
 
@@ -59,12 +60,12 @@ pub(super) enum ModuleDifference {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum InstallDecision {
     Keep,
-    /// Keeps it, with a warning that names the files.
+    /// Keeps the directory, with a warning that names the changed files.
     KeepAndName,
     Install,
-    /// Replaces it without a backup, as the tools do.
+    /// Replaces the directory without a backup, as the tools do.
     Replace,
-    /// Replaces it, and keeps a backup.
+    /// Replaces the directory, and keeps a backup.
     MoveAside,
 }
 

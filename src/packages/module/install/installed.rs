@@ -1,5 +1,5 @@
-//! Observes what is installed for a module call, and asks `decision` whether it stays. No package
-//! changes here.
+//! Inspects the installed module of a call, and asks `decision` whether to keep it. This file
+//! changes no package.
 //!
 //! There are two kinds of record. A [`ModuleRecord`] is an entry in the tools' `modules.json`, the
 //! manifest. An [`InstallRecord`] is our own, and says which lock entry was installed.
@@ -37,24 +37,25 @@ use crate::report::WriteMode;
 /// How the installed module of a call compares with the call and its lock entry.
 pub(super) enum InstallState {
     UpToDate(Box<KeptModule>),
-    /// Another module, or another version.
+    /// The installed module has another source or version than the call needs.
     Outdated,
     Missing,
-    /// It has to be moved aside, because of this `difference` from the package `locked`.
+    /// The directory must be backed up and replaced, because of this `difference` from the package
+    /// `locked`.
     Changed {
         locked: Box<LockedModule>,
         difference: String,
     },
 }
 
-/// An installed module that stays.
+/// An installed module that needs no replacement.
 pub(super) struct KeptModule {
     pub(super) entry: ModuleRecord,
     /// The directory of the package, if that is known.
     pub(super) package: Option<PathBuf>,
     /// The install record to write, once the package has no hard links.
     pub(super) record: Option<InstallRecord>,
-    /// How it differs from the locked package.
+    /// How the installed files differ from the locked package.
     pub(super) changes: ModuleChanges,
     pub(super) warning: Option<String>,
 }
@@ -80,7 +81,7 @@ pub(super) fn manifest_entry(
 
 /// The installed modules of a root module.
 pub(super) struct InstalledTree<'t> {
-    /// Its lock is empty if the root module has none.
+    /// Compares installed files with the module lock, which is empty if the root module has none.
     pub(super) finder: ChangeFinder<'t>,
     pub(super) tracked_files: &'t TrackedFiles<'t>,
     /// The manifest on disk.
@@ -89,7 +90,8 @@ pub(super) struct InstalledTree<'t> {
     pub(super) changed_files: ChangedFiles,
     /// Whether file lists are saved.
     pub(super) write_mode: WriteMode,
-    /// The results of [`Self::find_changed_input`] in earlier walks.
+    /// The calls whose changed files an earlier walk has read as configuration. Their modules must
+    /// be replaced.
     pub(super) changed_inputs: BTreeSet<CallKey>,
     pub(super) clones: OnceCell<Vec<ConflictingClone>>,
 }
@@ -111,14 +113,16 @@ impl InstalledTree<'_> {
         LockedCall { tree: self, call, locked, finder, package, listed, record }.check().await
     }
 
-    /// The clones of commits that are not locked, as they were at the first call. Blocks then.
+    /// The installed git clones that conflict with a locked commit. The first call reads them from
+    /// disk, and later calls return the same list.
     pub(super) fn other_clones(&self) -> &[ConflictingClone] {
         let ChangeFinder { modules_dir, lock, .. } = self.finder;
         self.clones.get_or_init(|| read_other_clones(modules_dir, &self.manifest, lock))
     }
 
-    /// A kept module whose changes `walk` has read. Whatever its name, a file that decides which
-    /// modules are called is configuration (promise 4). Blocks.
+    /// Finds a module in `changed` of which `walk` has read a changed file. Such a file counts as
+    /// configuration whatever its name, because it could select modules that are not locked
+    /// (promise 4). Blocks the thread.
     pub(super) fn find_changed_input<'c>(
         &self,
         walk: &ModuleWalk,
@@ -152,7 +156,7 @@ impl InstalledTree<'_> {
     }
 }
 
-/// An observation, with the details for messages and records.
+/// The state of an installed module, with the details for messages and for its install record.
 struct ObservedModuleDetails {
     observation: ObservedModule,
     /// How the directory differs from the locked package, in words.
@@ -218,8 +222,9 @@ impl LockedCall<'_> {
         Ok(KeptModule { entry, package: Some(self.package), record, changes, warning }.into_state())
     }
 
-    /// Fails if a part of the source that the lock does not show selects another package. Fetches
-    /// the package, unless the locked files are known to have come from the whole source in `entry`.
+    /// Fails if a value that the lock masks in the source, such as a query parameter, now selects
+    /// another package. The check fetches the package, unless the installed files are known to come
+    /// from the exact source in `entry`.
     async fn check_hidden_values(
         &self,
         entry: &ModuleRecord,
@@ -235,7 +240,8 @@ impl LockedCall<'_> {
         Ok(())
     }
 
-    /// The locked package, if another program has put exactly that into a directory of its choice.
+    /// The installed module, if `modules.json` points outside the call's own directory, and the
+    /// files there have the locked hash.
     async fn find_elsewhere(&self) -> Option<KeptModule> {
         let key = &self.call.key;
         let modules_dir = self.finder.modules_dir;
@@ -251,7 +257,7 @@ impl LockedCall<'_> {
         is_locked.then(|| KeptModule::new(listed.clone(), Some(package)))
     }
 
-    /// The observation, if the manifest lists another module for the call.
+    /// Describes the mismatch if `modules.json` lists another source or version for the call.
     fn observe_manifest(&self) -> Option<ObservedModuleDetails> {
         let listed = self.listed?;
         if !listed.satisfies(&self.call.written_source(), self.call.constraints.as_ref()) {
@@ -297,7 +303,8 @@ impl LockedCall<'_> {
             (Some(_), false) => InstallOrigin::Link,
         };
 
-        // Read before the files are compared, so that a later change is never part of it.
+        // Take the fingerprint before comparing the files, so that it cannot cover a change made
+        // after the comparison.
         let fingerprint = read_fingerprint(&self.package);
         let is_unchanged = fingerprint.is_some()
             && self.record.is_some_and(|record| record.fingerprint == fingerprint);
@@ -329,7 +336,8 @@ impl LockedCall<'_> {
                 if is_intact { ObservedModule::Nothing } else { ObservedModule::OtherPackage };
         }
 
-        // Hard links in a recorded package that a plan has worked on are the plan's own.
+        // A new record makes the installer break hard links. Skip that for a recorded package that
+        // a plan has changed, because the plan may have created those links.
         if recorded != RecordedPackage::Locked || observed.changes.is_empty() {
             let record = observed.record.insert(InstallRecord::new(entry));
             record.hash = Some(self.locked.hash.all.to_string());
@@ -441,7 +449,7 @@ impl LockedCall<'_> {
     }
 
     /// The commit of the files, if a clone or the install record shows that it is not the locked
-    /// one. These can be forged, so they never make a file acceptable.
+    /// one. Both can be forged, so they are only used to reject files.
     async fn find_other_commit(
         &self,
         changes: &ModuleChanges,
@@ -459,7 +467,8 @@ impl LockedCall<'_> {
             return Ok(Some(commit));
         }
 
-        // A copy agrees with its clone in a file in which it differs from the locked package.
+        // The files were copied from the clone if one of them differs from the locked package but
+        // matches the clone.
         let clones = self.tree.other_clones().iter();
         for clone in clones.filter(|clone| clone.calls.contains(&self.call.key)) {
             let files = clone.files.clone();

@@ -2,7 +2,7 @@
 //!
 //! Follows the calls, and installs the modules that are missing or that `installed` rejects. The
 //! module manifest is written at the end, without the calls that failed, as the tools do. If there
-//! is a module lock, locked calls get exactly the locked packages; see `lock_check`.
+//! is a module lock, locked calls get exactly the locked packages; see `ModuleLockCheck`.
 //!
 //! A dry run takes the same steps, but reads new packages outside the checkout.
 
@@ -62,7 +62,7 @@ pub struct ModuleInstaller<'i> {
 pub struct ModulesTarget<'t, 'i> {
     pub installer: &'t ModuleInstaller<'i>,
     pub root: &'t RootModule,
-    /// It has started from `root`.
+    /// The module walk, which must have been started from `root`.
     pub walk: ModuleWalk,
     pub lock: Option<&'t ModuleLock>,
     pub lock_mode: LockMode,
@@ -97,7 +97,8 @@ struct TreeInstaller<'s, 'i> {
     outdated: BTreeSet<CallKey>,
     /// The locked modules that stay although they differ from their packages.
     changed: Vec<(CallKey, ModuleChanges)>,
-    /// One of these whose changes the walk has read. That ends the walk.
+    /// The module in `changed` of which the walk has read a changed file. The walk then ends, and a
+    /// new pass replaces that module.
     changed_input: Option<CallKey>,
     warnings: Vec<String>,
     outcomes: Vec<ModuleOutcome>,
@@ -109,7 +110,7 @@ struct NewModule {
     /// The module's directory, as written in the manifest.
     dir: String,
     commit: Option<CommitId>,
-    /// `None` in a dry run.
+    /// The install record to save; `None` in a dry run.
     record: Option<InstallRecord>,
 }
 
@@ -183,8 +184,8 @@ impl<'i> ModuleInstaller<'i> {
 /// Installs the modules of all `targets` together. Their installers must have the same `jobs` and
 /// reporter. Returns a result for each, with the failures of single modules in its outcomes.
 ///
-/// Fails for a target if its module manifest cannot be read or written, or its root module cannot be
-/// read again after a changed module was found.
+/// Fails for a target if its module manifest cannot be read or written, or its root module cannot
+/// be read again after a changed module was found.
 pub async fn install_modules(
     mut targets: Vec<ModulesTarget<'_, '_>>,
     write_mode: WriteMode,
@@ -224,7 +225,7 @@ impl<'t, 'i> ModulesTarget<'t, 'i> {
         write_mode == WriteMode::Write && !self.walk.advance().is_empty()
     }
 
-    /// Reads what is installed in `modules_dir`, and prepares the first pass.
+    /// Reads the manifest and the install records in `modules_dir`, and prepares the first pass.
     fn start(
         mut self,
         modules_dir: &'t ModulesDir,
@@ -436,7 +437,8 @@ impl TreeInstaller<'_, '_> {
             return Ok(state);
         }
 
-        // A plan keeps what it has read from data files, and no later check can see that.
+        // A saved plan contains values read from the old module's files, and no later check can
+        // detect that.
         if matches!(state, InstallState::Outdated)
             && self.lock_check.lock_entry(call).is_some()
             && !self.is_denied(call)
@@ -509,7 +511,7 @@ impl TreeInstaller<'_, '_> {
         &self,
         resolved: &ResolvedModuleJob,
     ) -> Result<NewModule, ModuleInstallError> {
-        // The semaphore is never closed.
+        // Acquiring a permit cannot fail, because the semaphore is never closed.
         let _permit = self.installer.permits.acquire().await;
 
         let ModuleJob { call, version, .. } = &resolved.job;
@@ -569,8 +571,8 @@ impl TreeInstaller<'_, '_> {
         Ok(())
     }
 
-    /// Reports the modules that a dry run has read. For a unit, that has put them into the cache,
-    /// which is all that `install` does.
+    /// Reports the modules that a dry run has fetched. Those of a Terragrunt unit count as kept,
+    /// because `install` only caches them, and the dry run has already done so.
     fn report_dry_run(&mut self) {
         self.installer.scratch.redact_paths(&mut self.walk);
 
@@ -603,7 +605,8 @@ impl TreeInstaller<'_, '_> {
         }
         self.lock_check.report(self.installer.reporter);
 
-        // Otherwise the part of the configuration that the record belongs to has its own warning.
+        // Warn about an unknown record only if the configuration has no unresolved part, which has
+        // its own warning.
         if let Some(key) = self.manifest.foreign_keys().next()
             && self.walk.unresolved_parts().is_empty()
         {
@@ -617,7 +620,7 @@ impl TreeInstaller<'_, '_> {
 }
 
 /// The fingerprint of a package that was just written. Its files are dated back first, because a
-/// write in the same tick of the clock would not change their times. Blocks.
+/// write in the same tick of the clock would not change their times. Blocks the thread.
 fn fingerprint_new_package(package: &ConfinedPath) -> Option<String> {
     fs::backdate_files(package).inspect_err(|error| tracing::debug!("{error}")).ok()?;
     read_fingerprint(package.unchecked())

@@ -51,8 +51,8 @@ impl ModuleRecord {
         Self { source: String::new(), version: None, dir: ".".to_owned() }
     }
 
-    /// Whether its source is the `locked` one, which has no secrets, and the real host in place of
-    /// an alias.
+    /// Whether this record has the source `locked`. A locked source has no secrets, and the real
+    /// host in place of an alias.
     pub fn has_locked_source(&self, locked: &ModuleSourceId, tool: Tool) -> bool {
         let parse = |text| ModuleSource::parse(text, tool);
 
@@ -85,7 +85,8 @@ struct RawManifest {
     modules: Vec<RawRecord>,
 }
 
-/// The fields are in the order in which the tools write them.
+/// One record of `modules.json` before validation. The fields are in the order in which the tools
+/// write them.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 struct RawRecord {
@@ -155,7 +156,7 @@ impl ModulesManifest {
         all
     }
 
-    /// Removes one record, which need not be understood.
+    /// Removes the record `key`, even if it is not the record of a module call.
     pub(crate) fn remove(&mut self, key: &str) {
         self.records.remove(key);
         self.foreign.remove(key);
@@ -163,7 +164,8 @@ impl ModulesManifest {
 
     /// The keys of all records below `key`.
     pub fn descendants(&self, key: &str) -> impl Iterator<Item = &CallKey> {
-        // Keys are sorted, and a hostile list may be long.
+        // Use a range of the sorted keys, because scanning a huge manifest for each call would be
+        // slow.
         let prefix = format!("{key}.");
         let later = self.records.range::<str, _>((Bound::Included(&*prefix), Bound::Unbounded));
         later.map(|(other, _)| other).take_while(move |other| other.starts_with(&prefix))
@@ -202,7 +204,8 @@ fn parse_record(raw: RawRecord, tool: Tool) -> Result<ModuleRecord, ModulesManif
     let version =
         version.map_err(|source| ModulesManifestError::Version { key: key.clone(), source })?;
 
-    // The tools write only clean paths, but use any text as `path.module`.
+    // Refuse a path that is not normalized. The tools never write one, but would use its text as
+    // `path.module`.
     if !key.is_empty() && dir != clean_path(&dir) {
         return Err(ModulesManifestError::Dir(key));
     }

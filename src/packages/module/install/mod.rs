@@ -1,8 +1,8 @@
 //! Installs modules.
 //!
 //! - `installer` fills `.terraform/modules` (`modules_dir`, `manifest_format`).
-//! - `installed` and `unlocked` observe an installed module, with `records`, `changes`, `clones` and
-//!   `tracked_files`. `decision` says whether it stays.
+//! - `installed` and `unlocked` observe an installed module, with `records`, `changes`, `clones`
+//!   and `tracked_files`. `decision` says whether it stays.
 //! - `check` reports the modules that would not stay, for the shim.
 //! - `by_address` installs one module into a directory.
 

@@ -17,7 +17,8 @@ use crate::module::install::manifest_format::{
 };
 use crate::report::Reporter;
 
-/// The manifest of several thousand modules has a few hundred kilobytes.
+/// The size limit for `modules.json`. The manifest of several thousand modules has a few hundred
+/// kilobytes.
 const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
 /// How many characters of a digest are in the name of a lock file: enough that unrelated runs
@@ -32,11 +33,11 @@ const PRIVATE_DIR_NAME: &str = ".provender";
 pub struct ModulesDir {
     root: PathBuf,
     dir: ConfinedPath,
-    /// Its name in the manifest: relative to the root module, or absolute.
+    /// The path of this directory in `modules.json`: relative to the root module, or absolute.
     manifest_prefix: String,
     repository: ReadRoot,
     tool: Tool,
-    /// The directory of this user's lock files.
+    /// The directory for the file locks that keep this user's processes from installing at once.
     locks_dir: Option<PathBuf>,
 }
 
@@ -76,7 +77,8 @@ impl ModulesDir {
         locks
     }
 
-    /// The directory and the name of the file that stands for the root module.
+    /// The directory and the name of the file that is locked while this root module's modules are
+    /// installed.
     fn lock_file(&self) -> Option<(&Path, String)> {
         let root = fs::canonicalize(&self.root).unwrap_or_else(|_| self.root.clone());
         let mut name = fs::sha256_path_text(&root).to_string();
@@ -103,18 +105,20 @@ impl ModulesDir {
         self.repository.dir()
     }
 
-    /// The path of one of our own files. It is saved and restored together with the packages.
+    /// The path of a file in `.terraform/modules/.provender`. It is saved and restored together
+    /// with the packages.
     fn private_path(&self, name: &str) -> ConfinedPath {
         self.dir.join(PRIVATE_DIR_NAME).join(name)
     }
 
-    /// The content of one of our own files, which may have come with the checkout.
+    /// Reads a file in `.terraform/modules/.provender`. It is untrusted, since it may have come
+    /// with the checkout.
     pub(crate) fn read_private(&self, name: &str) -> Option<Vec<u8>> {
         fs::read_capped(self.private_path(name).checked().ok()?, MAX_MANIFEST_BYTES).ok()
     }
 
-    /// Writes one of our own files. Later runs can do without it, so it is not synced,
-    /// and a failure is only logged.
+    /// Writes a file in `.terraform/modules/.provender`. Later runs can do without it, so it is not
+    /// synced, and a failure is only logged.
     pub(crate) fn write_private(&self, name: &str, content: &serde_json::Value) {
         let path = self.private_path(name);
         let written = TempFile::create_beside(&self.manifest_path()).and_then(|mut file| {
@@ -129,7 +133,7 @@ impl ModulesDir {
     }
 
     /// Saves the package of a call in a new directory before it is replaced, and returns that
-    /// directory. Blocks.
+    /// directory. Blocks the thread.
     pub(crate) fn move_aside(&self, key: &CallKey) -> Result<ConfinedPath, DiskError> {
         let backups = self.dir.with_file_name("provender").join("changed").join(key.as_str());
         let mut number = 1_u64;
@@ -271,7 +275,8 @@ impl ModulesDir {
     }
 
     /// Removes the record `key`, and the package that the tools install under that name. The
-    /// directory in the record plays no part, since it may be anywhere (promise 2). Blocks.
+    /// directory in the record is ignored, since a forged record could otherwise have any directory
+    /// deleted (promise 2). Blocks the thread.
     ///
     /// Fails if the manifest cannot be read or written, or the package cannot be deleted.
     pub fn uninstall(&self, key: &str) -> Result<(), Diagnostic> {
@@ -306,8 +311,8 @@ impl ModulesDir {
         )
     }
 
-    /// Whether the module manifest has to be written. A root module without calls gets none, as with
-    /// `init`.
+    /// Whether the module manifest has to be written. A root module without calls gets none, as
+    /// with `init`.
     pub(crate) fn is_outdated(&self, before: &ModulesManifest, after: &ModulesManifest) -> bool {
         let has_calls = !before.records.is_empty() || after.records.len() > 1;
         has_calls && (before != after || !self.manifest_path().unchecked().is_file())
@@ -336,7 +341,7 @@ async fn wait_for_lock(locks_dir: &Path, name: &str, reporter: &dyn Reporter) ->
     };
     let on_wait = || reporter.note("waiting for another process that is installing modules here");
 
-    // Writes are atomic even without the lock.
+    // Continue if locking fails, because each write is atomic even without the lock.
     let locked = poll_until_ready(attempt, on_wait).await;
     locked.inspect_err(|error: &DiskError| tracing::info!("{error}: {}", error.source)).ok()
 }

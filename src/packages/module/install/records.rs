@@ -2,7 +2,8 @@
 //!
 //! The records are in `.terraform/modules/.provender`, so they are saved and restored together with
 //! the packages. They may also come with a checkout, so a record never makes `install` accept a
-//! file (promise 4). Its fingerprint only saves the comparison, and no checkout can predict it.
+//! file: a forged one could pass off changed code as locked (promise 4). Its fingerprint only saves
+//! the comparison, and no checkout can predict it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -20,10 +21,12 @@ use crate::module::install::modules_dir::ModulesDir;
 
 const RECORDS_NAME: &str = "records.json";
 
-/// A package that `install` has installed or adopted. It had no hard links then.
+/// Records which package `install` has installed or accepted for one module call. The package had
+/// no hard links at that time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct InstallRecord {
-    /// The digest of the whole source in the manifest, which may have secrets (promise 5).
+    /// The SHA-256 of the source in `modules.json`. The text itself is not stored, because it may
+    /// contain secrets (promise 5).
     source_sha256: String,
     version: Option<String>,
     /// The hash in the lock entry. `None` if the package was not known to be a locked one.
@@ -34,7 +37,7 @@ pub(crate) struct InstallRecord {
     pub(crate) fingerprint: Option<String>,
 }
 
-/// What a record says about a package, compared with the current lock entry.
+/// Whether an install record describes the package of the current lock entry.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum RecordedPackage {
     Locked,
@@ -44,7 +47,7 @@ pub(crate) enum RecordedPackage {
 }
 
 impl InstallRecord {
-    /// A record that says no more than `entry` in the manifest.
+    /// A record with only the source and the version of the manifest's `entry`.
     pub(crate) fn new(entry: &ModuleRecord) -> Self {
         Self {
             source_sha256: Sha256Digest::compute(entry.source.as_bytes()).to_string(),
@@ -68,7 +71,7 @@ impl InstallRecord {
         self.commit.as_ref().filter(|_| self.hash.is_none())?.parse().ok()
     }
 
-    /// Whether it is for exactly the source and the version of `entry`.
+    /// Whether this record is for exactly the source and the version of `entry`.
     pub(super) fn describes(&self, entry: &ModuleRecord) -> bool {
         let expected = Self::new(entry);
         self.source_sha256 == expected.source_sha256 && self.version == expected.version
@@ -114,7 +117,7 @@ impl InstallRecords {
 
 impl ModulesDir {
     /// Whether `package` was installed for another entry than `locked`, and has not changed since.
-    /// Blocks.
+    /// Blocks the thread.
     pub fn is_of_other_entry(&self, key: &CallKey, locked: &LockedModule, package: &Path) -> bool {
         InstallRecords::read(self).get(key, None).is_some_and(|record| {
             matches!(record.compare(locked), RecordedPackage::OtherEntry(_))

@@ -1,4 +1,5 @@
-//! Finds out whether installed files came with the checkout, which may be a stranger's pull request.
+//! Finds out whether installed files came with the checkout, which may be a stranger's pull
+//! request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -22,7 +23,7 @@ pub(crate) enum GitTracking {
 /// because a file system may ignore case where git does not.
 type TrackedPaths = BTreeSet<PathBuf>;
 
-/// Runs git at most once for each work tree.
+/// Finds out which files git tracks. It runs git at most once for each work tree.
 pub(crate) struct TrackedFiles<'g> {
     git: &'g GitClient,
     work_trees: Mutex<BTreeMap<PathBuf, Option<TrackedPaths>>>,

@@ -1,7 +1,9 @@
-//! The state of a call without a lock entry. As in the tools, the manifest decides.
+//! Decides whether to keep the installed module of a call without a lock entry. As in the tools,
+//! `modules.json` decides.
 //!
-//! A full commit id also fixes the content (promise 4). So if the files of such a call may have come
-//! with the checkout, the commit is fetched, and takes the place of a lock entry.
+//! A full commit id also fixes the content, which a pull request must not replace (promise 4). So
+//! if the files of such a call may have come with the checkout, the commit is fetched, and takes
+//! the place of a lock entry.
 
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{LockedModule, ModuleLock};

@@ -10,7 +10,8 @@ use crate::module::job::ModuleJob;
 use crate::module::lock::verify::{check_directory, check_package};
 use crate::module::resolve::resolver::ModuleResolver;
 
-/// Downloads what the source of `call` serves for the locked version now, without the cache.
+/// Downloads the package that the source of `call` serves for the locked version now, without the
+/// cache.
 ///
 /// Fails if that is not the package `locked`, or cannot be downloaded.
 pub async fn check_current_package(
@@ -19,7 +20,8 @@ pub async fn check_current_package(
     call: &UnresolvedCall,
     locked: &LockedModule,
 ) -> Result<(), ModuleInstallError> {
-    // With the lock entry, a repository would supply the locked commit.
+    // Pass only the version. Given the lock entry, git would fetch the locked commit and not the
+    // current one.
     let job = ModuleJob { version: locked.version.clone(), ..ModuleJob::new(call.clone(), None) };
     let fetcher = CachedModuleFetcher::new(resolver, None);
     let job =

@@ -87,7 +87,7 @@ pub fn locked_versions_note() -> String {
     )
 }
 
-/// Reads the module lock of a root module; `None` if there is none. Blocks.
+/// Reads the module lock of a root module; `None` if there is none. Blocks the thread.
 ///
 /// Fails if the file cannot be read or parsed.
 pub fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, LockFileError> {
@@ -109,8 +109,8 @@ pub fn find_lock_entry<'l>(
     lock.calls.get(&call.key).filter(|locked| fits_call(locked, call))
 }
 
-/// The entry whose package a renamed or added call gets: one of another call with the same source,
-/// if it fits and is not denied. `walk` is waiting for `call`.
+/// Finds a lock entry for a renamed or added `call` to reuse: the entry of another call with the
+/// same source, if it matches and is not denied. `call` must be unresolved in `walk`.
 pub fn find_entry_of_source<'l>(
     lock: &'l ModuleLock,
     call: &UnresolvedCall,
@@ -127,13 +127,15 @@ pub fn find_entry_of_source<'l>(
             && rules.check_call(&call.source, locked.version.as_ref()).is_ok()
     };
 
-    // A value that the lock does not show may select another package for the other call.
+    // The lock masks some values in a source. Two sources that look equal there may select
+    // different packages.
     let has_unknown_values = call.source.id().has_unknown_values();
     let has_same_values = |key: &CallKey| {
         !has_unknown_values || !walk.may_call(key) || walk.source_of(key) == Some(&call.source)
     };
 
-    // A renamed call leaves its old entry behind, and the calls in its module keep their names.
+    // Prefer an entry whose call is gone, and then one with the same last name. Both suggest that
+    // this call or its parent was renamed.
     let usable =
         lock.calls.iter().filter(|(key, locked)| is_usable(locked) && has_same_values(key));
     let best = usable.max_by_key(|(key, locked)| {
@@ -192,8 +194,8 @@ impl<'l> ModuleLockCheck<'l> {
         Self { lock, mode, has_calls: false, unlocked: BTreeSet::new() }
     }
 
-    /// The lock entry that the call's package has to match. It also holds for `init -upgrade`
-    /// (promise 4), which does not write the module lock.
+    /// The lock entry that the call's package has to match. It also applies to `init -upgrade`,
+    /// which does not write the module lock and would otherwise install unlocked code (promise 4).
     pub(crate) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
         let lock = self.lock?;
         find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))

@@ -16,9 +16,9 @@ use crate::report::{Finding, module_fact};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModuleMismatch {
     pub locked: LockedModule,
-    /// `None` for an installed copy, whose origin is unknown.
+    /// The actual commit or archive digest; `None` for an installed copy, whose origin is unknown.
     pub identity: Option<PackageIdentity>,
-    /// `None` if only the commit was compared.
+    /// The actual hash of the files; `None` if only the commit was compared.
     pub hash: Option<ModuleHash>,
 }
 
@@ -34,7 +34,8 @@ pub fn relock_command(
         entries.filter(|(_, entry)| entry.identity == locked.identity && entry.hash == locked.hash);
     let mut calls: BTreeMap<_, _> = uses.collect();
 
-    // A renamed call has the entry of its old name, which selects nothing.
+    // A renamed call uses the entry of its old name. Name the new key, because the old one matches
+    // no call.
     if !calls.contains_key(key) {
         calls = BTreeMap::from([(key, locked)]);
     }
@@ -59,7 +60,8 @@ pub(crate) fn changed_hint(locked: &LockedModule, relock: Option<LockSuggestion>
 }
 
 impl ModuleMismatch {
-    /// The error for a call, with a line for each value.
+    /// The error for this mismatch, with the actual and the locked values, and `relock` as its
+    /// hint.
     pub(crate) fn error(&self, relock: LockSuggestion) -> Diagnostic {
         let LockedModule { source, version, .. } = &self.locked;
         let fact = module_fact(source.as_str(), version.as_ref(), self.problem());

@@ -3,8 +3,8 @@
 //! The package's identity and the hash of its files, including hidden ones, both have to match. So
 //! a tag that was moved to another commit and an archive that was packed again are reported even if
 //! the files are the same. The exception is an archive of a registry's module: `mirror` packs these
-//! again, and a module lock has to work on both sides of an air gap. The files decide then
-//! (promise 4).
+//! again, and a module lock has to work on both sides of an air gap. The hash of the files must
+//! still match, so the content cannot change (promise 4).
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -48,7 +48,8 @@ pub trait MirroredVersions: Sync {
         addr: ModuleAddr,
     ) -> BoxFuture<'_, Result<Vec<ModuleVersion>, String>>;
 
-    /// The versions of `addr` that the mirror has deleted, or denies although no rule allows them.
+    /// The versions of `addr` that the mirror does not accept: those that it has deleted, and those
+    /// that it denies unless `rules` allow them again.
     ///
     /// Fails if the module's catalog cannot be read.
     fn refused_versions<'a>(

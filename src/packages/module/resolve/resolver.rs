@@ -38,14 +38,18 @@ use crate::module::resolve::releases::OfflineVersions;
 use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
 use crate::report::{attribute_to_host, module_fact};
 
-/// Resolves module calls to packages. Holds the clients and the release policy of a run.
+/// Selects the version of a module call, locates its package, and downloads it without the cache.
+///
+/// `RunContext::module_resolver` creates a resolver for one tool. It lists the versions of each
+/// module once, and never selects a version that `policy` denies. If `mirror` is set, a module that
+/// the mirror lacks is an error: there is no fallback to its origin.
 #[derive(Debug)]
 pub struct ModuleResolver {
-    /// `None` under `--offline`.
+    /// The client for module registries; `None` under `--offline`.
     pub registry: Option<ModuleRegistryClient>,
     /// Downloads a package once its remote source is known.
     pub getter: ModuleDownloader,
-    /// Replaces the registries, and all sources that are not on this machine.
+    /// The mirror that replaces the registries, and all sources that are not on this machine.
     pub mirror: Option<Arc<dyn ModuleMirror>>,
     /// The modules that bypass `mirror`.
     pub direct: DirectSources,
@@ -63,7 +67,8 @@ pub struct ModuleResolver {
 #[derive(Debug)]
 pub struct FetchedRelease {
     pub module: ModuleDownload,
-    /// The location that has replaced a refused one, as [`ModuleResolver::locate`] returns it.
+    /// The registry's new location if the first URL was refused, as [`ModuleResolver::locate`]
+    /// returns it.
     pub(crate) renewed: Option<(ModulePackageSource, PackageDir)>,
 }
 
@@ -76,7 +81,8 @@ pub(crate) type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVer
 const MAX_VERSIONS: usize = 100_000;
 
 impl ModuleResolver {
-    /// Makes no requests; only local directories and archives can be used.
+    /// Creates a resolver that makes no requests, so only local directories and archives can be
+    /// used.
     pub fn offline(tool: Tool) -> Self {
         Self {
             registry: None,
@@ -227,7 +233,8 @@ impl ModuleResolver {
         Ok(selection.into_versions(self.policy.warnings())?.pop())
     }
 
-    /// Marks the hosts of registries as named by the user, for the access rules (promise 6).
+    /// Marks registry hosts as named by the user. Other hosts get less access, so that a third
+    /// party cannot have private packages mirrored (promise 6).
     pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
         if let Some(http) = &self.getter.http {
             let urls = hosts.into_iter().map(|host| host.url("/"));
@@ -598,7 +605,8 @@ pub(crate) fn no_matching_module_version(
     ModuleInstallError::Call(ErrorKind::NotFound.error(message).hint(hint))
 }
 
-/// Gives `error` a reason that does not depend on the name of the call, unless it has one.
+/// Attaches a reason that names the module source or its host, unless `error` has one. The errors
+/// of several calls with that reason are printed as one.
 fn attribute_to_source(error: Diagnostic, source: &ModuleSource) -> Diagnostic {
     let id = source.id();
     let package = module_fact(id.as_str(), None, "").subject;

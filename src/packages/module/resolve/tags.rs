@@ -23,7 +23,8 @@ impl GitModule {
     pub fn from_call(call: &UnresolvedCall) -> Option<Self> {
         let ModuleSource::Remote(module) = &call.source else { return None };
 
-        // Promise 5: a downloaded module may not name a repository on this machine.
+        // A downloaded module may not name a repository on this machine, because it could read
+        // private files that way (promise 5).
         if module.getter() != Getter::Git
             || (module.is_local_path() && call.origin != SourceAuthor::FirstParty)
         {
@@ -35,17 +36,17 @@ impl GitModule {
         Some(Self(source))
     }
 
-    /// Its `ref`, or `HEAD`.
+    /// The `ref` of the source, or `HEAD` if it has none.
     pub fn reference(&self) -> &str {
         self.0.reference.as_deref().unwrap_or("HEAD")
     }
 
-    /// The commit, if its `ref` is a full commit id.
+    /// The commit, if the source's `ref` is a full commit id.
     pub fn pinned_commit(&self) -> Option<CommitId> {
         self.0.commit()
     }
 
-    /// The newest commit, if its `ref` is a branch.
+    /// The newest commit, if the source's `ref` is a branch.
     pub fn branch_head(&self, refs: &Refs) -> Option<CommitId> {
         refs.branch_head(self.reference())
     }
@@ -55,7 +56,8 @@ impl GitModule {
     pub fn matching_tags(&self, tag: &VersionTag, refs: &Refs) -> Vec<(VersionTag, CommitId)> {
         let mut tag = tag.clone();
         if let Some(pinned) = self.pinned_commit() {
-            // Comments often add or omit the `v`.
+            // The tag of a pinned commit comes from a comment in the configuration, which often
+            // adds or omits the `v`.
             let is_pinned = |name: &String| refs.tag_commit(name).as_ref() == Some(&pinned);
             let written = tag.to_string();
             let bare = written.trim_start_matches('v');
@@ -77,7 +79,7 @@ impl GitModule {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct RefsKey {
     url: String,
-    /// Decides whether the user's logins apply.
+    /// Who named the repository, which decides whether the user's logins are sent.
     specified_by: SpecifiedBy,
     /// The memory address of the mirror that is asked, and whether it has to peel the tags.
     mirror: Option<(usize, bool)>,

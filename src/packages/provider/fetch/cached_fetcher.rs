@@ -23,6 +23,10 @@ use crate::provider::source::{PackageLocation, PackageMeta, PackageSource, Sourc
 use crate::provider::verify::{PublishedHashes, TrustSource, VerifiedPackage};
 
 /// Gets verified packages of one source, from the package cache if possible.
+///
+/// Commands build a fetcher from their `Clients`. [`Self::locate`] finds a locked package in the
+/// cache or asks the source for its metadata, and [`Self::fetch`] obtains the package. Each result
+/// holds a `VerifiedPackage`. If the cache's disk fails, the fetcher continues without the cache.
 #[derive(Clone, Copy)]
 pub struct CachedProviderFetcher<'a> {
     pub source: &'a dyn PackageSource,
@@ -32,23 +36,24 @@ pub struct CachedProviderFetcher<'a> {
 /// A verified package and the location of its bytes.
 pub struct FetchedProviderPackage {
     pub package: Arc<VerifiedPackage>,
-    /// The hashes that may be locked with it.
+    /// The hashes from the source that may be written to the lock file with this package.
     pub published: PublishedHashes,
     /// The hashes in the cache's record, if the source was not asked. They may be from another
     /// source.
     pub recorded: Option<PublishedHashes>,
     /// The download; `None` if the archive was already cached. Removed unless the cache takes it.
     pub file: Option<TempFile>,
-    /// `None` if the cache is not used.
+    /// The package's locked cache entry; `None` if the cache is not used.
     pub entry: Option<Arc<CacheEntry>>,
     pub trust: SourceTrust,
 }
 
 /// Where a package is to be taken from.
 pub enum LocatedPackage {
-    /// The cache has it, and it matches a locked hash.
+    /// The package is in the cache, and matches a locked hash.
     Cached(Box<FetchedProviderPackage>),
-    /// The source has described it. Pass this to [`CachedProviderFetcher::fetch`].
+    /// The source has returned the package's metadata. Pass this to
+    /// [`CachedProviderFetcher::fetch`].
     Announced(Box<PackageMeta>),
 }
 
@@ -69,7 +74,7 @@ impl FetchedProviderPackage {
     }
 
     /// Adds the archive to the cache without unpacking it. Does nothing if the package has no cache
-    /// entry. Blocks.
+    /// entry. Blocks the thread.
     ///
     /// Fails if the archive is not a valid package, or the entry cannot be written.
     pub fn keep_archive(mut self, needed: NeededContent) -> Result<(), CacheError> {
@@ -79,7 +84,8 @@ impl FetchedProviderPackage {
     }
 }
 
-/// A complete download is not kept for the next run, as a partial one would be.
+/// Deletes a download that the cache has not taken. Only partial downloads are kept for the next
+/// run.
 impl Drop for FetchedProviderPackage {
     fn drop(&mut self) {
         if let Some(file) = self.file.take() {
@@ -94,8 +100,8 @@ impl CachedProviderFetcher<'_> {
         Some(self.downloader.cache?.with_backend_host(self.source.policy().rules.backend_host()))
     }
 
-    /// Entries of the cache that may have what is `needed` of the package. Empty if the package is
-    /// not locked, or if the cache is shared.
+    /// The digests of the cache entries that may have the `needed` content of package `id`. Empty
+    /// if the package is not locked, or the cache is untrusted.
     ///
     /// Fails if the cache reports an error that is not about the disk. A disk error counts as a
     /// cache miss.
@@ -175,8 +181,9 @@ impl CachedProviderFetcher<'_> {
 
     /// Like [`Self::lookup`], but asks the source if the cache lacks the package.
     ///
-    /// It also asks if the lock entry may gain hashes that the cache does not share, so that the
-    /// lock file is the same as without a cache. The cached package is used if that request fails.
+    /// It also asks if the lock entry may gain hashes that cannot be taken from the cache, so that
+    /// the lock file is the same as without a cache. The cached package is used if that request
+    /// fails.
     ///
     /// Fails if the package is not cached and the source cannot describe it.
     pub async fn locate(
@@ -202,7 +209,8 @@ impl CachedProviderFetcher<'_> {
         Ok(LocatedPackage::Cached(Box::new(cached)))
     }
 
-    /// Whether the cache has recorded a hash that is neither locked nor shared.
+    /// Whether asking the source could add a hash to the lock file: the cache has recorded a hash
+    /// that is not locked, and that no registry signature covers.
     fn may_gain_hashes(
         &self,
         cached: &FetchedProviderPackage,
@@ -260,7 +268,7 @@ impl CachedProviderFetcher<'_> {
             return Ok(FetchedProviderPackage::from_download(meta, fetched, None));
         };
 
-        // A shared cache only saves downloads: its archives are copied out and hashed.
+        // An untrusted cache only saves downloads: its archives are copied out and hashed.
         let fetched = self.downloader.fetch(meta, target, file, slot, unpack_mode).await?;
         let acquired = FetchedProviderPackage::from_download(meta, fetched, None);
         if let Some(entry) = self.lock_entry_for(shared, None, &acquired.package).await? {

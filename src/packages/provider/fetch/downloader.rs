@@ -29,15 +29,15 @@ use crate::provider::verify::{
 };
 use crate::report::Reporter;
 
-/// No provider package comes near this size. A server that sends more is hostile.
+/// The size limit for a download. No real provider package comes near it.
 const MAX_PACKAGE_BYTES: u64 = 8 << 30;
 
-/// The limit of Go's default client, which the tools use for packages.
+/// The redirect limit of Go's default client, which the tools use for packages.
 const MAX_REDIRECTS: usize = 10;
 
-/// How much of a cached package its server has to send before others can get it. The end of an
-/// archive contains the checksums of its files, so only a server that has the whole archive can
-/// send it.
+/// How many final bytes of a cached archive are downloaded again before it is added to a mirror.
+/// The end of an archive contains the checksums of its files, so only a server that has the whole
+/// archive can send it.
 const POSSESSION_CHECK_BYTES: u64 = 64 << 10;
 
 /// Whether unsigned packages are accepted.
@@ -45,7 +45,7 @@ const POSSESSION_CHECK_BYTES: u64 = 64 << 10;
 pub enum SignaturePolicy {
     /// The source's signing rules decide.
     SourceDefault,
-    /// `--require-signature`.
+    /// Every package must be signed (`--require-signature`).
     Required,
 }
 
@@ -57,7 +57,7 @@ pub struct ProviderDownloader<'r> {
     pub retry: RetryPolicy,
     /// Whether unsigned packages are accepted.
     pub signatures: SignaturePolicy,
-    /// `None` under `--no-cache`.
+    /// The package cache; `None` if it is disabled or unusable.
     pub cache: Option<&'r PackageCache>,
     /// Whether a signature by an expired key is accepted.
     pub expired_keys: ExpiredKeyPolicy,
@@ -120,7 +120,7 @@ impl ProviderDownloader<'_> {
         Ok(VerifiedDownload { package, file })
     }
 
-    /// Whether others will get the package.
+    /// Whether the package is downloaded for a mirror, from which other people will get it.
     fn is_redistributing(&self) -> bool {
         self.http.access_rules().purpose() != DownloadPurpose::LocalUse
     }

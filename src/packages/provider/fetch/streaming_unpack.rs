@@ -14,10 +14,10 @@ use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_protocols::http::RangeSource;
 
-/// Smaller packages are not worth another request.
+/// The smallest download that is unpacked while it arrives. Streaming costs an extra request.
 const MIN_STREAMING_BYTES: u64 = 4 << 20;
 
-/// Enough for the list of files in any provider.
+/// How many bytes are requested from the end of a zip to get its central directory.
 const TAIL_BYTES: u64 = 64 << 10;
 
 /// How many packages are read during their download at once. Each needs about 600 KiB of memory.
@@ -27,9 +27,9 @@ static READER_PERMITS: Semaphore = Semaphore::const_new(24);
 /// What the caller needs of a package's contents.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum UnpackMode {
-    /// The files, on the disk of the download.
+    /// Unpack the files into a temporary directory beside the download.
     Files,
-    /// The files, on the disk of this directory, which they will become.
+    /// Unpack the files beside this destination directory, so that a rename can install them.
     FilesFor(ConfinedPath),
     HashesOnly,
     Nothing,

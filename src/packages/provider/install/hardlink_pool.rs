@@ -1,6 +1,6 @@
 //! Packages that one run installs for several root modules of a repository. The first comes from
-//! the package cache, and the others are hard links to it. So there is at most one copy, even if the
-//! cache is on another file system.
+//! the package cache, and the others are hard links to it. So there is at most one copy, even if
+//! the cache is on another file system.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use provender_foundation::hash::PackageHash;
 pub struct HardlinkPool(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
 
 impl HardlinkPool {
-    /// The directory with these files, if another root module has them.
+    /// The directory in which another root module has package `id` with the hash `h1`, if any.
     pub(crate) fn find(&self, id: &PackageId, h1: &PackageHash) -> Option<PathBuf> {
         let packages = self.0.lock();
         packages.get(id).filter(|(hash, _)| hash == h1).map(|(_, dir)| dir.clone())

@@ -26,9 +26,9 @@ use crate::provider::verify::{VerifiedPackage, find_plugin};
 /// How to treat an entry if the lock file has no hash to check it with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UnlockedEntryPolicy {
-    /// Do not use it.
+    /// Ignore the entry in the plugin cache.
     Reject,
-    /// Use it as it is (`plugin_cache_may_break_dependency_lock_file`).
+    /// Use the entry without verification (`plugin_cache_may_break_dependency_lock_file`).
     Accept,
 }
 
@@ -40,12 +40,13 @@ pub struct PluginCache {
     unlocked_policy: UnlockedEntryPolicy,
 }
 
-/// A package that is ready to become an entry. If it is dropped, nothing remains.
+/// A package that is ready to be moved into the plugin cache. Dropping it deletes the temporary
+/// files.
 #[derive(Debug)]
 pub struct StagedEntry {
     id: PackageId,
     h1: PackageHash,
-    /// `None` if the entry already has these files.
+    /// The staged files; `None` if the plugin cache already has the same files.
     files: Option<TempDir>,
 }
 

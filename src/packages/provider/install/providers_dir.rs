@@ -22,7 +22,7 @@ use crate::provider::verify::{UnpackedPackage, VerifiedPackage, find_plugin};
 pub struct ProvidersDir {
     root: ConfinedPath,
     links: LinkPolicy,
-    /// `None` if no file may be a hard link.
+    /// The rules for hard links; `None` if no file may be a hard link.
     hard_links: Option<HardLinks>,
 }
 
@@ -31,8 +31,9 @@ pub struct ProvidersDir {
 pub struct HardLinks {
     pub mode: LinkMode,
     pub pool: HardlinkPool,
-    /// The hashes in a lock file that this run does not write. The tools unpack over any package
-    /// whose `h1:` is missing there. `None` if this run locks all packages that it installs.
+    /// Limits hard links to packages with these hashes, from a lock file that this run does not
+    /// write. The tools unpack over any package whose `h1:` is missing there. `None` if this run
+    /// locks all packages that it installs.
     pub only_for: Option<Arc<BTreeSet<PackageHash>>>,
 }
 
@@ -46,9 +47,10 @@ impl HardLinks {
 /// Whether packages may be symlinks to those of a filesystem mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum LinkPolicy {
-    /// Yes, as in `terraform` and `tofu`, because a lock file verifies the packages.
+    /// Packages are symlinked, as in `terraform` and `tofu`, because a lock file verifies the
+    /// packages.
     Allow,
-    /// No, each package is copied.
+    /// Each package is copied.
     Copy,
 }
 
@@ -94,8 +96,8 @@ impl ProvidersDir {
         Self { hard_links: Some(hard_links), ..self }
     }
 
-    /// Replaces the package `id` with a copy if it is a symlink to files with the hash `h1`.
-    /// Blocks.
+    /// Replaces the package `id` with a copy if it is a symlink to files with the hash `h1`. Blocks
+    /// the thread.
     ///
     /// Fails if the copy cannot be written or does not have the hash `h1`.
     pub fn replace_symlink(&self, id: &PackageId, h1: &PackageHash) -> Result<(), CacheError> {
@@ -119,7 +121,7 @@ impl ProvidersDir {
     }
 
     /// Replaces the hard links of every package whose hash is not in `locks`, because the tools
-    /// would unpack over them. Blocks.
+    /// would unpack over them. Blocks the thread.
     pub fn break_unlocked_links(
         &self,
         locks: &Locks,
@@ -146,7 +148,7 @@ impl ProvidersDir {
         Ok(())
     }
 
-    /// The providers that have a directory here, even an empty one. Blocks.
+    /// The providers that have a directory here, even an empty one. Blocks the thread.
     pub fn providers(&self) -> Result<BTreeSet<ProviderAddr>, DiskError> {
         if !self.root.checked_exists()? {
             return Ok(BTreeSet::new());
@@ -161,8 +163,8 @@ impl ProvidersDir {
     }
 
     /// Other paths from which `terraform` and `tofu` may run a package. A path with an equivalent
-    /// name is returned with its package, and a path with an invalid name with `None`. For
-    /// example, Terraform reads `XN--a-` as `a`. Blocks.
+    /// name is returned with its package, and a path with an invalid name with `None`. For example,
+    /// Terraform reads `XN--a-` as `a`. Blocks the thread.
     pub fn find_ambiguous_dirs(&self) -> Result<Vec<(Option<PackageId>, ConfinedPath)>, DiskError> {
         if !self.root.unchecked().is_dir() {
             return Ok(Vec::new());
@@ -182,7 +184,7 @@ impl ProvidersDir {
         [self.provider_dir(&id.addr).join(&name), dir.with_file_name(name), dir].contains(path)
     }
 
-    /// Removes the directories that [`Self::find_ambiguous_dirs`] finds. Blocks.
+    /// Removes the directories that [`Self::find_ambiguous_dirs`] finds. Blocks the thread.
     pub fn remove_ambiguous_dirs(&self) -> Result<(), DiskError> {
         let ambiguous = self.find_ambiguous_dirs()?;
         ambiguous.iter().try_for_each(|(_, dir)| fs::remove_dir_all(dir))
@@ -194,7 +196,7 @@ impl ProvidersDir {
     }
 
     /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and
-    /// CI caches often lose it. Blocks.
+    /// CI caches often lose it. Blocks the thread.
     pub fn non_executable_plugin(&self, id: &PackageId) -> Option<ConfinedPath> {
         let dir = self.dir(id);
         let plugin = find_plugin(dir.unchecked(), id.addr.ty()).ok()??;
@@ -202,8 +204,9 @@ impl ProvidersDir {
         (lacks_bit && id.platform.os() != "windows").then(|| dir.join_descendant(&plugin))
     }
 
-    /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is
-    /// behind a link (promise 2), a copy replaces the package. Blocks.
+    /// Gives the plugin of package `id` its executable bit. A copy replaces the package if the
+    /// plugin belongs to another user, or is behind a symlink, through which a file elsewhere would
+    /// change (promise 2). Blocks the thread.
     ///
     /// Fails if that copy cannot be made.
     pub fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
@@ -253,7 +256,7 @@ impl ProvidersDir {
     /// Prepares an unpacked package from a filesystem mirror. If a lock file verifies installed
     /// packages, this creates a link to its directory, as `terraform` and `tofu` do
     /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package.
-    /// Blocks.
+    /// Blocks the thread.
     ///
     /// Fails if the providers directory cannot be written, or the package changes while it is
     /// copied.
@@ -276,7 +279,7 @@ impl ProvidersDir {
     }
 
     /// Prepares the files of a package in the cache, or unpacks the package if `entry` has no files
-    /// for it. Blocks.
+    /// for it. Blocks the thread.
     ///
     /// Fails like [`Self::stage`] if the package has to be unpacked.
     pub fn stage_cached(
@@ -323,7 +326,7 @@ impl StagedPackage {
     }
 
     /// Installs the package, in place of an older one. A link is replaced, never followed, since it
-    /// may point to a cache that other root modules use. Blocks.
+    /// may point to a cache that other root modules use. Blocks the thread.
     ///
     /// Fails if the files cannot be copied from the cache or moved into place.
     pub fn install(self) -> Result<(), CacheError> {

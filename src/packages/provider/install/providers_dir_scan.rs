@@ -31,7 +31,7 @@ pub(crate) struct ProvidersDirScan {
 }
 
 impl ProvidersDirScan {
-    /// Scans the existing directory `root`. Blocks.
+    /// Scans the existing directory `root`. Blocks the thread.
     pub(crate) fn read(root: &ConfinedPath) -> Result<Self, DiskError> {
         let mut scan = Self::default();
         for dir in dir_entries(root, Path::new(""))? {

@@ -15,14 +15,18 @@ use crate::provider::source::{PackageMeta, SourceError};
 use crate::report::WarningMode;
 
 /// The rules for releases, and a record of the decisions made with them in this run.
+///
+/// `RunContext::policy` creates one policy for each distinct set of rules. Version selection asks
+/// it whether a release is denied or too new. It collects the rejected releases, so that a command
+/// can report them or store their status in a mirror.
 #[derive(Debug, Default)]
 pub struct ReleasePolicy {
     pub rules: ReleaseRules,
     undated_hosts: Mutex<BTreeSet<Hostname>>,
     rejected: Mutex<BTreeSet<BlockedRelease>>,
-    /// The releases that the destination of the run does not take, whatever the rules say.
+    /// The releases that the destination mirror does not accept, even if the rules allow them.
     refused: Mutex<BTreeMap<ReleaseName, BlockedRelease>>,
-    /// Those of `refused` that a selection has passed over.
+    /// The releases in `refused` that version selection has actually skipped.
     skipped: Mutex<BTreeSet<BlockedRelease>>,
     /// The versions that were old enough, and how old they had to be.
     accepted: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
@@ -138,20 +142,21 @@ impl ReleasePolicy {
         denied.for_each(|denied| self.record_rejected(&denied));
     }
 
-    /// Makes selections pass over releases that the destination of the run does not take.
+    /// Makes version selection skip `releases`, which the destination mirror does not accept.
     pub fn refuse(&self, releases: Vec<BlockedRelease>) {
         let by_name = releases.into_iter().map(|release| (release.name.clone(), release));
         self.refused.lock().extend(by_name);
     }
 
-    /// Why the destination does not take a release; `None` if it does.
+    /// Why the destination mirror does not accept a release, which is then recorded as skipped;
+    /// `None` if it does.
     pub(crate) fn check_destination(&self, name: &ReleaseName) -> Option<Box<BlockedRelease>> {
         let refused = self.refused.lock().get(name)?.clone();
         self.skipped.lock().insert(refused.clone());
         Some(Box::new(refused))
     }
 
-    /// The releases that were passed over so far, for the rules or for the destination.
+    /// The releases skipped so far, because the rules or the destination mirror refuse them.
     pub fn skipped_releases(&self) -> BTreeSet<BlockedRelease> {
         &self.rejected_releases() | &self.skipped.lock()
     }

@@ -13,7 +13,7 @@ pub struct ProviderRequirement {
     pub addr: ProviderAddr,
     pub constraints: VersionConstraints,
     pub choice: VersionChoice,
-    /// The version in a lock file, which may have any age.
+    /// The version in a lock file, to which the minimum age does not apply.
     pub previous: Option<Version>,
     /// The hashes that a lock file has for an exactly chosen version. If a package matches none of
     /// them, it will be rejected where that lock file is used.
@@ -26,7 +26,8 @@ pub struct ProviderRequirement {
 }
 
 impl ProviderRequirement {
-    /// Whether this selects the one version that a mirrored module version brings with it.
+    /// Whether this is a mirrored module's own provider requirement, for which only the newest
+    /// match is selected.
     pub(crate) fn is_module_dependency(&self) -> bool {
         self.host_by == SpecifiedBy::ThirdParty
             && self.choice == VersionChoice::Newest
@@ -38,12 +39,13 @@ impl ProviderRequirement {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RequirementKind {
     Required,
-    /// It is left out if each matching version is denied, too new, or runs in neither tool.
+    /// The provider is left out if each matching version is denied, too new, or runs in neither
+    /// tool.
     IfUsable,
-    /// A pattern has matched it, so it may have no usable release at all.
+    /// An address pattern has matched the provider, so having no usable release is not an error.
     Matched,
-    /// Like `IfUsable`, and only an extra version of a module requires it. `hint` says how to leave
-    /// that version out.
+    /// Like `IfUsable`, for a provider that only an additionally mirrored version of a module
+    /// requires. `hint` says how to exclude that version.
     ForExtraModule {
         hint: String,
     },
@@ -59,7 +61,8 @@ impl RequirementKind {
         matches!(self, Self::Matched | Self::ForMatchedModule { .. })
     }
 
-    /// How to do without the provider, if the run can.
+    /// The hint that says how to exclude the module that requires this provider, if that module is
+    /// optional.
     pub(crate) fn hint(&self) -> Option<&str> {
         match self {
             Self::ForExtraModule { hint } | Self::ForMatchedModule { hint } => Some(hint),

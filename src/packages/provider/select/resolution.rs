@@ -34,16 +34,17 @@ pub enum PlatformChoice {
 /// Why a provider that a pattern has matched is left out as a whole.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SkipReason {
-    /// Its versions cannot be listed, and the rules deny all of them.
+    /// The provider's versions cannot be listed, and the rules deny all of them.
     Denied,
-    /// Its registry lists its name, but does not have it.
+    /// The registry's listing names the provider, but the request for its versions finds nothing.
     Unknown,
     /// No version meets the constraints.
     NoRelease,
 }
 
 impl SkipReason {
-    /// `None` if the `error` of the request for the versions of `addr` has to fail the run.
+    /// The reason to skip `addr` after listing its versions has failed with `error`; `None` if the
+    /// error must fail the run.
     pub fn from_error(
         error: &SourceError,
         addr: &ProviderAddr,
@@ -67,10 +68,11 @@ pub struct Resolution {
     pub by: BTreeMap<String, RetainedVersions>,
     /// Packages that do not exist according to the registry's own list.
     pub unlisted: BTreeSet<PackageId>,
-    /// The releases that a selection of many versions has skipped, because neither tool can run them.
+    /// The releases that a selection of many versions has skipped, because neither tool can run
+    /// them.
     pub unsupported: Releases,
-    /// The releases that are selected only by patterns or as older ones of many, so that the run can
-    /// do without them.
+    /// The releases that the run can do without: only an address pattern selects them, or they are
+    /// older matches under `--latest` or `--all-versions`.
     pub optional: Releases,
     pub matched: MatchedReleases,
     pub skipped: BTreeMap<ProviderAddr, SkipReason>,
@@ -154,7 +156,8 @@ async fn resolve_provider(
                     .filter_map(|entry| policy.rules.check_provider(addr, &entry.version).err());
                 policy.record_denied(denied);
 
-                // Mirrors have only some versions, and name no protocols.
+                // Record only a registry's list, since a mirror's is incomplete. Only registries
+                // name plugin protocols.
                 if response.versions.iter().any(|entry| !entry.protocols.is_empty()) {
                     let versions = response.versions.iter().map(|entry| entry.version.clone());
                     resolution.offered.insert(addr.clone(), versions.collect());
@@ -172,7 +175,8 @@ async fn resolve_provider(
 
     let mut choices = Vec::new();
     for requirement in requirements {
-        // A module's only version of a provider has to be one that the tools select.
+        // Only one provider version is mirrored for a module, so follow the tools' rule for
+        // prereleases. Otherwise `init` could not use that version.
         let prereleases =
             if requirement.is_module_dependency() { Prereleases::ExactOnly } else { prereleases };
 
@@ -229,8 +233,8 @@ impl Resolution {
         self.fail(versions_error(addr, error), &failed);
     }
 
-    /// Adds the failure of `requirements`. If it is permanent, and the run can do without all of them,
-    /// its hints say how.
+    /// Adds the failure of `requirements`. If it is permanent, and the run can do without all of
+    /// them, its hints say how.
     fn fail(&mut self, error: Diagnostic, requirements: &[&ProviderRequirement]) {
         let hints = requirements.iter().map(|requirement| requirement.kind.hint());
         let hints: Option<BTreeSet<_>> = if error.is_permanent() { hints.collect() } else { None };
@@ -246,7 +250,7 @@ impl Resolution {
         }
     }
 
-    /// Records the versions of one provider that only patterns lead to.
+    /// Records the versions of `addr` that were selected only because of an address pattern.
     fn add_matched(&mut self, addr: &ProviderAddr, choices: &[(ChosenVersions, &RequirementKind)]) {
         let named = choices.iter().filter(|(_, kind)| !kind.is_from_pattern());
         let named: BTreeSet<_> = named.flat_map(|(chosen, _)| &chosen.versions).collect();

@@ -30,7 +30,7 @@ pub struct VersionCandidates<'a> {
     pub(crate) policy: &'a ReleasePolicy,
     pub(crate) addr: &'a ProviderAddr,
     pub(crate) available: &'a AvailableVersions,
-    /// The version that a lock file has. It may have any age.
+    /// The version in the lock file, to which the minimum age does not apply.
     pub(crate) locked: Option<&'a Version>,
 }
 
@@ -50,9 +50,9 @@ pub struct VersionSelection<V> {
 #[derive(Debug)]
 pub enum Eligibility {
     Eligible,
-    /// The rules do not allow it.
+    /// The release is denied or held back.
     Blocked(Box<BlockedRelease>),
-    /// Neither tool supports its plugin protocol.
+    /// Neither tool supports the release's plugin protocol.
     Unsupported,
 }
 
@@ -65,7 +65,8 @@ impl From<Option<Box<BlockedRelease>>> for Eligibility {
 /// The result of a [`VersionChoice`].
 #[derive(Debug)]
 pub(crate) struct ChosenVersions {
-    /// Newest first. Empty only for a selection that is not [`RequirementKind::Required`].
+    /// The chosen versions, newest first. Empty only for a selection that is not
+    /// [`RequirementKind::Required`].
     pub(crate) versions: Vec<Version>,
     /// The releases that were passed over because neither tool can run them.
     pub(crate) unsupported: Vec<Version>,
@@ -102,10 +103,11 @@ impl From<ChoiceError> for Diagnostic {
     }
 }
 
-/// How many releases may be refused before one is chosen.
+/// How many blocked releases a selection skips before it gives up.
 const MAX_REJECTED: usize = 1000;
 
-/// How many of them may be refused for being too new. Each needs a request for its date.
+/// How many releases a selection skips as too new before it gives up. Each needs a request for its
+/// date.
 const MAX_HELD_BACK: usize = 100;
 
 /// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says whether
@@ -273,7 +275,8 @@ impl<'a> VersionCandidates<'a> {
         Ok(chosen.versions.remove(0))
     }
 
-    /// The protocol is checked before the age, because an unsupported release has no date.
+    /// Whether `version` is eligible in a selection that skips releases which the tools cannot run.
+    /// The plugin protocol is checked before the age, because an unsupported release has no date.
     async fn check_one_of_many(&self, version: &Version) -> Result<Eligibility, Diagnostic> {
         if let Err(denied) = self.policy.rules.check_provider(self.addr, version) {
             return Ok(Eligibility::Blocked(denied));
@@ -301,7 +304,7 @@ impl<'a> VersionCandidates<'a> {
 
         let platform = entry.platforms.first().cloned().unwrap_or_else(Platform::current);
         let id = PackageId { addr: self.addr.clone(), version: version.clone(), platform };
-        // Other errors are reported for the packages that have them.
+        // Ignore other errors here. They are reported when the package is fetched.
         matches!(self.source.package_meta(&id).await, Err(SourceError::Unsupported(_)))
     }
 

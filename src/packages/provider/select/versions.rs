@@ -1,4 +1,4 @@
-//! `versions` for providers.
+//! Lists the versions of a provider, for the `versions` command.
 
 use provender_foundation::address::{ProviderAddr, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;

@@ -16,8 +16,8 @@ use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::PackageSource;
 use crate::provider::verify::TrustSource;
 
-/// A registry or a mirror of ours, for root modules with the same backend host. Their lock files
-/// and directories keep the alias, as with the tools (facts/providers 1.17).
+/// Wraps a source, and replaces `localterraform.com` with the backend's host in each query. Lock
+/// files and install directories keep the alias, as with the tools (facts/providers 1.17).
 #[derive(Debug)]
 pub(crate) struct AliasSource {
     source: Box<dyn PackageSource>,
@@ -25,7 +25,7 @@ pub(crate) struct AliasSource {
 }
 
 impl AliasSource {
-    /// Returns `source` itself without a `backend_host`.
+    /// Wraps `source`, or returns it unchanged if there is no `backend_host`.
     pub(crate) fn wrap(
         source: Box<dyn PackageSource>,
         backend_host: Option<&Hostname>,

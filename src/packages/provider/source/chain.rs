@@ -30,11 +30,11 @@ use crate::provider::verify::TrustSource;
 pub struct ChainedSource {
     /// The installation method, as shown in messages.
     pub name: String,
-    /// Other providers are never requested from this source.
+    /// The providers that may be requested from this source.
     pub filter: SourceFilter,
     /// The registry or mirror of one installation method.
     pub source: Box<dyn PackageSource>,
-    /// Who put the packages there.
+    /// Whether the source is a directory in the checkout, whose packages must not be cached.
     pub trust: SourceTrust,
 }
 
@@ -55,7 +55,7 @@ pub enum SourceFilter {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct FilterDecision {
     pub(crate) is_served: bool,
-    /// As shown in messages.
+    /// Why the source serves the provider or not, as shown in messages.
     pub(crate) reason: String,
 }
 
@@ -396,8 +396,8 @@ impl PackageSource for SourceChain {
         self.find_mirror_use(addr).boxed()
     }
 
-    /// Ignores the rules that search local mirrors. Any source that may serve the provider may have
-    /// verified the package.
+    /// Accepts a cached verdict if any source that may serve the provider accepts it. Implied local
+    /// mirrors are not searched for this.
     fn accepts_cached_verdict(
         &self,
         id: &PackageId,

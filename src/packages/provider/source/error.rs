@@ -47,7 +47,8 @@ pub enum SourceError {
     Other(#[from] Diagnostic),
 }
 
-/// Follows the advice to add a package to a mirror, which needs the package's origin.
+/// The text that follows a hint to add a package to a mirror, for users who cannot reach the
+/// package's origin.
 pub const AIR_GAP_HINT: &str = "in an air gap, add it outside, then use `mirror export` and `mirror import`; if it exists only inside, add it to `direct` in `provender.hcl`";
 
 impl SourceError {
@@ -88,9 +89,9 @@ impl SourceError {
         )
     }
 
-    /// Whether the publisher has built no package for the requested `platform`, as far as the source
-    /// knows. Commands skip such a platform if the version has another of theirs. A misspelled
-    /// platform does not count.
+    /// Whether the publisher has built no package for the requested `platform`, as far as the
+    /// source knows. Commands skip such a platform if the version has another requested platform. A
+    /// misspelled platform does not count.
     pub fn is_unpublished(&self, platform: &Platform) -> bool {
         matches!(self, Self::NoPlatform(_) | Self::PlatformNowhere(_)) && platform.has_go_names()
     }

@@ -25,8 +25,8 @@ use crate::provider::verify::TrustSource;
 /// Which layouts the caller can use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AcceptedLayouts {
-    /// Both. If a package exists in both layouts, the first one found is used, as in `terraform`
-    /// and `tofu`.
+    /// Archives and unpacked directories. If a package exists in both layouts, the first one found
+    /// is used, as in `terraform` and `tofu`.
     Any,
     /// Only archives, for filling a mirror.
     Archives,
@@ -52,7 +52,7 @@ impl FilesystemMirrorSource {
         packages.is_ok_and(|packages| !packages.is_empty())
     }
 
-    /// The versions of `addr` in the directory, which may be none. Blocks.
+    /// The versions of `addr` in the directory, which may be none. Blocks the thread.
     ///
     /// Fails if the mirror's directory is missing or unreadable.
     pub fn read_versions(&self, addr: &ProviderAddr) -> Result<AvailableVersions, SourceError> {

@@ -30,7 +30,7 @@ pub(crate) enum LocalLayout {
 }
 
 /// All packages of `addr` in a mirror, in the order in which `terraform` and `tofu` find them.
-/// Blocks.
+/// Blocks the thread.
 pub fn find_packages(root: &Path, addr: &ProviderAddr) -> Result<Vec<LocalPackage>, DiskError> {
     let root = provender_foundation::fs::canonicalize(root)
         .map_err(DiskError::wrap("search the filesystem mirror", root))?;

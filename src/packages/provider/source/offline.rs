@@ -46,7 +46,7 @@ impl OfflineSource {
         Self { replaces, limitation }
     }
 
-    /// `reason` applies unless the cache could not have helped anyway.
+    /// The offline error. It names the cache's limitation if there is one, and otherwise `reason`.
     fn error(&self, reason: &str) -> SourceError {
         if let Some(limitation) = self.limitation {
             return SourceError::Offline(limitation.offline_error());

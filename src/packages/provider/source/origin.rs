@@ -30,12 +30,12 @@ use crate::provider::source::package_source::PackageSource;
 use crate::provider::source::release_checksums::ReleaseChecksums;
 use crate::provider::verify::TrustSource;
 
-/// Platforms share a verified SHA256SUMS document if their metadata names the same documents and
+/// The cache key of a verified SHA256SUMS document: its URL, its signature's URL, and the signing
 /// keys.
 type ChecksumsKey = (String, String, Vec<SigningKey>);
 
-/// Each document takes about 8 KiB with its keys. Few are needed at once, since the platforms of a
-/// version are requested together.
+/// How many SHA256SUMS documents stay in memory. Each takes about 8 KiB with its keys. Few are
+/// needed at once, since the platforms of a version are requested together.
 const MAX_CACHED_CHECKSUMS: usize = 200;
 
 /// The rules for checking a registry's responses.
@@ -111,7 +111,8 @@ impl OriginSource {
         Ok(PackageId { addr: addr.clone(), version: version.clone(), platform })
     }
 
-    /// The URLs of SHA256SUMS and its signature can expire while their host limits requests.
+    /// Requests the metadata of package `id`, and retries once if the URL of SHA256SUMS or its
+    /// signature is refused. Those URLs can expire during a wait for a rate limit.
     async fn fetch_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let result = self.request_meta(id).boxed().await;
         let Err(SourceError::UrlRefused(error)) = result else { return result };

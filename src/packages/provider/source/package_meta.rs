@@ -31,7 +31,7 @@ pub enum PackageLocation {
     Url(DownloadUrl),
     /// An archive on this machine's disk.
     Archive(PathBuf),
-    /// An archive that its source reads itself.
+    /// An archive in a mirror or an OCI registry, which is read through [`StoredArchive`].
     Stored(Arc<dyn StoredArchive>),
     /// A directory with the unpacked files.
     Directory(PathBuf),
@@ -41,7 +41,8 @@ pub enum PackageLocation {
 #[derive(Debug, Clone)]
 pub struct DownloadUrl {
     pub(crate) url: Url,
-    /// Supplies only a new URL. The archive still has to match the checksums that came with `url`.
+    /// Gets a new URL once `url` has expired. The archive still has to match the checksums that
+    /// came with `url`.
     pub(crate) renewal: Arc<dyn UrlRenewal>,
 }
 
@@ -67,13 +68,13 @@ impl fmt::Display for PackageLocation {
     }
 }
 
-/// Who put packages into a source.
+/// Whether the packages of a source may enter the package cache, which depends on who controls it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SourceTrust {
-    /// Someone the user chose to trust.
+    /// The source is a registry or a mirror that the user has chosen.
     Trusted,
-    /// The authors of the repository in which the command runs (`terraform.d/plugins`). Their
-    /// packages are never cached, because the cache also serves other repositories.
+    /// The source is a directory in the checkout, such as `terraform.d/plugins`. Its packages are
+    /// never cached, because the cache also serves other repositories.
     Checkout,
 }
 
@@ -88,7 +89,7 @@ pub struct PackageMeta {
     /// The archive's size in bytes, if the source reports it.
     pub size: Option<u64>,
     pub checksums: ExpectedChecksums,
-    /// Who put the package there.
+    /// Whether the package comes from the checkout, and so must not be cached.
     pub trust: SourceTrust,
 }
 
@@ -110,11 +111,11 @@ pub enum ExpectedChecksums {
     },
     /// The hashes of a network mirror, possibly none.
     Mirror {
-        /// One of them must match.
+        /// The hashes that the mirror lists. If there are any, the package must match one.
         hashes: Vec<PackageHash>,
         /// The digest that the mirror lists for exactly this package, if any.
         digest: Option<Sha256Digest>,
-        /// What a match implies for the other hashes.
+        /// Whether the hashes that do not match this package may be locked, too.
         trust: HashTrust,
     },
     /// The verified digest from a mirror's catalog, as a `zh:` hash.
@@ -123,12 +124,13 @@ pub enum ExpectedChecksums {
     Nothing,
 }
 
-/// What one matching hash implies for a mirror's other hashes of the same version.
+/// Which of the hashes that a network mirror lists for a version may be written to the lock file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HashTrust {
-    /// Nothing.
+    /// Only the hashes that match the downloaded package may be locked.
     Matching,
-    /// They may be locked, too, for providers of OpenTofu's own registry (`trust_all_hashes`).
+    /// All listed hashes may be locked, for providers of OpenTofu's own registry
+    /// (`trust_all_hashes`).
     All,
 }
 
@@ -154,7 +156,8 @@ impl PackageMeta {
     }
 
     /// When the registry's document that lists the package was signed. `None` if the document is
-    /// unsigned or does not list the package, and for an own release, which has no minimum age.
+    /// unsigned or does not list the package, and for a release from `provender publish`, which has
+    /// no minimum age.
     pub fn signed_at(&self) -> Option<Timestamp> {
         let (PackageLocation::Url(_), ExpectedChecksums::Registry { listed, shasums, .. }) =
             (&self.location, &self.checksums)
@@ -166,7 +169,7 @@ impl PackageMeta {
         }
 
         let signer = shasums.verified.signer()?;
-        // OpenPGP's dates end in 2106.
+        // The conversion cannot overflow, because OpenPGP's dates end in 2106.
         Timestamp::try_from(signer.signed_at).ok()
     }
 
@@ -267,7 +270,7 @@ impl PackageMeta {
         }
     }
 
-    /// The checksums in the form that `package::authenticate` takes.
+    /// The checksums in the form that `verify::authenticate` takes.
     pub fn expectation(&self) -> PackageExpectation<'_> {
         let (listed, announced, shasums, packages) = match &self.checksums {
             ExpectedChecksums::Registry { listed, announced, shasums, packages, .. } => {

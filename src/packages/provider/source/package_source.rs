@@ -22,13 +22,21 @@ use crate::provider::verify::TrustSource;
 pub enum MirrorUse {
     /// No mirror serves the provider.
     Never,
-    /// Both a mirror and the origin registry serve it.
+    /// Both a mirror and the origin registry serve the provider.
     BesideRegistry,
-    /// Only mirrors serve it.
+    /// Only mirrors serve the provider.
     InsteadOfRegistry,
 }
 
-/// Lists the versions of providers and describes their packages. Does not download packages.
+/// A registry or mirror that lists the versions of providers and describes their packages.
+///
+/// `RunContext::clients` builds the source of a command. Some implementations query one registry or
+/// mirror. Others wrap sources to apply `provider_installation`, the `direct` setting or the
+/// release policy.
+///
+/// A source only returns a [`PackageMeta`], with the location and the expected checksums of a
+/// package. `ProviderDownloader` then downloads the package and verifies it, so all sources get the
+/// same checks.
 pub trait PackageSource: Send + Sync + fmt::Debug {
     /// The versions of a provider, oldest first.
     ///
@@ -80,8 +88,8 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         trust_source: &TrustSource,
     ) -> bool;
 
-    /// Whether the installation methods take `addr` from a mirror. Only a chain of methods says
-    /// yes.
+    /// Whether the installation methods take `addr` from a mirror. A source that is not built from
+    /// installation methods returns `Never`.
     fn mirror_use<'a>(&'a self, _addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
         async { MirrorUse::Never }.boxed()
     }

@@ -10,8 +10,9 @@
 //!   is compared, not the file's name or size;
 //! - a package of another version, platform or product passed off as this one, with its own signed
 //!   document: the file name from the registry selects the line of the document, so it must name
-//!   exactly this package ([`Shasums::digest_for`](provender_protocols::signature::Shasums::digest_for)); the
-//!   listed, the announced and the actual digest must be equal;
+//!   exactly this package
+//!   ([`Shasums::digest_for`](provender_protocols::signature::Shasums::digest_for)); the listed,
+//!   the announced and the actual digest must be equal;
 //! - a document that does not list the package, so that nothing binds the package to the signature:
 //!   refused;
 //! - a mirror that lists only hashes of unknown schemes, to look checked: refused.
@@ -59,9 +60,9 @@ pub enum ReportedEntry<'a> {
     OtherPlatforms,
     /// `packages` has an entry for this platform.
     Package {
-        /// Of any scheme. The publisher's signature does not cover them.
+        /// The reported hashes, of any scheme. The publisher's signature does not cover them.
         hashes: &'a [PackageHash],
-        /// Unchecked; may be negative.
+        /// The reported size in bytes. It is not validated yet, and may be negative.
         size: i64,
     },
 }
@@ -223,8 +224,8 @@ fn check_reported(
     }
 }
 
-/// One matching hash suffices (facts/providers 8.7). The `h1:` is computed only if no `zh:`
-/// matches.
+/// Checks a package against a mirror's hashes, of which one must match (facts/providers 8.7). The
+/// `h1:` is computed only if no `zh:` matches.
 fn check_mirror(
     package: &UnverifiedPackage,
     hashes: &[PackageHash],

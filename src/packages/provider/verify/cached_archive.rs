@@ -46,7 +46,7 @@ pub(crate) struct CachedArchive {
 /// The cached result of verifying a package.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CachedVerification {
-    /// The verdict at that time.
+    /// The verdict at the time of the verification. The key may have expired or been revoked since.
     pub(crate) verdict: Verdict,
     pub(crate) published: PublishedHashes,
 }
@@ -136,8 +136,8 @@ impl IntactArchive {
         }))
     }
 
-    /// An archive as a trusted record describes it, for callers that do not need its bytes. The file
-    /// need not exist.
+    /// An archive as a trusted record describes it, for callers that do not need its bytes. The
+    /// file need not exist.
     pub(crate) fn from_record(
         path: PathBuf,
         digest: Sha256Digest,
@@ -147,7 +147,7 @@ impl IntactArchive {
         Self { path, digest, size, fingerprint: None, content_hashes: Some(content_hashes) }
     }
 
-    /// In bytes.
+    /// The size of the archive in bytes.
     pub(crate) fn size(&self) -> u64 {
         self.size
     }
@@ -158,7 +158,7 @@ impl IntactArchive {
     }
 
     /// Copies the archive to a new file, for destinations that must not share the cache's file.
-    /// Returns `None` if `level` finds that the bytes changed since the check. Blocks.
+    /// Returns `None` if `level` finds that the bytes changed since the check. Blocks the thread.
     pub(crate) fn copy_into(
         self,
         file: &TempFile,

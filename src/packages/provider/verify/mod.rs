@@ -1,9 +1,9 @@
 //! Verification of provider packages, and the types that record its result.
 //!
-//! A download is an [`UnverifiedPackage`], and [`authenticate()`] turns it into a `VerifiedPackage`;
-//! caches and mirrors accept nothing else. `cached_archive` does the same for an archive in the
-//! cache, and `unpacked` handles a directory in a filesystem mirror. `published_hashes` holds the
-//! hashes that may be locked with a package.
+//! A download is an [`UnverifiedPackage`], and [`authenticate()`] turns it into a
+//! `VerifiedPackage`; caches and mirrors accept nothing else. `cached_archive` does the same for an
+//! archive in the cache, and `unpacked` handles a directory in a filesystem mirror.
+//! `published_hashes` holds the hashes that may be locked with a package.
 //!
 //! All functions are synchronous and may read whole packages, so call them on the blocking pool.
 

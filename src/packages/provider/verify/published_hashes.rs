@@ -13,7 +13,8 @@ pub struct PublishedHashes {
     pub(crate) trust_source: TrustSource,
     /// The `zh:` hashes of all platforms in a signed document. Empty without a signature.
     pub signed: Vec<PackageHash>,
-    /// Listed hashes. OpenTofu locks those that match the package.
+    /// The hashes that the source lists for the package. OpenTofu locks those that match the
+    /// package.
     pub listed: Vec<PackageHash>,
     /// Hashes that OpenTofu locks without comparing them: those that its own registry reports for
     /// all platforms, and those of a mirror with `trust_all_hashes`.
@@ -24,13 +25,14 @@ pub struct PublishedHashes {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TrustSource {
-    /// A mirror. This only counts for projects that use a mirror.
+    /// Only a mirror has supplied the package. A project that uses the registry does not reuse this
+    /// result.
     #[default]
     Mirror,
-    /// The unsigned checksums in a mirror's catalog. They count like [`Self::Mirror`].
+    /// The unsigned checksums in a mirror's catalog. They are trusted no more than
+    /// [`Self::Mirror`].
     MirrorChecksums,
-    /// The key in a mirror's catalog. Unlike a registry's, it only counts for projects that use a
-    /// mirror.
+    /// A signing key from a mirror's catalog. Only projects that use a mirror reuse this result.
     MirrorKey(SignerIdentity),
     /// The provider's registry, which lists no signing keys.
     Registry,
@@ -77,9 +79,9 @@ impl PublishedHashes {
         self.signed.iter().chain(&self.trusted)
     }
 
-    /// The cached hashes that count for an entry with the `locked` hashes, whatever its source is.
-    /// Only those that a registry's key has signed can be new to it. A `host` block can make any
-    /// server the registry, so its reported hashes are not shared either.
+    /// Reduces cached hashes to those that may be locked whichever source a project uses. Only
+    /// hashes that a registry's key has signed may add to `locked`. Unsigned ones may not, because
+    /// a `host` block can make any server the registry.
     #[must_use]
     pub(crate) fn for_any_source(mut self, locked: &[PackageHash]) -> Self {
         self.trusted.retain(|hash| locked.contains(hash));

@@ -71,7 +71,7 @@ impl UnpackedPackage {
 }
 
 /// The plugin that the tools start from `dir`, the unpacked package of a provider of type `ty`: the
-/// first file with a matching name (facts/providers 3.13). Blocks.
+/// first file with a matching name (facts/providers 3.13). Blocks the thread.
 pub(crate) fn find_plugin(dir: &Path, ty: &str) -> Result<Option<PathBuf>, DiskError> {
     let names = fs::file_names(dir)?.into_iter().filter(|name| is_plugin_name(name, ty));
     Ok(names.map(|name| dir.join(name)).filter(|path| path.is_file()).min())

@@ -21,9 +21,9 @@ pub struct UnverifiedPackage {
     pub id: PackageId,
     /// The zip file, which must not change after it was hashed.
     pub path: PathBuf,
-    /// Of the whole zip file.
+    /// The SHA-256 digest of the whole zip file.
     pub digest: Sha256Digest,
-    /// In bytes.
+    /// The size of the zip file in bytes.
     pub size: u64,
 }
 
@@ -36,7 +36,7 @@ pub struct VerifiedPackage {
     package: UnverifiedPackage,
     verdict: Verdict,
     h1_zip: OnceLock<PackageHash>,
-    /// Known from the cache, or once the archive has been read.
+    /// The `h1:` hashes, which are known from the cache, or once the archive has been read.
     content_hashes: OnceLock<ContentHashes>,
     streamed: Option<Arc<StreamedContents>>,
 }
@@ -56,7 +56,7 @@ pub enum LockMatch {
 }
 
 impl VerifiedPackage {
-    /// Only for `authenticate` and `IntactArchive`.
+    /// Marks `package` as verified. Only `authenticate` and `IntactArchive` may call this.
     pub(super) fn new(
         package: UnverifiedPackage,
         verdict: Verdict,
@@ -143,7 +143,8 @@ impl VerifiedPackage {
             None => unpack(self.path(), dest, self.id().addr.ty())?,
         };
 
-        // The archive of a package that a cache's record describes has not been checked yet.
+        // If the hashes came from the cache's record, this is the first read of the archive, so
+        // compare them now.
         if self.content_hashes.get().is_some_and(|known| known.h1_zip != contents.h1_zip) {
             let source = io::Error::other("it has changed since it was verified");
             return Err(ArchiveError::Read { path: self.path().to_owned(), source });
@@ -177,7 +178,7 @@ impl VerifiedPackage {
     }
 }
 
-/// The hash in a cell, computed if the cell is empty.
+/// The `h1:` hash in `cell`, which is computed from the zip at `path` if the cell is empty.
 pub(crate) fn get_or_compute_h1<'c>(
     cell: &'c OnceLock<PackageHash>,
     path: &Path,
