@@ -61,7 +61,7 @@ impl ModuleReleaseIndex {
         tool: Tool,
     ) -> Result<Vec<ModuleVersion>, CacheError> {
         let dir = self.dir(addr, tool);
-        if self.cache.is_shared() || !dir.unchecked().is_dir() {
+        if self.cache.is_untrusted() || !dir.unchecked().is_dir() {
             return Ok(Vec::new());
         }
 

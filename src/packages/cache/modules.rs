@@ -72,7 +72,7 @@ impl ModuleCache {
     /// Whether the cache's mapping from sources to files is trusted. If not, the caller must verify
     /// the files against the module lock.
     pub(crate) fn is_trusted(&self) -> bool {
-        !self.cache.is_shared()
+        !self.cache.is_untrusted()
     }
 
     /// Marks the `locked` package of a source as used or, if that is not cached, its latest one.

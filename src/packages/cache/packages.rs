@@ -143,7 +143,7 @@ impl PackageCache {
 
     /// The cached hashes of installed directories; `None` if the cache is untrusted.
     pub(crate) fn dir_hashes(&self) -> Option<&DirHashCache> {
-        (!self.is_shared()).then_some(&self.dir_hashes)
+        (!self.is_untrusted()).then_some(&self.dir_hashes)
     }
 
     /// Marks the cache as untrusted, because it is in a repository whose author may have filled it.
@@ -199,7 +199,7 @@ impl PackageCache {
 
     /// Whether every user or the author of the repository can write to the cache, so that its files
     /// must be copied and hashed before use.
-    pub(crate) fn is_shared(&self) -> bool {
+    pub(crate) fn is_untrusted(&self) -> bool {
         self.trust == CacheTrust::Untrusted
     }
 
@@ -316,7 +316,7 @@ impl PackageCache {
 
     /// The record of an archive, if it can be trusted.
     pub(crate) fn trusted_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        if self.is_shared() { None } else { self.read_record(digest) }
+        if self.is_untrusted() { None } else { self.read_record(digest) }
     }
 
     /// The record of an archive, trusted or not. A record that is damaged or about another archive
@@ -362,13 +362,13 @@ fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
 }
 
 fn detect_trust(layout: &CacheLayout) -> CacheTrust {
-    let is_shared = provender_foundation::fs::is_world_writable(layout.dir())
+    let is_untrusted = provender_foundation::fs::is_world_writable(layout.dir())
         || provender_foundation::fs::is_world_writable(layout.root().unchecked())
         || layout
             .subdirs()
             .iter()
             .any(|part| provender_foundation::fs::is_world_writable(part.unchecked()));
-    if is_shared { CacheTrust::Untrusted } else { CacheTrust::Trusted }
+    if is_untrusted { CacheTrust::Untrusted } else { CacheTrust::Trusted }
 }
 
 /// The names in a directory; empty if it does not exist.

@@ -111,8 +111,8 @@ impl ModuleDownloader {
             return Ok(None);
         }
 
-        let getter = self.http_downloader(module.specified_by)?;
-        getter.resolve_redirect(source.url(), self.tool).await
+        let downloader = self.http_downloader(module.specified_by)?;
+        downloader.resolve_redirect(source.url(), self.tool).await
     }
 
     async fn fetch_subdir(
@@ -154,13 +154,13 @@ impl ModuleDownloader {
         let source = &module.module;
         match source.getter() {
             Getter::Http | Getter::Https => {
-                let getter = self.http_downloader(module.specified_by)?;
-                let digest = getter.fetch_and_unpack(source.url(), dest, self.tool).await?;
+                let downloader = self.http_downloader(module.specified_by)?;
+                let digest = downloader.fetch_and_unpack(source.url(), dest, self.tool).await?;
                 Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
             Getter::S3 | Getter::Gcs => {
-                let getter = self.archive_downloader(module).await?;
-                let digest = getter.fetch_objects(source.url(), dest, self.tool).await?;
+                let downloader = self.archive_downloader(module).await?;
+                let digest = downloader.fetch_objects(source.url(), dest, self.tool).await?;
                 Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
             Getter::Oci => {
@@ -216,9 +216,9 @@ impl ModuleDownloader {
         module: &SpecifiedModule,
         near: &ConfinedPath,
     ) -> Result<(TempFile, Sha256Digest), ModuleDownloadError> {
-        let getter = self.archive_downloader(module).await?;
+        let downloader = self.archive_downloader(module).await?;
         let url = module.module.url();
-        getter.fetch_archive(url, near, self.tool).await
+        downloader.fetch_archive(url, near, self.tool).await
     }
 
     /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks the
@@ -253,13 +253,14 @@ impl ModuleDownloader {
         &self,
         module: &SpecifiedModule,
     ) -> Result<HttpModuleDownloader, ModuleDownloadError> {
-        let mut getter = self.http_downloader(module.specified_by)?;
+        let mut downloader = self.http_downloader(module.specified_by)?;
         if matches!(module.module.getter(), Getter::S3 | Getter::Gcs) {
-            getter.bucket =
-                Some(BucketModuleDownloader::open(module, &getter.http, &self.environment).await?);
+            downloader.bucket = Some(
+                BucketModuleDownloader::open(module, &downloader.http, &self.environment).await?,
+            );
         }
 
-        Ok(getter)
+        Ok(downloader)
     }
 }
 

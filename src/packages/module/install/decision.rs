@@ -70,14 +70,14 @@ pub(super) enum InstallDecision {
 }
 
 pub(super) fn decide(observation: ObservedModule, changed_files: ChangedFiles) -> InstallDecision {
-    let (provenance, difference) = match observation {
+    let (origin, difference) = match observation {
         ObservedModule::Nothing => return InstallDecision::Install,
         ObservedModule::OtherModule => return InstallDecision::Replace,
         ObservedModule::OtherPackage => return InstallDecision::MoveAside,
-        ObservedModule::Files(provenance, difference) => (provenance, difference),
+        ObservedModule::Files(origin, difference) => (origin, difference),
     };
 
-    let tolerated = match (provenance, changed_files) {
+    let tolerated = match (origin, changed_files) {
         (InstallOrigin::Unlisted | InstallOrigin::Checkout, _) => ModuleDifference::None,
         (InstallOrigin::Link, _) | (_, ChangedFiles::MoveAside) => ModuleDifference::AddedData,
         (InstallOrigin::Listed, ChangedFiles::Restore) => ModuleDifference::AddedSources,

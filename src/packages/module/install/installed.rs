@@ -297,7 +297,7 @@ impl LockedCall<'_> {
             return Ok(ObservedModuleDetails::new(ObservedModule::Nothing));
         }
 
-        let provenance = match (self.listed, is_real_dir) {
+        let origin = match (self.listed, is_real_dir) {
             (None, _) => InstallOrigin::Unlisted,
             (Some(_), true) => InstallOrigin::Listed,
             (Some(_), false) => InstallOrigin::Link,
@@ -314,7 +314,7 @@ impl LockedCall<'_> {
         match &recorded {
             RecordedPackage::Locked if is_unchanged && is_usable => {
                 return Ok(ObservedModuleDetails::new(ObservedModule::Files(
-                    provenance,
+                    origin,
                     ModuleDifference::None,
                 )));
             }
@@ -329,7 +329,7 @@ impl LockedCall<'_> {
             RecordedPackage::Locked | RecordedPackage::Unknown => {}
         }
 
-        let mut observed = Box::pin(self.observe_files(provenance)).await?;
+        let mut observed = Box::pin(self.observe_files(origin)).await?;
         if !is_usable {
             let is_intact = observed.difference.is_empty();
             observed.observation =
@@ -375,14 +375,13 @@ impl LockedCall<'_> {
     /// Compares the files with the locked package, and looks for the origin of any difference.
     async fn observe_files(
         &self,
-        provenance: InstallOrigin,
+        origin: InstallOrigin,
     ) -> Result<ObservedModuleDetails, ModuleInstallError> {
         let key = &self.call.key;
-        let changes = match self.find_changes(provenance).await {
+        let changes = match self.find_changes(origin).await {
             Ok(changes) => changes,
             Err(error) if error.kind() == ErrorKind::Verification => {
-                let observation =
-                    ObservedModule::Files(provenance, ModuleDifference::Configuration);
+                let observation = ObservedModule::Files(origin, ModuleDifference::Configuration);
                 return Ok(ObservedModuleDetails::because(observation, with_causes(&error)));
             }
             Err(error) => return Err(self.tree.explain_offline(key, self.locked, error).await),
@@ -394,7 +393,7 @@ impl LockedCall<'_> {
         }
 
         let (observation, difference) = if difference == ModuleDifference::Configuration {
-            (ObservedModule::Files(provenance, difference), changes.to_string())
+            (ObservedModule::Files(origin, difference), changes.to_string())
         } else if self.are_tracked(&changes).await {
             let text = format!("it came with the checkout; {changes}");
             (ObservedModule::Files(InstallOrigin::Checkout, difference), text)
@@ -402,7 +401,7 @@ impl LockedCall<'_> {
             let separator = if changes.is_empty() { "" } else { "; " };
             (ObservedModule::OtherPackage, format!("it is commit {commit}{separator}{changes}"))
         } else {
-            (ObservedModule::Files(provenance, difference), changes.to_string())
+            (ObservedModule::Files(origin, difference), changes.to_string())
         };
         Ok(ObservedModuleDetails { observation, difference, changes, record: None })
     }
@@ -410,11 +409,11 @@ impl LockedCall<'_> {
     /// Compares the files with the saved file list. Saves the list first if it is missing.
     async fn find_changes(
         &self,
-        provenance: InstallOrigin,
+        origin: InstallOrigin,
     ) -> Result<ModuleChanges, ModuleInstallError> {
         let saved = saved_file_list(self.finder.modules_dir, &self.locked.hash.all);
-        let is_strict = provenance != InstallOrigin::Listed
-            || self.tree.changed_files == ChangedFiles::MoveAside;
+        let is_strict =
+            origin != InstallOrigin::Listed || self.tree.changed_files == ChangedFiles::MoveAside;
 
         if saved.is_none() || is_strict {
             match self.check_hash(&self.package).await {

@@ -114,7 +114,7 @@ impl CachedProviderFetcher<'_> {
         let (Some(cache), Some(_)) = (self.cache(), locked_hashes.hashes()) else {
             return Ok(Vec::new());
         };
-        if cache.is_shared() {
+        if cache.is_untrusted() {
             return Ok(Vec::new());
         }
 
@@ -250,12 +250,12 @@ impl CachedProviderFetcher<'_> {
         needed: NeededContent,
     ) -> Result<FetchedProviderPackage, PackageError> {
         let cache = if meta.trust == SourceTrust::Trusted { self.cache() } else { None };
-        let (own, shared) = match cache.as_ref() {
-            Some(cache) if cache.is_shared() => (None, Some(cache)),
-            own => (own, None),
+        let (trusted, untrusted) = match cache.as_ref() {
+            Some(cache) if cache.is_untrusted() => (None, Some(cache)),
+            trusted => (trusted, None),
         };
 
-        if let Some(cache) = own
+        if let Some(cache) = trusted
             && let Some(acquired) =
                 self.fetch_into_cache(meta, cache, slot, unpack_mode.clone(), needed).await?
         {
@@ -263,7 +263,7 @@ impl CachedProviderFetcher<'_> {
         }
 
         let file = open_download_file(meta, target)?;
-        let Some(shared) = shared else {
+        let Some(untrusted) = untrusted else {
             let fetched = self.downloader.fetch_into(meta, file, slot, unpack_mode).await?;
             return Ok(FetchedProviderPackage::from_download(meta, fetched, None));
         };
@@ -271,7 +271,7 @@ impl CachedProviderFetcher<'_> {
         // An untrusted cache only saves downloads: its archives are copied out and hashed.
         let fetched = self.downloader.fetch(meta, target, file, slot, unpack_mode).await?;
         let acquired = FetchedProviderPackage::from_download(meta, fetched, None);
-        if let Some(entry) = self.lock_entry_for(shared, None, &acquired.package).await? {
+        if let Some(entry) = self.lock_entry_for(untrusted, None, &acquired.package).await? {
             let package = Arc::clone(&acquired.package);
             let published = acquired.published.clone();
             tolerate_cache_error(

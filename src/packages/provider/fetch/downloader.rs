@@ -271,7 +271,7 @@ impl ProviderDownloader<'_> {
             TempFile::create_beside(target)?
         };
         let check_level =
-            if cache.is_shared() { CheckLevel::Content } else { CheckLevel::Metadata };
+            if cache.is_untrusted() { CheckLevel::Content } else { CheckLevel::Metadata };
 
         // The entry stays locked while it is copied.
         let (copied, file, _entry) =
