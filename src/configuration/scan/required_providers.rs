@@ -31,7 +31,7 @@ pub(super) enum ProviderEntry {
     Constant(RequiredProvider),
     /// An object whose `source` or `version` has to be evaluated, as Terraform 1.17 allows.
     Computed(Attribute),
-    Unread(UnresolvedPart),
+    Unresolved(UnresolvedPart),
 }
 
 /// A provider with its constraints.
@@ -141,7 +141,7 @@ fn without_value(
 
     let kind =
         UnresolvedPartKind::Requirement(installable(parse_source(&entry.name, members, tool).ok()));
-    ProviderEntry::Unread(UnresolvedPart { kind, reason, location: entry.location.clone() })
+    ProviderEntry::Unresolved(UnresolvedPart { kind, reason, location: entry.location.clone() })
 }
 
 fn unsupported(
@@ -150,7 +150,7 @@ fn unsupported(
     location: &Location,
 ) -> ProviderEntry {
     let kind = UnresolvedPartKind::Requirement(installable(source));
-    ProviderEntry::Unread(UnresolvedPart::unsupported(kind, subject, location))
+    ProviderEntry::Unresolved(UnresolvedPart::unsupported(kind, subject, location))
 }
 
 fn installable(source: Option<ProviderSource>) -> Option<ProviderAddr> {

@@ -78,7 +78,7 @@ impl Requirements {
             ProviderEntry::Constant(required) => {
                 self.add(&required.source, &required.constraints, &required.location);
             }
-            ProviderEntry::Unread(part) => {
+            ProviderEntry::Unresolved(part) => {
                 if let UnresolvedPartKind::Requirement(Some(addr)) = &part.kind {
                     let source = ProviderSource::Installable(addr.clone());
                     self.add(&source, &VersionConstraints::default(), &part.location);
@@ -181,7 +181,7 @@ impl<'c> RequirementCollector<'c> {
         let source = match self.module.required_providers.get(name) {
             Some(ProviderEntry::Constant(required)) => Ok(required.source.clone()),
             Some(ProviderEntry::Computed(_)) => return self.defer(name, constraints, location),
-            Some(ProviderEntry::Unread(_)) => return,
+            Some(ProviderEntry::Unresolved(_)) => return,
             None => implied_provider(name, self.tool),
         };
 
