@@ -9,7 +9,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use sha1::{Digest as _, Sha1};
 
-use provender_foundation::address::{ModuleSource, query_pairs, split_query, split_subdir};
+use provender_foundation::address::{ModuleSource, sort_query, split_query, split_subdir};
 use provender_foundation::fs::{self, WalkLimits};
 use provender_settings::find_repository_root;
 
@@ -73,7 +73,7 @@ impl DownloadedSource {
             return false;
         }
 
-        let expected = hash(canonical_query(query).as_bytes());
+        let expected = hash(sort_query(query).unwrap_or_default().as_bytes());
         self.read_version().is_some_and(|version| version != expected.as_bytes())
     }
 
@@ -192,15 +192,6 @@ fn canonical_url(url: &str) -> String {
     let login = escape(login, b"%-._~$&+,;=:");
     let path = escape(path, b"%-._~$&+,;=:@/!'()*[]#");
     format!("{scheme}://{login}{host}{path}")
-}
-
-/// The query as Go's `url.Values.Encode` writes it.
-fn canonical_query(query: &str) -> String {
-    let mut pairs = query_pairs(query).unwrap_or_default();
-    pairs.sort_by(|(a, _), (b, _)| a.cmp(b));
-
-    let encoded = url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-    encoded.replace('*', "%2A").replace("%7E", "~")
 }
 
 /// The name of the directory with the downloads of the unit at the absolute path `unit`.

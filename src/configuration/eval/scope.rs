@@ -141,7 +141,8 @@ impl<'s> EvalScope<'s> {
     fn evaluate_variable(&self, name: &str) -> EvalResult {
         self.has_used_variables.set(true);
 
-        let variable = self.variables.get(name).ok_or_else(|| undeclared("var", name))?;
+        let variable =
+            self.variables.get(name).ok_or_else(|| EvalError::not_static("var", &[name]))?;
         let variable = Variable {
             ty: variable.ty.as_ref().map(|ty| self.visible(ty).into_type()),
             default: variable.default.as_ref().map(|default| self.visible(default)),
@@ -189,7 +190,7 @@ impl<'s> EvalScope<'s> {
             ("terraform" | "tofu", "workspace") if self.tool == Tool::Tofu => {
                 return inputs.workspace.clone().map(Value::from).map_err(EvalError::Restricted);
             }
-            _ => return Err(undeclared(root, name)),
+            _ => return Err(EvalError::not_static(root, &[name])),
         }
 
         let full_name = format!("{root}.{name}");
@@ -203,7 +204,7 @@ impl<'s> EvalScope<'s> {
         let value = match (root, self.locals.get(name)) {
             ("var", _) => self.evaluate_variable(name),
             (_, Some(text)) => self.evaluate_at(text, depth),
-            (_, None) => Err(undeclared(root, name)),
+            (_, None) => Err(EvalError::not_static(root, &[name])),
         };
         let value = value.map_err(|problem| problem.in_definition(&full_name).truncate());
 
@@ -217,10 +218,6 @@ impl ReferenceResolver for EvalScope<'_> {
         let (name, rest) = path.split_first().ok_or_else(|| EvalError::not_static(root, path))?;
         select(self.resolve_name(root, name, depth)?, rest)
     }
-}
-
-fn undeclared(root: &str, name: &str) -> EvalError {
-    EvalError::not_static(root, &[name])
 }
 
 #[cfg(test)]

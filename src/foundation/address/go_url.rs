@@ -95,7 +95,7 @@ pub(crate) fn escape_path(path: &[u8]) -> String {
 
 /// Sorts a query by key, keeping the order of equal keys, and encodes it again. Returns `None` if
 /// it is malformed.
-pub(crate) fn sort_query(query: &str) -> Option<String> {
+pub fn sort_query(query: &str) -> Option<String> {
     let mut pairs = query_pairs(query)?;
     pairs.sort_by(|a, b| a.0.cmp(&b.0));
     Some(encode_pairs(&pairs))

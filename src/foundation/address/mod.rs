@@ -30,7 +30,7 @@ mod tool;
 pub use dir_pattern::DirPattern;
 pub use git_name::{contains_git_dir, normalize_file_name};
 pub use go_url::{
-    encode_pairs, escape_component, escape_query, query_pairs, split_query, unescape,
+    encode_pairs, escape_component, escape_query, query_pairs, sort_query, split_query, unescape,
 };
 pub use hostname::{Hostname, HostnameError};
 pub(crate) use module::identifier_length;

@@ -80,10 +80,6 @@ impl<'a> PackageLayout<'a> {
         let files = self.items.iter().zip(digests).filter(|(item, _)| item.is_file());
         hash_lines(files.map(|(item, digest)| (item.path.as_bytes(), *digest)).collect())
     }
-
-    pub(crate) fn file_count(&self) -> usize {
-        self.items.iter().filter(|item| item.is_file()).count()
-    }
 }
 
 impl<'a> LayoutItem<'a> {

@@ -244,7 +244,6 @@ fn unpacks_a_package_and_hashes_it_in_the_same_pass() {
     assert_eq!(contents.h1_directory, hash_directory(&archive.target()).unwrap());
     assert_eq!(contents.h1_zip, hash_zip(&archive.path()).unwrap());
     assert_ne!(contents.h1_zip, contents.h1_directory);
-    assert_eq!((contents.unpacked_size, contents.file_count), (600_014, 4));
     assert_eq!(contents.executable, PLUGIN);
     assert_eq!(fs::read(archive.target().join("docs/a.md")).unwrap(), vec![b'a'; 600_000]);
     assert_eq!(inspect(&archive.path(), "net").unwrap(), contents);
@@ -332,7 +331,8 @@ fn directory_is_marked_by_its_name_or_its_mode() {
         let docs = entry(name, b"/etc").with(|docs| docs.mode = mode);
         let archive = TestArchive::from_entries(&[plugin(), docs, entry("docs/a", b"x")]);
 
-        assert_eq!(archive.unpack().unwrap().file_count, 2);
+        let contents = archive.unpack().unwrap();
+        assert_eq!(contents.h1_directory, hash_directory(&archive.target()).unwrap());
         assert!(archive.target().join("docs").symlink_metadata().unwrap().is_dir());
     }
 }
@@ -692,5 +692,6 @@ fn reads_an_archive_written_by_the_zip_crate() {
     writer.finish().unwrap();
 
     let contents = inspect(&path, "net").unwrap();
-    assert_eq!((contents.unpacked_size, contents.file_count), (1 << 20, 1));
+    assert_eq!(contents.executable, PLUGIN);
+    assert_eq!(crate::archive::ZipReader::open(&path).unwrap().unpacked_size(), 1 << 20);
 }

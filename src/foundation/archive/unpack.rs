@@ -25,9 +25,6 @@ pub struct PackageContents {
     pub h1_zip: PackageHash,
     /// The `h1:` hash of the unpacked files, for lock files (facts/providers 4.4).
     pub h1_directory: PackageHash,
-    /// The total size of all files in bytes.
-    pub(crate) unpacked_size: u64,
-    pub(crate) file_count: usize,
     /// The path of the plugin below the package's root.
     pub(crate) executable: String,
 }
@@ -96,8 +93,6 @@ fn summarize_contents(
     PackageContents {
         h1_zip: hash_entries(archive.entries(), digests),
         h1_directory: layout.h1(digests),
-        unpacked_size: archive.unpacked_size(),
-        file_count: layout.file_count(),
         executable: layout.executable.clone(),
     }
 }

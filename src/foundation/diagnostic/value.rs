@@ -235,18 +235,12 @@ impl Diagnostic {
         self
     }
 
-    /// Sets the location, without changing the message.
-    #[must_use]
-    pub(crate) fn at(mut self, location: &Location) -> Self {
-        self.0.location = Some(location.clone());
-        self
-    }
-
     /// Sets the location, and ends the message with it.
     #[must_use]
     pub fn citing(mut self, location: &Location, citation: LocationStyle) -> Self {
         self.0.citation = Some(citation);
-        self.at(location)
+        self.0.location = Some(location.clone());
+        self
     }
 
     /// Sets the line of a file to show below the message and its causes.

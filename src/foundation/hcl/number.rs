@@ -137,10 +137,6 @@ impl Number {
         Some(format!("{integer}{point}{fraction:0<count$}"))
     }
 
-    pub(crate) fn is_negative(self) -> bool {
-        self.0 < 0
-    }
-
     /// The number as an integer, if it is one.
     pub fn as_integer(self) -> Option<i128> {
         (self.0 % ONE == 0).then_some(self.0 / ONE)
@@ -167,7 +163,7 @@ impl From<usize> for Number {
 
 impl fmt::Display for Number {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let sign = if self.is_negative() { "-" } else { "" };
+        let sign = if self.0 < 0 { "-" } else { "" };
         let number = self.0.unsigned_abs();
         let integer = number / ONE.unsigned_abs();
         let rest = number % ONE.unsigned_abs();

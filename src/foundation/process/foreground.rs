@@ -27,7 +27,7 @@ pub fn run_and_exit(
     };
 
     // `after` may need a credentials helper, although earlier work has ended with `kill_all`.
-    super::running().get_or_insert_default();
+    super::RUNNING.lock().get_or_insert_default();
     if let Some(code) = after(status) {
         std::process::exit(code.into());
     }

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::io;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::process::{Child, Command};
 
 pub use detach::{run_if_detaching, without_terminal};
@@ -28,10 +28,6 @@ use crate::diagnostic::{Diagnostic, ErrorKind};
 /// The groups of all running processes; `None` once the program ends.
 static RUNNING: Mutex<Option<BTreeSet<u32>>> = Mutex::new(Some(BTreeSet::new()));
 
-fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
-    RUNNING.lock()
-}
-
 /// Makes the first Ctrl-C or SIGTERM wait until the guard is dropped, for writes that belong
 /// together. The code that handles the signal takes a guard, too, so that no such writes begin.
 pub async fn defer_interruption() -> tokio::sync::MutexGuard<'static, ()> {
@@ -42,7 +38,7 @@ pub async fn defer_interruption() -> tokio::sync::MutexGuard<'static, ()> {
 /// Kills all child processes and their descendants, and makes later spawns fail. Call it at exit,
 /// when threads may still wait for some of them.
 pub fn kill_all() {
-    running().take().into_iter().flatten().for_each(kill_group);
+    RUNNING.lock().take().into_iter().flatten().for_each(kill_group);
     restore_terminal();
 }
 
@@ -118,7 +114,7 @@ impl ProcessTree {
     ///
     /// Fails if [`Self::spawn`] would.
     pub fn spawn_in_foreground(command: &mut Command) -> io::Result<Self> {
-        let mut running = running();
+        let mut running = RUNNING.lock();
         let running = running.as_mut().ok_or(io::ErrorKind::Interrupted)?;
 
         let child = command.kill_on_drop(true).spawn()?;
@@ -131,7 +127,7 @@ impl ProcessTree {
 impl Drop for ProcessTree {
     fn drop(&mut self) {
         // Hold the lock to the end, so that the program does not exit between stopping and killing.
-        let mut running = running();
+        let mut running = RUNNING.lock();
         if let (Some(running), Some(group)) = (running.as_mut(), self.group) {
             running.remove(&group);
         }

@@ -6,7 +6,7 @@ use std::future::Future;
 use std::hash::Hash;
 use std::sync::Arc;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 /// By default, the cache is cleared at this size. A mirror can have any number of packages, and
@@ -45,7 +45,7 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
         F: Future<Output = Result<V, E>>,
     {
         let cell = {
-            let mut cells = self.cells();
+            let mut cells = self.cells.lock();
             if cells.len() >= self.max_entries && !cells.contains_key(&key) {
                 cells.clear();
             }
@@ -58,12 +58,8 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     /// Sets a new value for `key`, and returns it.
     pub fn replace(&self, key: K, value: V) -> Arc<V> {
         let value = Arc::new(value);
-        self.cells().insert(key, Arc::new(OnceCell::from(Arc::clone(&value))));
+        self.cells.lock().insert(key, Arc::new(OnceCell::from(Arc::clone(&value))));
         value
-    }
-
-    fn cells(&self) -> MutexGuard<'_, HashMap<K, Cell<V>>> {
-        self.cells.lock()
     }
 
     /// The keys of the finished values that meet `condition`.
@@ -71,7 +67,8 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     where
         K: Clone,
     {
-        self.cells()
+        self.cells
+            .lock()
             .iter()
             .filter(|(_, cell)| cell.get().is_some_and(|value| condition(value)))
             .map(|(key, _)| key.clone())
@@ -86,10 +83,8 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
         init: impl FnOnce() -> F,
     ) -> Arc<V> {
         let init = || async { Ok::<_, Infallible>(init().await) };
-        match self.get_or_try_init(key, init).await {
-            Ok(value) => value,
-            Err(never) => match never {},
-        }
+        let Ok(value) = self.get_or_try_init(key, init).await;
+        value
     }
 }
 

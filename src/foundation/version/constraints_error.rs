@@ -19,8 +19,8 @@ pub(crate) enum TermErrorKind {
     Empty,
     /// More terms than any real constraint has.
     TooMany,
-    /// An operator from another tool, with Terraform's equivalent if there is one.
-    UnsupportedOperator(Option<&'static str>),
+    /// An operator from another tool, with Terraform's equivalent.
+    UnsupportedOperator(&'static str),
     /// Several terms without commas between them, or alternatives.
     SeveralTerms,
     /// `*` or `x` in place of a number.
@@ -35,14 +35,14 @@ pub(crate) enum TermErrorKind {
 impl TermErrorKind {
     /// Recognises common mistakes in `term`. `number` is the rest of the term after the operator.
     pub(super) fn from_scan_error(term: &str, number: &str, problem: ScanError) -> Self {
-        const UNSUPPORTED_OPERATORS: [(&str, Option<&str>); 7] = [
-            ("==", Some("=")),
-            ("=>", Some(">=")),
-            ("=<", Some("<=")),
-            ("^", Some("~>")),
-            ("~", Some("~>")),
-            ("≥", Some(">=")),
-            ("≤", Some("<=")),
+        const UNSUPPORTED_OPERATORS: [(&str, &str); 7] = [
+            ("==", "="),
+            ("=>", ">="),
+            ("=<", "<="),
+            ("^", "~>"),
+            ("~", "~>"),
+            ("≥", ">="),
+            ("≤", "<="),
         ];
 
         let unsupported = UNSUPPORTED_OPERATORS.iter().find(|(symbol, _)| term.starts_with(symbol));
@@ -89,7 +89,7 @@ impl TermErrorKind {
 impl Classify for ConstraintsError {
     fn classify(&self) -> Classification {
         match self.problem {
-            TermErrorKind::UnsupportedOperator(Some(replacement)) => {
+            TermErrorKind::UnsupportedOperator(replacement) => {
                 ErrorKind::Usage.hint(format!("use `{replacement}` instead"))
             }
             TermErrorKind::SeveralTerms if self.term.contains('|') => ErrorKind::Usage
@@ -103,7 +103,6 @@ impl Classify for ConstraintsError {
             TermErrorKind::VPrefix => ErrorKind::Usage.hint("remove the `v`"),
             TermErrorKind::Empty
             | TermErrorKind::TooMany
-            | TermErrorKind::UnsupportedOperator(None)
             | TermErrorKind::ExtraWhitespace
             | TermErrorKind::InvalidNumber(_) => ErrorKind::Usage.into(),
         }
@@ -118,10 +117,10 @@ mod tests {
     #[test]
     fn syntax_of_other_tools_is_recognised() {
         let cases = [
-            ("^1.2", TermErrorKind::UnsupportedOperator(Some("~>"))),
-            ("~1.2", TermErrorKind::UnsupportedOperator(Some("~>"))),
-            ("==1.2", TermErrorKind::UnsupportedOperator(Some("="))),
-            ("=> 1.2", TermErrorKind::UnsupportedOperator(Some(">="))),
+            ("^1.2", TermErrorKind::UnsupportedOperator("~>")),
+            ("~1.2", TermErrorKind::UnsupportedOperator("~>")),
+            ("==1.2", TermErrorKind::UnsupportedOperator("=")),
+            ("=> 1.2", TermErrorKind::UnsupportedOperator(">=")),
             (">= 1.0 < 2.0", TermErrorKind::SeveralTerms),
             ("1.0 || 2.0", TermErrorKind::SeveralTerms),
             ("1.*", TermErrorKind::Wildcard),

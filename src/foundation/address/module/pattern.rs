@@ -60,9 +60,8 @@ impl ModulePattern {
             (&self.name, addr.name()),
             (&self.target_system, addr.target_system()),
         ];
-        let is_match = |(part, name): (&PatternPart<String>, &str)| match part {
-            PatternPart::Any => true,
-            PatternPart::Exactly(expected) => expected.eq_ignore_ascii_case(name),
+        let is_match = |(part, name): (&PatternPart<String>, &str)| {
+            part.literal().is_none_or(|expected| expected.eq_ignore_ascii_case(name))
         };
 
         self.host.matches(addr.hostname()) && names.into_iter().all(is_match)

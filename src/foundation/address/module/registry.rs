@@ -79,15 +79,13 @@ impl ModuleAddr {
     /// If several parts are invalid, the host is reported first, then the others in order.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let parts: Vec<&str> = text.split('/').collect();
-        let (hostname, parts) = match parts[..] {
-            [namespace, name, system] => (default_host(text, tool)?, [namespace, name, system]),
-            [host, namespace, name, system] => {
-                (parse_registry_host(text, host)?, [namespace, name, system])
-            }
+        let (host, [namespace, name, system]) = match parts[..] {
+            [namespace, name, system] => (tool.default_host(), [namespace, name, system]),
+            [host, namespace, name, system] => (host, [namespace, name, system]),
             _ => return Err(ModuleSourceError::WrongPartCount(text.to_owned())),
         };
 
-        let [namespace, name, system] = parts;
+        let hostname = parse_registry_host(text, host)?;
         if !is_valid_name(namespace) {
             return Err(namespace_error(text, namespace));
         }
@@ -108,11 +106,6 @@ impl ModuleAddr {
             target_system: system.to_owned(),
         })
     }
-}
-
-fn default_host(text: &str, tool: Tool) -> Result<Hostname, ModuleSourceError> {
-    let host = tool.default_host();
-    host.parse().map_err(|source| ModuleSourceError::InvalidHost { text: text.to_owned(), source })
 }
 
 pub(crate) fn parse_registry_host(text: &str, host: &str) -> Result<Hostname, ModuleSourceError> {

@@ -17,6 +17,7 @@ use crate::fs::error::DiskError;
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::normalize::parent_or_current_dir;
 use crate::fs::system;
+use crate::fs::system::types::ReadableBy;
 use crate::hash::Sha256Digest;
 
 /// The name of a partial download whose complete file has this digest.
@@ -86,7 +87,7 @@ enum LockOutcome {
 fn open_and_lock(path: &Path) -> io::Result<LockOutcome> {
     let mut options = OpenOptions::new();
     options.read(true).write(true).create_new(true);
-    system::set_world_readable(&mut options);
+    system::set_mode(&mut options, ReadableBy::All);
     system::deny_other_writers(&mut options);
 
     let file = match options.open(path) {

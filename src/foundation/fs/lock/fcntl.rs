@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::fs::error::DiskError;
 use crate::fs::lock::file::{interpret_try_lock, open_lock_file};
@@ -60,19 +60,15 @@ impl PathClaim {
             _ => path.to_owned(),
         };
 
-        let is_first = claimed_paths().insert(name.clone());
+        let is_first = CLAIMED_PATHS.lock().insert(name.clone());
         is_first.then(|| Self(name))
     }
 }
 
 impl Drop for PathClaim {
     fn drop(&mut self) {
-        claimed_paths().remove(&self.0);
+        CLAIMED_PATHS.lock().remove(&self.0);
     }
-}
-
-fn claimed_paths() -> MutexGuard<'static, BTreeSet<PathBuf>> {
-    CLAIMED_PATHS.lock()
 }
 
 #[cfg(test)]

@@ -166,11 +166,6 @@ pub(crate) fn is_same_file(file: &File, path: &Path) -> bool {
     opened.is_file() && (opened.dev(), opened.ino()) == (metadata.dev(), metadata.ino())
 }
 
-/// Makes a new file readable by everyone.
-pub(crate) fn set_world_readable(options: &mut OpenOptions) {
-    options.mode(0o644);
-}
-
 /// Makes opening fail if the path is a symbolic link, and not block if it is a pipe.
 pub(crate) fn set_no_follow(options: &mut OpenOptions) {
     let flags = rustix::fs::OFlags::NOFOLLOW | rustix::fs::OFlags::NONBLOCK;

@@ -59,8 +59,6 @@ pub fn available_space(_dir: &Path) -> Option<u64> {
 
 pub(crate) fn set_owner_only(_builder: &mut DirBuilder) {}
 
-pub(crate) fn set_world_readable(_options: &mut OpenOptions) {}
-
 pub(crate) fn set_executable(_options: &mut OpenOptions) {}
 
 pub(crate) fn set_no_follow(_options: &mut OpenOptions) {}
