@@ -1,5 +1,5 @@
-//! The host that `localterraform.com` stands for: that of the root module's `cloud` or `remote`
-//! backend (facts/providers 1.17).
+//! Finds the host that `localterraform.com` stands for, which is the host of the root module's
+//! `cloud` or `remote` backend (facts/providers 1.17).
 
 use std::path::Path;
 
@@ -18,14 +18,15 @@ const HOSTNAME: &str = "hostname";
 /// The host of HCP Terraform, which is the default of both backends.
 const DEFAULT_HOST: &str = "app.terraform.io";
 
-/// The host of the backend in the files of `dir`; `None` if it has another kind of backend, or
-/// none. Blocks.
+/// The host of the `cloud` or `remote` backend of the root module in `dir`; `None` if the module
+/// has another backend, or no backend. Blocks.
 pub fn find_backend_host(dir: &Path, tool: Tool, environment: &Environment) -> Option<Hostname> {
     read_backend_host(dir, tool, environment, ReadPurpose::Use)
 }
 
 /// Like [`find_backend_host`], but ignores the host that `init` has saved in the data directory,
-/// since a pull request can bring that file (promise 3). Blocks.
+/// since a pull request can commit that file to choose which registry its providers are checked
+/// against (promise 3). Blocks.
 pub fn find_declared_backend_host(
     dir: &Path,
     tool: Tool,
@@ -83,7 +84,7 @@ impl RootModule {
         })
     }
 
-    /// A backend's file has the syntax of a variables file.
+    /// The `hostname` in a `-backend-config` file, which has the syntax of a variables file.
     fn hostname_in_file(&self, file: &Path) -> Option<String> {
         let mut inputs = ModuleInputs::for_root();
         load_var_file(&self.dir.join(file), &self.repository, &mut inputs);

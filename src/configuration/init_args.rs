@@ -1,5 +1,5 @@
-//! The arguments of `init` that decide packages, such as `-var` and `-plugin-dir`, from the
-//! command line and from `TF_CLI_ARGS` and `TF_CLI_ARGS_init`.
+//! The arguments of `init` that affect which packages are installed, such as `-var` and
+//! `-plugin-dir`, from the command line and from `TF_CLI_ARGS` and `TF_CLI_ARGS_init`.
 
 use std::path::PathBuf;
 
@@ -68,8 +68,8 @@ impl VariableArg {
         Some(Self::Value { name: name.to_owned(), text: text.to_owned() })
     }
 
-    /// The values in the arguments that the environment adds to the tools' `init`. Their other
-    /// flags are ignored.
+    /// The `-var` and `-var-file` flags in the arguments that the environment adds to the tools'
+    /// `init`. Their other flags are ignored.
     ///
     /// Fails if a variable cannot be split into words. The error is its name.
     pub(crate) fn from_environment(environment: &Environment) -> Result<Vec<Self>, &'static str> {
@@ -108,7 +108,8 @@ pub(super) fn test_dir(environment: &Environment) -> String {
     }
 }
 
-/// A clean relative path. The tools append even an absolute one to the root module's directory.
+/// Normalises the value of `-test-directory` to a relative path. The tools append even an absolute
+/// path to the root module's directory.
 pub(super) fn clean_test_dir(dir: &str) -> String {
     clean_path(&format!("./{}", dir.replace(std::path::MAIN_SEPARATOR, "/")))
 }

@@ -1,5 +1,8 @@
 //! Reads Terraform configurations to find the providers and modules that they require.
 //!
+//! Start reading at [`RootModule`], which describes the directory to read. [`scan_module`] reads
+//! one module, and [`ModuleWalk`] follows the calls from module to module.
+//!
 //! - `discovery` finds the root modules below a directory (`--recursive`).
 //! - `root_module` describes one of them: its repository, data directory and workspace. `tfvars`
 //!   and `init_args` supply the values of its variables.
@@ -7,7 +10,7 @@
 //! - `tool_choice` decides whether the rules of `terraform` or of `tofu` apply.
 //! - `scan` reads the `.tf` files of one module, and `module_walk` follows the module calls.
 //! - `eval` evaluates the `source` and `version` of module calls.
-//! - `unresolved_part` describes what is not understood, such as a block of a newer release.
+//! - `unresolved_part` describes unknown syntax, such as a block of a newer release.
 //! - `backend_host` finds the host that `localterraform.com` stands for.
 //! - `terragrunt` reads the source and the generated files of a Terragrunt unit.
 //! - `state` reads the providers in a local state file.

@@ -62,12 +62,13 @@ impl ModuleCallErrorKind {
     }
 
     /// Whether the source or version has no known value. The call could then lead to any module, so
-    /// everything recorded for it is kept.
+    /// commands keep its lock entries.
     pub fn is_evaluation_error(&self) -> bool {
         matches!(self, Self::Evaluation { .. })
     }
 
-    /// Whether the call may be one of a newer release of the tools.
+    /// Whether the call uses syntax that this program does not know, but a newer release of the
+    /// tools may.
     pub fn is_unsupported(&self) -> bool {
         matches!(self, Self::UnsupportedSyntax(_))
     }

@@ -38,7 +38,8 @@ impl RootModule {
         matches!(self.kind, RootModuleKind::Unit(_))
     }
 
-    /// Whether `install` only fills the cache for it, as for Terragrunt units and for stacks.
+    /// Whether `install` only fills the package cache for this root module, and not its data
+    /// directory. That applies to Terragrunt units and to stacks.
     pub fn is_cache_only(&self) -> bool {
         self.kind != RootModuleKind::Plain
     }
@@ -53,7 +54,8 @@ impl RootModule {
 
         let mut unit = Unit::read(&self.dir, &self.repository, self.tool, environment)?;
 
-        // The overlay only covers the root module.
+        // Generated files are only scanned in the root module's own directory, so configuration
+        // that is generated elsewhere stays unresolved.
         let nested = unit.generated.iter().filter(|file| file.path.contains('/'));
         let nested = nested.filter(|file| file.path.contains(".tf") || file.path.contains(".tofu"));
         unit.unknown.extend(nested.map(|file| {
@@ -64,7 +66,8 @@ impl RootModule {
         Ok(Some(unit))
     }
 
-    /// What Terragrunt downloads for it, as far as that is known. Blocks.
+    /// The source and download settings of this Terragrunt unit, as far as they can be evaluated.
+    /// Blocks.
     pub fn read_download(&self) -> UnitDownload {
         let RootModuleKind::Unit(environment) = &self.kind else { return UnitDownload::default() };
         Unit::read_download(&self.dir, &self.repository, environment)
@@ -117,8 +120,8 @@ impl RootModule {
             .or_else(|| newest(copies(self.default_downloads()).collect()))
     }
 
-    /// The plain root module in `dir`, with the lock files of this one. `None` if a symlink leads to
-    /// its data directory (promise 2).
+    /// A plain root module for the working copy in `dir`, with this unit's lock files. `None` if a
+    /// symlink leads to its data directory, since writes could then land anywhere (promise 2).
     fn moved_to(&self, dir: &ConfinedPath, data_dir: &Path) -> Option<Self> {
         let mut copy = self.clone();
         copy.kind = RootModuleKind::Plain;
@@ -140,7 +143,9 @@ impl RootModule {
         units.iter().flat_map(subdirs).collect()
     }
 
-    /// The unit's downloads in `dir`. That may be relative to any directory in which Terragrunt starts.
+    /// The directories of this unit's downloads below Terragrunt's download directory `dir`. A
+    /// relative `dir` is tried from the unit and each of its parents, since Terragrunt may have
+    /// started in any of them.
     fn downloads_in(&self, dir: &Path) -> Vec<ConfinedPath> {
         let spellings = fs::canonicalize(&self.dir).into_iter().chain([self.working_dir.clone()]);
 
@@ -170,7 +175,8 @@ impl RootModule {
         let text = fs::read_capped(self.copy_record()?.unchecked(), MAX_PATH_BYTES).ok()?;
         let dir = PathBuf::from(String::from_utf8(text).ok()?);
 
-        // A later checkout may have put a symlink there (promise 2).
+        // Ignore the recorded path if it now has a symlink, which would redirect writes
+        // (promise 2).
         (fs::canonicalize(&dir).ok()? == dir).then(|| ConfinedPath::new(dir))
     }
 

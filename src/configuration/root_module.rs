@@ -25,7 +25,13 @@ const MAX_WORKSPACE_FILE_BYTES: u64 = 4096;
 /// The default data directory.
 const DATA_DIR: &str = ".terraform";
 
-/// A root module and the tool for which it is read.
+/// A directory in which the tool runs, with everything needed to read its configuration as the tool
+/// would.
+///
+/// Commands create a value for each selected directory with [`Self::new`], and apply their options
+/// with the `with_*` methods. It holds paths and inputs, but no parsed configuration;
+/// [`crate::ModuleWalk`] reads that. The configuration may be untrusted, so its expressions read
+/// only files in `repository`, and only the environment variables that the user has allowed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RootModule {
     pub dir: PathBuf,
@@ -38,15 +44,16 @@ pub struct RootModule {
     chosen_by: ToolChoiceOrigin,
     /// How provider addresses in its state are read.
     pub state_addresses: StateAddressMode,
-    /// This user's data directory, if the home directory is known.
+    /// The directory in which this program keeps per-user data, if the home directory is known.
     pub user_data_dir: Option<PathBuf>,
-    /// The nearest directory with `.git`, or the root module's own directory.
+    /// The directory whose files the configuration may read: the nearest parent with `.git`, or
+    /// else the root module's own directory.
     pub repository: ReadRoot,
-    /// `false` if it is inside a downloaded package or a cache. Its lock files are then ignored for
-    /// other root modules and for mirrors.
+    /// `false` if the root module is inside a downloaded package or a cache. Its lock files are
+    /// then ignored for other root modules and for mirrors.
     pub is_first_party: bool,
     is_in_repository: bool,
-    /// Where its lock files are: in `dir`, unless `locate_lock_files` has found them elsewhere.
+    /// The paths of the lock files: in `dir`, unless `locate_lock_files` has found them elsewhere.
     pub lock_files: LockFiles,
     /// The directory with its test files, relative to `dir`.
     pub(super) test_dir: String,
@@ -58,21 +65,22 @@ pub struct RootModule {
     pub(crate) backend_args: Vec<String>,
     /// Values of variables from `TF_VAR_*`.
     env_variables: BTreeMap<String, String>,
-    /// Values from the arguments that the environment adds to the tools' commands.
+    /// The `-var` and `-var-file` flags in `TF_CLI_ARGS` and `TF_CLI_ARGS_init`, or the name of the
+    /// environment variable that cannot be parsed.
     env_variable_args: Result<Vec<VariableArg>, &'static str>,
-    /// The names of the environment variables that have such arguments.
+    /// Which of `TF_CLI_ARGS` and `TF_CLI_ARGS_init` are set.
     env_args_names: Vec<&'static str>,
     /// The environment variables that `--allow-env` names.
     allowed_env: Vec<String>,
     pub(crate) purpose: ReadPurpose,
-    /// Values from command-line options.
+    /// The values of `--var` and `--var-file`.
     cli_variable_args: Vec<VariableArg>,
 }
 
 /// Where the configuration of a root module comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RootModuleKind {
-    /// The files in its directory.
+    /// An ordinary root module, whose configuration is in its own directory.
     Plain,
     /// A Terragrunt unit: its source, its own files and its generated files. Only lock files are
     /// written to its directory, because the tool never runs there.
@@ -85,9 +93,11 @@ pub enum RootModuleKind {
 /// Why a root module is read, which decides what its sources may depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReadPurpose {
-    /// To run it. A user who names the tool accepts the environment variables that it evaluates.
+    /// The user is going to run the root module. If the user has named the tool, module sources may
+    /// use environment variables.
     Use,
-    /// See [`RootModule::restrict_for_review`].
+    /// The root module is checked as part of an untrusted pull request; see
+    /// [`RootModule::restrict_for_review`].
     Review,
 }
 
@@ -140,7 +150,8 @@ impl RootModule {
         root.confine_to_package()
     }
 
-    /// Limits a root module in a package or a cache to its own directory.
+    /// If the root module is inside a downloaded package or a cache, treats it as third-party code
+    /// that may read only its own directory.
     fn confine_to_package(mut self) -> Self {
         let is_in_package = |dir: PathBuf| {
             self.repository.is_denied(&dir) || dir.ancestors().any(is_unpacked_provider)
@@ -153,7 +164,7 @@ impl RootModule {
         self
     }
 
-    /// The tool for which it is read, and how it was chosen.
+    /// The tool whose rules apply to the root module, and how that tool was chosen.
     pub fn tool_choice(&self) -> ToolChoice {
         ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
     }
@@ -164,8 +175,9 @@ impl RootModule {
         Self { allowed_env, ..self }
     }
 
-    /// Prepares for the check of a pull request. Sources may use no other environment variables
-    /// (promise 5), and the data directory does not choose the backend's host (promise 3).
+    /// Treats the root module as an untrusted pull request. Module sources may use only the
+    /// variables in `--allow-env`, since others could leak secrets (promise 5). The backend saved
+    /// in the data directory is ignored, since it could name the attacker's registry (promise 3).
     pub fn restrict_for_review(&mut self) {
         self.purpose = ReadPurpose::Review;
     }

@@ -39,7 +39,7 @@ pub(crate) const MAX_BYTES: u64 = 512 << 20;
 /// The state file in the root module's directory.
 pub const STATE_FILE: &str = "terraform.tfstate";
 
-/// The directory with the states of all other workspaces.
+/// The directory with the states of all workspaces except `default`.
 const WORKSPACES_DIR: &str = "terraform.tfstate.d";
 
 /// The providers in a state file.
@@ -74,7 +74,7 @@ struct Resource {
     instances: Vec<Instance>,
 }
 
-/// With OpenTofu, each instance can have its own provider.
+/// A resource instance in a state. With OpenTofu, each instance can have its own provider.
 #[derive(Deserialize)]
 struct Instance {
     provider: Option<String>,
@@ -111,7 +111,7 @@ const CURRENT_VERSION: i64 = 4;
 /// How many characters of an invalid address are printed.
 const MAX_QUOTED_CHARS: usize = 200;
 
-/// An untrusted state can have any number of legacy addresses.
+/// The maximum number of warnings for a state, which can have any number of legacy addresses.
 const MAX_WARNINGS: usize = 100;
 
 /// The error for a state file whose content has this `problem`.
@@ -263,7 +263,8 @@ fn has_workspace(dir: &Path, name: &String) -> bool {
         && dir.join(name).symlink_metadata().is_ok_and(|metadata| metadata.is_dir())
 }
 
-/// The file at `path`, unless it is outside the repository (promise 5).
+/// Joins `path` to the root module's directory. `None` if the result is outside the repository,
+/// since a configuration must not make this program read another project's state (promise 5).
 fn path_in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
     let file = root.dir.join(path);
     let is_outside = matches!(root.repository.resolve(&file), Err(ReadRootError::Outside { .. }));
@@ -332,7 +333,8 @@ fn parse_provider_addresses(
         let address =
             config.strip_prefix("provider[").and_then(split_quoted).map(|(quoted, _)| quoted);
         let legacy = match address {
-            // Each tool parses the namespace `-` only on its own registry, but states have both.
+            // Recognise the legacy namespace `-` on any host. Each tool parses it only for its own
+            // registry, but a state may name either registry.
             Some(address) => (address.rsplit('/').nth(1) == Some("-")).then_some(address),
             None => config.strip_prefix("provider."),
         };
@@ -377,7 +379,8 @@ fn strip_module_path(mut text: &str) -> Option<&str> {
     Some(text)
 }
 
-/// The string without escapes at the start of `text`, and what follows it.
+/// Splits `text` into the quoted string at its start and the rest. `None` if the string has
+/// escapes.
 fn split_quoted(text: &str) -> Option<(&str, &str)> {
     text.strip_prefix('"')?.split_once('"').filter(|(inner, _)| !inner.contains('\\'))
 }

@@ -6,7 +6,7 @@ use provender_settings::{Environment, environment};
 /// How provider addresses in a state are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StateAddressMode {
-    /// As they are.
+    /// Addresses mean exactly the provider that they name.
     Literal,
     /// As OpenTofu reads a state written by Terraform: a provider from Terraform's registry that
     /// the configuration does not require stands for the provider with the same name in OpenTofu's

@@ -5,8 +5,8 @@
 //! the CLI configuration, and the installed programs. If hints of one kind disagree, the next kind
 //! decides.
 //!
-//! The repository may be untrusted, so only [`ToolChoiceOrigin::User`] lets module sources use values from
-//! the environment (promise 5).
+//! The repository may be untrusted, so only [`ToolChoiceOrigin::User`] lets module sources use
+//! values from the environment (promise 5).
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -25,7 +25,12 @@ use crate::terragrunt::{Unit, stack_lock_dir, unit_file};
 /// The maximum size of files that select tool versions.
 const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
 
-/// The tool whose rules apply.
+/// The tool whose rules apply to a root module, and who chose it.
+///
+/// A run starts with the user's choice or with [`Self::detect_on_machine`], and refines it with
+/// [`Self::for_root_module`]. The user's choice is never overridden. The origin matters for
+/// security: a tool that an untrusted repository has selected does not unlock environment variables
+/// for module sources.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ToolChoice {
     pub tool: Tool,
@@ -39,9 +44,9 @@ pub enum ToolChoiceOrigin {
     User,
     /// `tool` in the project file, which may be untrusted.
     ProjectFile,
-    /// Hints in the repository or on this machine.
+    /// The tool was detected from files in the repository or from the setup of this machine.
     Hints,
-    /// There were no hints, so it is the default.
+    /// Nothing indicates a tool, so the default applies.
     Default,
 }
 
@@ -128,7 +133,7 @@ impl ToolChoice {
     }
 }
 
-/// Hints of one kind, with one example for each tool.
+/// The tools that one kind of evidence points to, each with a file or setting to name in the log.
 #[derive(Debug, Default)]
 struct ToolIndicators(BTreeMap<Tool, String>);
 
@@ -234,7 +239,7 @@ fn parse_tool_line(line: &str) -> Option<Tool> {
     }
 }
 
-/// The installed programs.
+/// The tools that are installed in `PATH`.
 fn installed_program_hints(environment: &Environment) -> ToolIndicators {
     let program = |tool: Tool| {
         Some((tool, environment.find_program(&tool.to_string())?.display().to_string()))

@@ -1,7 +1,7 @@
 //! The parts of a configuration that may name packages, but that this program cannot read.
 //!
-//! The tools will always know more than this program. A form that it does not know is therefore
-//! *not understood*, and not invalid: commands say so, go by the lock files, and remove nothing.
+//! New releases of the tools add syntax. Unknown syntax is therefore *unresolved*, and not invalid:
+//! commands report it, rely on the lock files, and remove nothing.
 
 use provender_foundation::address::{ProviderAddr, RemoteModule, Tool};
 use provender_foundation::diagnostic::{
@@ -11,15 +11,15 @@ use provender_foundation::diagnostic::{
 use crate::eval::EvalError;
 use crate::scan::escape_for_message;
 
-/// A form that may belong to a newer release of the tools. Holds its name, such as "the function
-/// `convert`".
+/// Syntax that this program does not know, and that may belong to a newer release of the tools.
+/// Holds its name, such as "the function `convert`".
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0} is not understood; `provender` knows the stable features of {known}", known = Tool::NEWEST_KNOWN)]
 pub struct UnsupportedSyntax(pub String);
 
 impl UnsupportedSyntax {
-    /// The kind of a source that is left to the tool: it has an unknown getter, or needs the git
-    /// helper of AWS, which this program does not start. `None` for other sources.
+    /// Describes a module source that only the tool can download: it has an unknown getter, or
+    /// needs the git helper of AWS, which this program does not start. `None` for other sources.
     pub(crate) fn from_source(module: &RemoteModule, tool: Tool) -> Option<Self> {
         let kind = if module.is_codecommit() {
             "git::codecommit".to_owned()
@@ -32,7 +32,8 @@ impl UnsupportedSyntax {
         Some(Self(format!("the kind of source `{}`", escape_for_message(&kind))))
     }
 
-    /// `None` if the expression has no value for another reason, which the user can correct.
+    /// Describes the unknown function that has caused `error`; `None` for all other evaluation
+    /// errors.
     pub(crate) fn from_evaluation(error: &EvalError) -> Option<Self> {
         let EvalError::UnsupportedFunction { name } = error else { return None };
         Some(Self(format!("the function `{}`", name.escape_debug())))
@@ -45,8 +46,8 @@ impl Classify for UnsupportedSyntax {
     }
 }
 
-/// A block, a file or a provider requirement that was not read. For module calls, see
-/// [`crate::ModuleCallError`].
+/// A block, a file or a provider requirement that is not understood or cannot be evaluated, so that
+/// its dependencies are unknown. For module calls, see [`crate::ModuleCallError`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnresolvedPart {
     pub kind: UnresolvedPartKind,
@@ -54,7 +55,7 @@ pub struct UnresolvedPart {
     pub location: Location,
 }
 
-/// What an [`UnresolvedPart`] may make the tool download.
+/// The kind of an [`UnresolvedPart`], which says which packages the tool may download for it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum UnresolvedPartKind {
     /// A block or a file without a remote `source`. It may still require providers.
@@ -77,8 +78,8 @@ pub(crate) enum UnresolvedReason {
 }
 
 impl UnresolvedPart {
-    /// `subject` names the form. It is not quoted from a linked file outside the repository
-    /// (promise 5).
+    /// A part with unknown syntax, which `subject` describes. For a file outside the repository, a
+    /// fixed text replaces `subject`, which could quote a secret (promise 5).
     pub(crate) fn unsupported(
         kind: UnresolvedPartKind,
         subject: String,
@@ -100,7 +101,7 @@ impl UnresolvedPart {
         matches!(self.reason, UnresolvedReason::UnsupportedSyntax(_))
     }
 
-    /// Says why it was not read, and where it is.
+    /// An error with the location of this part and the reason why it is unresolved.
     pub fn to_diagnostic(&self) -> Diagnostic {
         let error = match &self.reason {
             UnresolvedReason::UnsupportedSyntax(cause) => {

@@ -1,7 +1,8 @@
 //! Finds the download that a working copy is in, and the Terragrunt unit that it belongs to.
 //!
 //! Terragrunt runs the tool in `DOWNLOADS/UNIT/SOURCE/SUBDIR`, where `UNIT` and `SOURCE` are hashes
-//! of the unit's path and of the source's URL. A download chooses everything below `SOURCE`.
+//! of the unit's path and of the source's URL. The downloaded package, which may be untrusted,
+//! controls all files below `SOURCE`.
 
 use std::path::{Path, PathBuf};
 
@@ -17,27 +18,29 @@ use crate::terragrunt::{UnitDownload, unit_file};
 
 /// The directory in a unit below which Terragrunt makes working copies by default.
 pub(crate) const DOWNLOAD_DIR: &str = ".terragrunt-cache";
-/// Has the hash of the source's query. Terragrunt writes it after each download.
+/// The file in which Terragrunt stores the hash of the source's query after each download.
 pub const SOURCE_VERSION_FILE: &str = ".terragrunt-source-version";
 /// Lists the files that Terragrunt has copied from the unit into a directory.
 pub const COPY_MANIFEST_FILE: &str = ".terragrunt-module-manifest";
 
 /// The maximum size of the version file, which contains one hash.
 const MAX_VERSION_FILE_BYTES: u64 = 1024;
-/// How far above a directory without a repository the units that it depends on are searched.
+/// Outside a repository, the number of parent directories in which to search for the unit of a
+/// working copy.
 const MAX_PARENTS: usize = 3;
 
 /// The directory into which Terragrunt has downloaded a source.
 #[derive(Debug)]
 pub struct DownloadedSource {
-    /// Has the part of the source before `//`.
+    /// The root of the downloaded package, which the part of the source before `//` names.
     pub dir: PathBuf,
 }
 
 impl DownloadedSource {
     /// The download that contains the directory `copy`. Blocks.
     pub fn find(copy: &Path) -> Option<Self> {
-        // A download can make Terragrunt delete the version file, but not the manifest.
+        // Accept either marker file: a hostile package can make Terragrunt delete the version file,
+        // but not the manifest.
         let is_download = |dir: &&Path| {
             let names = dir.iter().rev().take(2);
             let markers = [dir.join(SOURCE_VERSION_FILE), copy.join(COPY_MANIFEST_FILE)];
@@ -53,8 +56,8 @@ impl DownloadedSource {
 
     /// Whether `--source` or `--source-map` has replaced the unit's own `source`.
     ///
-    /// Terragrunt passes these options on to nothing. But the directory is named by the hash of the
-    /// URL, and the version file has the hash of the query. Blocks.
+    /// Terragrunt does not tell the tool about these options. But the directory is named by the
+    /// hash of the URL, and the version file has the hash of the query. Blocks.
     pub fn is_replaced(&self, download: &UnitDownload, source: &ModuleSource) -> bool {
         let Some(written) = &download.source else { return false };
         let written = split_subdir(written).package;
@@ -68,7 +71,8 @@ impl DownloadedSource {
             return true;
         }
 
-        // Terragrunt adds the version that it selects.
+        // For a registry source without a version, Terragrunt adds one to the query, so the hash
+        // cannot be predicted.
         if query.is_empty() && matches!(source, ModuleSource::Registry(_)) {
             return false;
         }
@@ -77,8 +81,9 @@ impl DownloadedSource {
         self.read_version().is_some_and(|version| version != expected.as_bytes())
     }
 
-    /// The hash in the version file. `None` if a link in the download has diverted a write from or
-    /// to that file (promise 4).
+    /// The hash in the version file; `None` if the file is a symlink or holds no hash. A package
+    /// could use a symlink to make its source look replaced, and so escape the module lock
+    /// (promise 4).
     fn read_version(&self) -> Option<Vec<u8>> {
         let file = self.dir.join(SOURCE_VERSION_FILE);
         if file.is_symlink() {
@@ -89,7 +94,8 @@ impl DownloadedSource {
     }
 
     /// The canonical directory of the unit whose path has the hash in the download's path. `starts`
-    /// are the absolute directories in which Terragrunt may have started, as it spells them. Blocks.
+    /// are the absolute directories in which Terragrunt may have started, as it spells them.
+    /// Blocks.
     pub fn find_unit(&self, starts: &[PathBuf]) -> Option<PathBuf> {
         let unit_hash = self.dir.parent()?.file_name()?.to_str()?;
 
@@ -199,7 +205,7 @@ pub(crate) fn path_hash(unit: &Path) -> String {
     hash(unit.as_os_str().as_encoded_bytes())
 }
 
-/// The form in which Terragrunt names paths and URLs.
+/// Hashes a path or URL as Terragrunt does for the names of its download directories.
 fn hash(bytes: &[u8]) -> String {
     URL_SAFE_NO_PAD.encode(Sha1::digest(bytes))
 }

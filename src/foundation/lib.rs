@@ -1,4 +1,9 @@
-//! What all other crates build on: values, errors and files. Nothing here uses the network.
+//! The values, errors and file access that all other crates build on. Nothing here uses the
+//! network.
+//!
+//! Start reading at [`diagnostic::Diagnostic`], the common error type. Then read
+//! [`address::ProviderAddr`] and [`address::ModuleSource`], which name packages, and
+//! [`fs::ConfinedPath`], which keeps writes inside their directory.
 //!
 //! | folder | holds |
 //! |---|---|

@@ -17,27 +17,28 @@ use crate::discovery::snippets::snippet_dirs;
 use crate::scan::LocalCalls;
 use crate::terragrunt::GENERATED_UNITS_DIR;
 
-/// Whose tests are followed.
+/// Selects the modules whose test files count when module calls are followed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum TestScope {
     RootsOnly,
     All,
 }
 
-/// Directories by number, each with the number of a directory that calls it.
+/// Maps the index of each reachable directory to the index of a directory that calls it.
 type ReachedDirs = BTreeMap<usize, usize>;
 
-/// The directories by number, and the directories that each one calls.
+/// The local module calls between the directories that the search has found. Directories are
+/// identified by their index in `nodes`.
 pub(super) struct CallGraph<'c> {
     nodes: Vec<Node<'c>>,
 }
 
 struct Node<'c> {
     candidate: &'c CandidateDir,
-    /// Includes the source of a unit.
+    /// The indices of the directories that this directory calls, or uses as its Terragrunt source.
     calls: Vec<usize>,
     test_calls: Vec<usize>,
-    /// The role that a unit or a stack gives it, whatever it contains.
+    /// The role that the directory has because a unit or a stack refers to it, e.g. as a source.
     assigned_role: Option<DirectoryRole>,
 }
 
@@ -131,7 +132,8 @@ impl<'c> CallGraph<'c> {
                 return Some(DirectoryRole::Root(*reason));
             }
 
-            // Callers do not check the lock file of a root module.
+            // A marked root module does not count as read through its callers, because they do not
+            // check its lock file.
             let is_read = reached_by_any.contains_key(&index) && !reason.is_marker();
             let caller =
                 reached.get(&index).map(|caller| self.nodes[*caller].candidate.root.name.clone());
@@ -162,7 +164,7 @@ impl<'c> CallGraph<'c> {
         names
     }
 
-    /// The real paths of the directories that another one calls.
+    /// The canonical paths of all directories that are called as modules.
     pub(super) fn called_dirs(&self) -> BTreeSet<PathBuf> {
         let called = self.nodes.iter().flat_map(|node| node.calls.iter().chain(&node.test_calls));
         called.map(|index| self.nodes[*index].candidate.real.clone()).collect()
@@ -215,8 +217,8 @@ impl<'c> CallGraph<'c> {
         called.filter(move |called| !node.candidate.real.starts_with(real(*called)))
     }
 
-    /// Makes each directory a root module for which `is_root` holds. Its last argument says whether
-    /// the directory is reachable from the current root modules.
+    /// Adds each directory that `is_root` accepts to `roots`. The last argument of `is_root` says
+    /// whether the root modules so far already reach the directory.
     fn add_roots(
         &self,
         roots: &mut BTreeSet<usize>,

@@ -12,21 +12,23 @@ use crate::tool_choice::ToolChoice;
 /// A root module that `find_root_modules` found.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DiscoveredRootModule {
-    /// The path from the top, separated by `/` on every system. `.` is the top itself.
+    /// The path from the searched directory, separated by `/` on every system. `.` is the searched
+    /// directory itself.
     pub name: String,
-    /// The directory, below the top as given.
+    /// The root module's directory, which starts with [`crate::RootModuleSearch::top`].
     pub dir: PathBuf,
-    /// The tool for which it is read.
+    /// The tool whose rules apply to the root module, and how that tool was chosen.
     pub tool: ToolChoice,
-    /// Whether nothing in its files marks it as a root module. Once other directories have lock
-    /// files, it counts as a library unless it has a data directory.
+    /// Whether the directory is only assumed to be a root module, since nothing in its files says
+    /// so. Once other directories have lock files, it counts as a library unless it has a data
+    /// directory.
     pub is_assumed: bool,
 }
 
 /// A symlink to a directory.
 #[derive(Clone)]
 pub(super) struct DirSymlink {
-    /// Relative to the top.
+    /// The path of the symlink, relative to the searched directory.
     pub(super) relative: PathBuf,
     pub(super) target: PathBuf,
 }
@@ -35,7 +37,7 @@ pub(super) struct DirSymlink {
 pub(super) struct CandidateDir {
     pub(super) root: DiscoveredRootModule,
     pub(super) real: PathBuf,
-    /// The strongest reason to take it for a root module.
+    /// The strongest reason to treat the directory as a root module.
     pub(super) reason: RootModuleReason,
     pub(super) has_lock_file: bool,
     pub(super) link: Option<DirSymlink>,
@@ -46,7 +48,8 @@ pub(super) struct CandidateDir {
 }
 
 impl CandidateDir {
-    /// Whether it has a lock file, and everything that it needs to run where it is.
+    /// Whether the directory has a lock file and can run where it is, without being copied by a
+    /// Terragrunt stack first.
     pub(super) fn runs_in_place(&self) -> bool {
         self.has_lock_file && !self.unit.is_incomplete
     }
@@ -55,13 +58,13 @@ impl CandidateDir {
 /// The directories that a Terragrunt unit refers to. Empty for anything else.
 #[derive(Default)]
 pub(super) struct UnitReferences {
-    /// Its source, if that is on this machine.
+    /// The directory of the unit's source, if the source is a local path.
     pub(super) source: Option<PathBuf>,
     /// The directories that look like units, but whose Terragrunt file this unit includes.
     pub(super) parents: Vec<PathBuf>,
-    /// The files that it reads or links to, as canonical paths.
+    /// The canonical paths of the files that the unit reads or links to.
     pub(super) snippets: Vec<PathBuf>,
-    /// Whether a part of it cannot be computed, or its local source does not exist.
+    /// Whether a part of the unit cannot be computed, or its local source does not exist.
     is_incomplete: bool,
 }
 

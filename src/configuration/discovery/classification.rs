@@ -5,31 +5,33 @@ use std::fmt;
 /// A directory with configuration, a lock file or a file of Terragrunt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClassifiedDirectory {
-    /// The path from the top, separated by `/` on every system. `.` is the top itself.
+    /// The path from the searched directory, separated by `/` on every system. `.` is the searched
+    /// directory itself.
     pub name: String,
     pub role: DirectoryRole,
 }
 
-/// The role of a directory, with the name of the first directory that gives it this role. `Display`
-/// prints the reason.
+/// Says whether a directory is a root module, or else how it is used. A `String` names the first
+/// directory that uses it in that way. `Display` prints the reason.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DirectoryRole {
     Root(RootModuleReason),
     /// A Terragrunt unit with no source and no configuration, e.g. one that only runs hooks.
     EmptyUnit,
-    /// A Terragrunt unit names it as its source.
+    /// The directory is the `source` of the named Terragrunt unit.
     UnitSource(String),
-    /// A Terragrunt stack generates a unit from it.
+    /// The named Terragrunt stack generates a unit by copying the directory.
     Template(String),
-    /// A Terraform Stack has it as a component, or embeds it.
+    /// The directory is a component or an embedded stack of the named Terraform Stack.
     Component(String),
-    /// A unit includes its `terragrunt.hcl`.
+    /// The named unit includes the directory's `terragrunt.hcl`.
     Included(String),
-    /// Units read or link to all of its configuration files, and it has no lock file.
+    /// The directory has no lock file, and Terragrunt units read or link to all of its
+    /// configuration files.
     Snippets(String),
-    /// It is read as part of a root module.
+    /// A root module calls the directory, directly or through other modules.
     Called(String),
-    /// No root module calls it, and nothing marks it as a root module itself.
+    /// A module that no root module calls, and that has no sign of being a root module itself.
     Library,
 }
 
@@ -41,9 +43,9 @@ pub enum RootModuleReason {
     Backend,
     LockFile,
     ProviderBlock,
-    /// Its configuration cannot be read, so it may have any of the other reasons.
+    /// The configuration cannot be read, so a backend or `provider` block cannot be ruled out.
     Invalid,
-    /// `init` has run in it, or `install` or `lock` has begun to.
+    /// The directory has a data directory such as `.terraform`, from `init`, `install` or `lock`.
     DataDir,
     Uncalled,
 }
@@ -56,7 +58,7 @@ impl RootModuleReason {
 }
 
 impl DirectoryRole {
-    /// Its name in reports.
+    /// The name of the role in reports.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Root(RootModuleReason::Unit) | Self::EmptyUnit => "unit",

@@ -14,17 +14,18 @@ use crate::discovery::DiscoveredRootModules;
 pub enum SkippedDirectory {
     #[error("{}: {}", .0, .0.source)]
     Unreadable(DiskError),
-    /// Configuration that is only reachable through a link. Nothing is written there (promise 2).
+    /// Configuration that is only reachable through a symlink. Treating it as a root module could
+    /// write files outside the searched directory (promise 2).
     #[error("the link `{link}` to configuration in `{}` is not followed; if that is a root module, use `--chdir {link}`", target.user_display())]
     Linked {
-        /// The link's path below the top.
+        /// The path of the symlink, relative to the searched directory.
         link: String,
         target: PathBuf,
     },
-    /// A directory below the top with the lock files of a unit that its stack no longer has.
+    /// A directory with the lock files of a unit that was removed from its Terragrunt stack.
     #[error("no unit of the stack uses the lock files in `{0}`; delete them if the unit is gone")]
     UnusedLocks(String),
-    /// A generated directory below the top whose block is gone.
+    /// A directory that Terragrunt generated for a `unit` or `stack` block that no longer exists.
     #[error("the stack no longer names `{0}`; delete it, or Terragrunt may still run it")]
     RemovedMember(String),
 }
@@ -32,15 +33,15 @@ pub enum SkippedDirectory {
 /// A Terragrunt stack whose units are missing or out of date.
 #[derive(Debug)]
 pub struct UngeneratedStack {
-    /// Its directory below the top.
+    /// The stack's directory, relative to the searched directory.
     pub name: String,
-    /// With links resolved.
+    /// The stack's directory, with symlinks resolved.
     pub(super) dir: PathBuf,
-    /// Whether it has units from before a change.
+    /// `true` if the units were generated before the stack changed; `false` if they are missing.
     pub is_stale: bool,
-    /// The real paths of its templates, and of those of its nested stacks.
+    /// The canonical directories from which the stack and its nested stacks copy their units.
     pub templates: Vec<PathBuf>,
-    /// Whether it has a directory for the lock files of its units.
+    /// Whether the stack has a directory for the lock files of its units.
     pub has_lock_files: bool,
 }
 
@@ -48,7 +49,7 @@ pub(super) const GENERATE_HINT: &str = "run `terragrunt stack generate` first";
 pub(super) const TEMPLATE_HINT: &str =
     "if a stack is only a template, add it to `exclude` in `provender.hcl`";
 
-/// Names the `stacks` that have no units; `None` if there are none.
+/// A message that lists the `stacks` whose units are missing; `None` if there are no such stacks.
 pub(super) fn describe_ungenerated(stacks: &[UngeneratedStack]) -> Option<String> {
     let missing = stacks.iter().filter(|stack| !stack.is_stale);
     let names: Vec<_> = missing.map(|stack| format!("`{}`", stack.name)).collect();
@@ -97,7 +98,7 @@ pub enum RootModuleSearchError {
     #[error("there is no root module in or below `{}`", top.user_display())]
     NotFound {
         top: PathBuf,
-        /// What the search has found instead.
+        /// The other results of the search, such as libraries and skipped directories.
         rest: Box<DiscoveredRootModules>,
     },
     /// There is no root module until a Terragrunt stack is generated.

@@ -63,10 +63,10 @@ use crate::terragrunt::{
 };
 use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};
 
-/// The maximum depth of directories.
+/// The search fails at a directory that is nested deeper than this.
 const MAX_DEPTH: usize = 128;
 
-/// The maximum number of directories.
+/// The search fails after visiting more directories than this.
 const MAX_DIRECTORIES: usize = 1 << 20;
 
 /// Where and how to search for root modules.
@@ -74,8 +74,8 @@ const MAX_DIRECTORIES: usize = 1 << 20;
 pub struct RootModuleSearch {
     /// The directory to search, which may be a root module itself.
     pub top: PathBuf,
-    /// The tool for all root modules if the user chose it, otherwise the default for those without
-    /// tool hints.
+    /// The tool for all root modules if the user chose it. Otherwise, the default for root modules
+    /// whose files do not indicate a tool.
     pub tool: ToolChoice,
     /// The data directory: one for all root modules, or relative to each. It is not searched.
     pub data_dir: PathBuf,
@@ -84,11 +84,12 @@ pub struct RootModuleSearch {
     pub environment: Environment,
     /// The variables that the sources of Terragrunt units may use.
     pub unit_environment: UnitEnvironment,
-    /// A nested file may name the tool of the directories below it.
+    /// The project files (`provender.hcl`). A nested file may select the tool for the directories
+    /// below it.
     pub project_files: ProjectFiles,
 }
 
-/// The result of the search.
+/// The root modules that [`find_root_modules`] has found, and the directories that it has left out.
 #[derive(Debug)]
 pub struct DiscoveredRootModules {
     /// The root modules, ordered by path.
@@ -98,11 +99,14 @@ pub struct DiscoveredRootModules {
     pub indirect: Vec<DiscoveredRootModule>,
     /// The role of each directory, ordered by path.
     pub directories: Vec<ClassifiedDirectory>,
-    /// The names of the libraries that need packages, and may be root modules without a backend.
+    /// The uncalled modules that were not taken for root modules, but need packages. They may be
+    /// root modules without a backend.
     pub uncertain_libraries: Vec<String>,
-    /// The names of the templates whose copies are excluded, missing or unknown.
+    /// The templates of Terragrunt stacks that no check covers, because their generated copies are
+    /// excluded, missing or unknown.
     pub unchecked_templates: Vec<String>,
-    /// The directories that another one calls or has as its source, with links resolved.
+    /// The canonical paths of the directories that are called as a module or used as a unit's
+    /// source.
     pub called_dirs: BTreeSet<PathBuf>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
     pub skipped: Vec<SkippedDirectory>,
@@ -110,11 +114,12 @@ pub struct DiscoveredRootModules {
     pub ungenerated: Vec<UngeneratedStack>,
     /// The Terragrunt stacks whose files or templates may have changed since they were generated.
     pub stale_stacks: Vec<String>,
-    /// The patterns for excluded directories that match none.
+    /// The exclusion patterns that have matched no directory.
     pub unmatched: Vec<DirPattern>,
-    /// The directories below the top that have a project file, except those behind links.
+    /// The subdirectories that have a project file, except directories behind symlinks.
     pub project_dirs: Vec<PathBuf>,
-    /// The links to directories that the search does not reach otherwise, relative to the top.
+    /// The links to directories that the search does not reach otherwise, relative to the searched
+    /// directory.
     links: Vec<PathBuf>,
 }
 
@@ -133,8 +138,8 @@ impl DiscoveredRootModules {
         stale_error(&self.ungenerated).map_or(Ok(self), Err)
     }
 
-    /// Removes the directories that cannot be read, or else the stacks that are not generated, and
-    /// returns their error.
+    /// Takes the unreadable directories out of this result, and returns an error that lists them.
+    /// If there are none, does the same for the Terragrunt stacks that are not generated.
     pub fn take_unreadable(&mut self) -> Option<Diagnostic> {
         let skipped: Vec<_> = self
             .skipped
@@ -152,7 +157,8 @@ impl DiscoveredRootModules {
         )
     }
 
-    /// Removes the links, for a caller that searches their targets itself.
+    /// Takes the symlinks to directories out of this result, for a caller that searches their
+    /// targets itself.
     pub fn take_links(&mut self) -> Vec<PathBuf> {
         self.skipped.retain(|dir| !matches!(dir, SkippedDirectory::Linked { .. }));
         std::mem::take(&mut self.links)
@@ -165,9 +171,9 @@ impl DiscoveredRootModules {
     }
 }
 
-/// Finds the root modules at and below the top. Hidden directories (whose names begin with a dot),
-/// other worktrees and links to directories are left out. Configuration that is only reachable
-/// through a link and directories that cannot be read are reported. Blocks.
+/// Finds the root modules in and below `search.top`. Hidden directories (whose names begin with a
+/// dot), other worktrees and links to directories are left out. Configuration that is only
+/// reachable through a link and directories that cannot be read are reported. Blocks.
 pub fn find_root_modules(
     search: &RootModuleSearch,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
@@ -201,17 +207,17 @@ fn find_with_limit(
 
 /// A directory to search.
 struct QueuedDir {
-    /// Relative to the top, possibly through a link.
+    /// The path from the directory where the search started, possibly through a symlink.
     relative: PathBuf,
-    /// With links resolved.
+    /// The path with symlinks resolved.
     real: PathBuf,
-    /// The link through which it was found.
+    /// The symlink through which the search reached the directory.
     link: Option<DirSymlink>,
 }
 
 struct DiscoveryWalk<'s> {
     search: &'s RootModuleSearch,
-    /// The top with links resolved.
+    /// The directory where the search starts, with symlinks resolved.
     real_top: PathBuf,
     to_visit: Vec<QueuedDir>,
     /// The directories visited so far, with links resolved.
@@ -224,11 +230,11 @@ struct DiscoveryWalk<'s> {
     /// The directories whose files have to be read, each with its path and its entries.
     to_read: Vec<(QueuedDir, PathBuf, DirEntries)>,
     skipped: Vec<SkippedDirectory>,
-    /// The directories with a Terragrunt stack, relative to the top.
+    /// The directories with a Terragrunt stack, relative to the searched directory.
     stack_dirs: Vec<PathBuf>,
     /// The templates of the stacks that are neither excluded nor templates themselves.
     used_templates: Vec<Template>,
-    /// The directories that a pattern has matched, relative to the top.
+    /// The directories that a pattern has matched, relative to the searched directory.
     excluded_dirs: Vec<PathBuf>,
     ungenerated: Vec<UngeneratedStack>,
     stale_stacks: Vec<String>,
@@ -306,7 +312,8 @@ impl<'s> DiscoveryWalk<'s> {
         Ok(())
     }
 
-    /// Outside of a repository, worktrees are searched like any other checkouts.
+    /// Whether `dir` is a linked git worktree, which the search skips. If the search starts outside
+    /// a repository, worktrees are searched like other checkouts.
     fn is_other_worktree(&self, dir: &Path) -> bool {
         is_linked_worktree(dir) && find_repository_root(&self.real_top, None).is_some()
     }
@@ -325,7 +332,7 @@ impl<'s> DiscoveryWalk<'s> {
         // Sort in reverse, because the last directory on the stack is visited first.
         entries.dirs.sort_by(|a, b| b.cmp(a));
 
-        // A link does not extend the search to directories outside the top.
+        // Do not descend further once a symlink has led out of the searched directory.
         if queued.real.starts_with(&self.real_top) {
             self.to_visit.extend(entries.dirs.iter().map(|name| QueuedDir {
                 relative: queued.relative.join(name),
@@ -528,8 +535,9 @@ impl<'s> DiscoveryWalk<'s> {
     }
 }
 
-/// The role of a unit in which Terragrunt would not run the tool, or else `role`. The call graph
-/// takes these for root modules, so that the modules which they use are not.
+/// Corrects `role` for a unit in which Terragrunt would not run the tool: a stack's template, or an
+/// empty unit. The call graph treats such units as root modules, so that the modules they use do
+/// not become root modules.
 fn terragrunt_role(
     candidate: &CandidateDir,
     role: DirectoryRole,
@@ -557,7 +565,8 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     };
     let detected = parallel_map(roots, detect);
 
-    // A project file says nothing about the directories beside its own.
+    // Ignore tools that project files have selected, since such a file does not apply to sibling
+    // directories.
     let mut known =
         detected.iter().flatten().filter(|tool| tool.chosen_by == ToolChoiceOrigin::Hints);
     let common = known.next().copied();
@@ -569,7 +578,8 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
 }
 
 /// The directory behind `link`; `None` if it leads to a file or to nothing. Fails if the target is
-/// unknown, as for a link through `/proc`, which the tools may still follow (promise 3).
+/// unknown, as for a link through `/proc`, which the tools may follow to a lock file that no check
+/// has seen (promise 3).
 fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, DiskError> {
     let real = match provender_foundation::fs::real_path(link) {
         Ok(real) if real.is_dir() => real,
@@ -585,7 +595,7 @@ fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, 
     Ok(Some(QueuedDir { relative, real, link: Some(link) }))
 }
 
-/// The relevant names in a directory.
+/// The entries of a directory that matter to the search for root modules.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each stands for a name, in any combination")]
 struct DirEntries {
@@ -596,11 +606,11 @@ struct DirEntries {
     has_lock_file: bool,
     has_config_files: bool,
     has_project_file: bool,
-    /// Whether it is a Terragrunt stack.
+    /// Whether the directory has a Terragrunt stack file.
     has_stack_file: bool,
     /// Whether `.git` is a file, as in a submodule or a worktree.
     has_git_file: bool,
-    /// Whether the names of its files make it a unit or a stack.
+    /// Set if the file names show that the directory is a Terragrunt unit or a Terraform Stack.
     marker: Option<RootModuleReason>,
 }
 
@@ -658,7 +668,7 @@ fn is_hidden(name: &OsStr) -> bool {
     name.as_encoded_bytes().starts_with(b".")
 }
 
-/// A path below the top, for reports.
+/// Formats a relative path for reports, with `/` as the separator and `.` for the empty path.
 fn display_name(relative: &Path) -> String {
     let parts: Vec<_> = relative.iter().map(OsStr::to_string_lossy).collect();
     if parts.is_empty() { ".".to_owned() } else { parts.join("/") }

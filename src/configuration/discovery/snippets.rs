@@ -5,7 +5,8 @@ use std::path::Path;
 
 use crate::discovery::candidate::{CandidateDir, config_files};
 
-/// The directories whose configuration files are all snippets, each with a unit that uses one.
+/// Maps each directory whose configuration files are all read or linked by Terragrunt units to the
+/// name of one such unit.
 pub(super) fn snippet_dirs<'c>(candidates: &[&'c CandidateDir]) -> BTreeMap<&'c Path, &'c str> {
     let mut snippets = BTreeSet::new();
     let mut dirs = BTreeMap::new();

@@ -12,7 +12,8 @@ use crate::discovery::{DiscoveryWalk, display_name, list_dir};
 use crate::terragrunt::{GENERATED_UNITS_DIR, GenerationStatus, Stack, unused_lock_dirs};
 
 impl DiscoveryWalk<'_> {
-    /// Finds the templates, and records the state of each stack that is not one.
+    /// Returns the directories that Terragrunt stacks use as templates. For each other stack,
+    /// records whether its units are generated and up to date.
     pub(super) fn check_stacks(&mut self) -> StackTemplates {
         let stacks = self.read_stacks(&self.stack_dirs);
         let removed = self.skip_removed_members(&stacks);
@@ -92,7 +93,8 @@ impl DiscoveryWalk<'_> {
         removed.into_iter().collect()
     }
 
-    /// Records a stack that is not generated, or else its lock files without a unit.
+    /// Records a stack whose units are missing or out of date. For an up-to-date stack, records the
+    /// lock files that no unit uses.
     fn check_stack(&mut self, relative: &Path, found: FoundStack, removed: &[PathBuf]) {
         match found.stack.generation() {
             state @ (GenerationStatus::Missing | GenerationStatus::Stale) => {
@@ -115,8 +117,8 @@ impl DiscoveryWalk<'_> {
         }
     }
 
-    /// The stacks in excluded directories, relative to the top. Excluding a stack must not turn its
-    /// templates into units.
+    /// The stacks in excluded directories, relative to the searched directory. Excluding a stack
+    /// must not turn its templates into units.
     fn find_excluded_stacks(&self) -> Vec<PathBuf> {
         let has_units =
             self.to_read.iter().any(|(.., entries)| entries.marker == Some(RootModuleReason::Unit));
@@ -147,7 +149,8 @@ impl DiscoveryWalk<'_> {
     }
 
     fn read_stack(&self, dir: &Path, run_dir: &Path) -> Stack {
-        // A template may be anywhere, but only the searched repository is read (promise 5).
+        // A template may be anywhere. Read only the searched repository, or a stack could expose
+        // other files of this machine (promise 5).
         let owner = if dir.starts_with(&self.real_top) { dir } else { &self.real_top };
         let repository = self.repository_of(owner, self.search.tool);
         Stack::read(dir, run_dir, repository, &self.search.unit_environment)

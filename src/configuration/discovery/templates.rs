@@ -14,9 +14,9 @@ pub(super) struct StackTemplates(BTreeMap<PathBuf, String>);
 
 /// A directory with a stack file.
 pub(super) struct FoundStack {
-    /// Its path from the top, for reports.
+    /// The stack's directory, relative to the searched directory.
     pub(super) name: String,
-    /// With links resolved.
+    /// The stack's directory, with symlinks resolved.
     pub(super) real: PathBuf,
     pub(super) stack: Stack,
 }
@@ -28,8 +28,8 @@ impl FoundStack {
 }
 
 impl StackTemplates {
-    /// Follows the sources of `stacks`, whether they are generated or not. `read` reads the stack in
-    /// a template, given the place of its copy. Blocks.
+    /// Follows the sources of `stacks`, whether they are generated or not. `read` reads the stack
+    /// in a template, given the path of the template's generated copy. Blocks.
     pub(super) fn find(stacks: &[&FoundStack], read: impl Fn(&Path, &Path) -> Stack) -> Self {
         let mut named = Self::default();
         for found in stacks {
@@ -38,7 +38,8 @@ impl StackTemplates {
                 .extend(found.stack.templates().map(|template| (template.dir, found.name.clone())));
         }
 
-        // Start at the stacks that no other names, so that a cycle cannot hide its members.
+        // Start at the stacks that are not templates of other stacks. Otherwise, stacks that refer
+        // to each other would all count as templates and escape the search.
         let mut templates = Self::default();
         for found in stacks.iter().filter(|found| named.stack_of(&found.real).is_none()) {
             let mut pending: Vec<_> = found.stack.templates().collect();
@@ -63,8 +64,8 @@ impl StackTemplates {
         self.0.into_keys().collect()
     }
 
-    /// The stack that copies the directory `real`, alone or as a part of a template. A stack with
-    /// lock files is in use itself, and so are its units. Blocks.
+    /// The name of the stack that uses the directory `real` as a template, or as part of one.
+    /// `None` inside a stack that has its own lock files, since that stack is run in place. Blocks.
     pub(super) fn stack_of(&self, real: &Path) -> Option<&String> {
         let (template, stack) = real.ancestors().find_map(|dir| self.0.get_key_value(dir))?;
         let mut parents = real.ancestors().take_while(|dir| dir.starts_with(template));

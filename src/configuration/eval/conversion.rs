@@ -28,8 +28,8 @@ impl Value {
         self.convert_recursively(to, ElementConversion::Unify, limit)?.check_size()
     }
 
-    /// Fails if the value is too large for any source. Its parts may be shared, but the next step
-    /// could copy them.
+    /// Fails if the value exceeds `MAX_VALUE_BYTES`. Shared parts count in full, because the next
+    /// step could copy them.
     fn check_size(self) -> Result<Self, EvalError> {
         if self.size().bytes > MAX_VALUE_BYTES {
             return Err(EvalError::TooLarge);
@@ -145,10 +145,10 @@ impl Value {
 /// How to convert the elements of a list, set or map.
 #[derive(Clone, Copy)]
 enum ElementConversion {
-    /// Convert them to their common type, as far as the target type leaves it open.
+    /// Convert the elements to their common type, as far as the target type leaves it open.
     Unify,
-    /// They already have a common type. Without this, each level would repeat the conversion for
-    /// all levels below it.
+    /// The elements already have a common type. Unifying them again would repeat the work at every
+    /// level of nesting.
     Keep,
 }
 

@@ -6,7 +6,7 @@ use crate::eval::error::EvalError;
 
 /// The approximate total size of all values that may be computed for one module.
 const MAX_COST: usize = 16 << 20;
-/// The number of bytes that take as much time as one evaluation step.
+/// The cost of one evaluation step, expressed as the number of bytes that take as long to process.
 pub(super) const STEP_COST: usize = 128;
 
 /// Counts the cost of an evaluation in bytes, and fails with `EvalError::TooLarge` beyond
@@ -34,7 +34,7 @@ impl CostLimit {
         Ok(())
     }
 
-    /// Charges for the search for a file, which takes longer for longer paths.
+    /// Adds the cost of looking up the file at `path`, which grows with the length of the path.
     pub(crate) fn charge_path(&self, path: &str) -> Result<(), EvalError> {
         self.charge(8 * STEP_COST + path.len().saturating_mul(path.len()) / 16)
     }

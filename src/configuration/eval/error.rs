@@ -12,16 +12,16 @@ const MAX_QUOTED_CHARS: usize = 500;
 /// The error for a calculation whose result is not exact.
 pub(super) const INEXACT_RESULT: EvalError = EvalError::Unsupported("a rounded result");
 
-/// Why a value is unknown.
+/// Why static evaluation cannot compute the value of an expression.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EvalError {
     /// The tool refuses the expression too, except inside `try` or `can`.
     #[error("{0}")]
     Invalid(String),
-    /// The tool refuses the definition of a name, even inside `try`.
+    /// A variable or local has an invalid definition, which the tool refuses even inside `try`.
     #[error("`{}` is invalid: {message}", name.escape_debug())]
     InvalidDefinition {
-        /// A variable or local value.
+        /// The name of the variable or local, e.g. `local.region`.
         name: String,
         message: String,
     },
@@ -31,7 +31,7 @@ pub enum EvalError {
         /// Whether the variable belongs to the root module.
         is_root: bool,
     },
-    /// The tool only allows constants in sources.
+    /// The variable is not `const`, so the tool does not allow it in a module source.
     #[error("the variable `{}` is not a constant", variable.escape_debug())]
     NotConstant { variable: String },
     #[error("`{}` is sensitive or ephemeral, so a source cannot use it", name.escape_debug())]
@@ -48,8 +48,8 @@ pub enum EvalError {
     /// A function that is unknown or whose result changes.
     #[error("`provender` does not support the function `{}`", name.escape_debug())]
     UnsupportedFunction { name: String },
-    /// The result in the tools is uncertain, or may change with their version. Contains a
-    /// description of the construct.
+    /// This program cannot be sure to compute the same result as every version of the tools. Holds
+    /// a description of the construct.
     #[error("cannot compute {0} exactly as the tool does")]
     Unsupported(&'static str),
     #[error("it uses the file `{}`, which `provender` does not read: {reason}", path.escape_debug())]
@@ -60,12 +60,12 @@ pub enum EvalError {
     },
     #[error("`{}` depends on itself", name.escape_debug())]
     Cycle {
-        /// A local value.
+        /// The variable or local whose definition refers to itself.
         name: String,
     },
     #[error("its value is too large, or takes too long to compute")]
     TooLarge,
-    /// There is a value, but it may not be used.
+    /// The expression depends on a value that module sources may not use.
     #[error("it depends on {0}")]
     Restricted(ValueRestriction),
 }
@@ -73,22 +73,25 @@ pub enum EvalError {
 /// Why a variable's value may not be used in module sources.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ValueRestriction {
-    /// The value comes from the environment, but the repository chose the tool and thereby what is
-    /// evaluated.
+    /// The value comes from the environment, and the user has not named the tool. An untrusted
+    /// repository could otherwise select the tool that puts such values into module sources.
     Environment {
         /// The environment variable.
         variable: String,
     },
-    /// The value is in an environment variable that `--allow-env` has to name (promise 5).
+    /// The value is in an environment variable that `--allow-env` does not name. A module source
+    /// could send a secret in it to a server (promise 5).
     NotAllowed {
-        /// Its name in the environment.
+        /// The name of the environment variable.
         variable: String,
     },
     /// The value may come from the `inputs` of a Terragrunt unit, which are not read.
     UnitInputs,
-    /// A unit's file uses a value of a source outside the repository (promise 5).
+    /// A Terragrunt unit's file uses a value from the unit's source, which is outside the
+    /// repository. A module source could leak that value to a server (promise 5).
     UnitSource,
-    /// The value is in a linked file outside the repository (promise 5).
+    /// The value is in a symlinked file outside the repository. A module source could leak it to a
+    /// server (promise 5).
     ExternalFile {
         /// The path to show in the message.
         file: PathBuf,
@@ -97,13 +100,13 @@ pub enum ValueRestriction {
     UnreadableFile {
         /// The path to show in the message.
         file: PathBuf,
-        /// Why it is not read, as text for the user.
+        /// Why the file is not read, as text for the user.
         reason: String,
     },
     /// The value may come from an environment variable with arguments, which cannot be split into
     /// words.
     UnparsableArguments {
-        /// Its name, e.g. `TF_CLI_ARGS`.
+        /// The name of the environment variable, e.g. `TF_CLI_ARGS`.
         variable: &'static str,
     },
     /// The file that selects the workspace is not read.

@@ -27,10 +27,12 @@ const MAX_DEPTH: usize = 200;
 /// The maximum nesting of lists and objects.
 const MAX_VALUE_DEPTH: usize = 100;
 
-/// Resolves references such as `var.region`, and the functions that only one language has.
+/// Resolves references such as `var.region`, and functions that are not built in, such as
+/// Terragrunt's.
 ///
-/// Both get the attributes that follow as a `path`, so that they can leave the rest of a value
-/// unevaluated.
+/// The [`Evaluator`] knows only expressions; the scope of a module or of a Terragrunt file
+/// implements this trait to give names their values. Methods get the attribute names after the
+/// reference or call as `path`, so that they can leave the rest of a value unevaluated.
 pub(crate) trait ReferenceResolver {
     /// The value of the name `root` with the attributes in `path`, at this depth of the evaluation.
     fn resolve(&self, root: &str, path: &[&str], depth: usize) -> EvalResult;
@@ -40,7 +42,8 @@ pub(crate) trait ReferenceResolver {
         false
     }
 
-    /// The part of a function's result that `path` selects.
+    /// Calls the function `name`, and returns the part of its result that the attribute names in
+    /// `path` select.
     fn call(&self, name: &str, _arguments: &[Value], _path: &[&str], _depth: usize) -> EvalResult {
         Err(EvalError::UnsupportedFunction { name: name.to_owned() })
     }
@@ -49,7 +52,8 @@ pub(crate) trait ReferenceResolver {
     fn on_file_read(&self, _path: &str) {}
 }
 
-/// For expressions that may only contain constants and functions.
+/// A resolver that refuses every reference, for expressions that may only contain constants and
+/// functions.
 pub(crate) struct NoReferences;
 
 impl ReferenceResolver for NoReferences {
@@ -213,7 +217,8 @@ impl<'e> Evaluator<'e> {
         Ok(key)
     }
 
-    /// Charges for a newly built value, and refuses one that is too large for any source.
+    /// Counts a newly built value against the cost limit, and fails if the value is too large or
+    /// too deeply nested.
     fn check_new_value(&self, value: Value) -> EvalResult {
         let size = value.size();
         self.limit.charge(size.bytes)?;
@@ -223,7 +228,8 @@ impl<'e> Evaluator<'e> {
         Ok(value)
     }
 
-    /// A template. If it consists of a single interpolation, the result has the type of its value.
+    /// Evaluates a template. A template with only one interpolation yields that value without
+    /// converting it to a string.
     fn eval_template(
         &self,
         parts: &[TemplatePart],
@@ -385,7 +391,8 @@ impl<'e> Evaluator<'e> {
         Ok(Value::object(members.collect::<Result<Vec<_>, _>>()?))
     }
 
-    /// A single value is treated as a list with one item, and null as an empty list.
+    /// Evaluates a splat such as `list[*].id`. A single value counts as a list with one item, and
+    /// null as an empty list.
     fn eval_splat(&self, splat: &Splat, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         let operand = self.eval(&splat.source, bindings, depth)?;
         let single = std::slice::from_ref(&operand);
@@ -447,7 +454,7 @@ impl<'e> Evaluator<'e> {
     fn eval_call(&self, call: &FunctionCall, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
 
-        // These two evaluate their arguments themselves, because errors in them are allowed.
+        // `try` and `can` evaluate their arguments themselves, because errors in them are allowed.
         match name {
             "try" | "can" if call.expands_last => {
                 return Err(EvalError::Unsupported("`try` or `can` with an expanded list"));
@@ -512,7 +519,7 @@ impl<'e> Evaluator<'e> {
         Ok(arguments)
     }
 
-    /// The first argument that the tool does not refuse.
+    /// Implements `try`: returns the value of the first argument that is valid.
     fn eval_try(
         &self,
         arguments: &[Expression],
@@ -551,8 +558,8 @@ pub(super) fn evaluate_constant(expression: &Expression, limit: &CostLimit) -> E
     Evaluator::new(&NoReferences, &FileAccess::default(), limit).evaluate(expression, 0)
 }
 
-/// Whether the type of an invalid expression is unknown to the tools. For `[upper()]`, for example,
-/// they know it.
+/// Whether the tools cannot infer a type for `expression` if it fails to evaluate. They can for
+/// `[upper()]`, for example, which is still a tuple.
 fn has_unknown_type(expression: &Expression) -> bool {
     // The valid parts of a collection keep their types.
     let has_no_parts = |operand: &Expression| {

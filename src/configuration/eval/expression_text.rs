@@ -17,7 +17,8 @@ const PARSE_COST_FACTOR: usize = 4;
 pub(crate) enum ExpressionText {
     Native(Arc<str>),
     Json(Arc<str>, JsonStringMode),
-    /// An expression from outside the repository, which has no value here.
+    /// An expression from outside the repository. Evaluating it fails with `reason`, so that its
+    /// value cannot leak.
     External {
         reason: Box<ValueRestriction>,
         text: Box<Self>,
@@ -40,7 +41,8 @@ impl ExpressionText {
         Self::External { reason: Box::new(reason), text: Box::new(self) }
     }
 
-    /// The expression as a unit sees it: without a value if it belongs to the unit's source.
+    /// The expression as a Terragrunt unit's files see it. An expression from the unit's source
+    /// then fails to evaluate.
     pub(super) fn seen_from_unit(&self) -> Self {
         if self.is_from_unit() {
             return self.clone();
@@ -61,7 +63,8 @@ impl ExpressionText {
                 code.map_or(self, |code| Self::Native(code.into()))
             }
             Self::Unit(text) => Self::Unit(Box::new(text.clone().into_type())),
-            // Only `optional` brings values into a type.
+            // A type from outside the repository is safe to read unless it uses `optional`, whose
+            // defaults are values.
             Self::External { text, .. } => match text.clone().into_type() {
                 Self::Native(code) if !code.contains("optional") => Self::Native(code),
                 Self::Native(_) | Self::Json(..) | Self::External { .. } | Self::Unit(_) => self,

@@ -29,7 +29,8 @@ const STATE_SUFFIX: &str = ".tfstate";
 /// A JSON pointer, and a test of the value there.
 type JsonFieldTest = (&'static str, fn(&Value) -> bool);
 
-/// A document that has all fields of one row is a state, or contains one.
+/// The JSON fields by which state files are recognised. A document matches if it has all fields of
+/// one row.
 const STATE_STRUCTURES: [&[JsonFieldTest]; 7] = [
     // A state as the tools write it, in any format version.
     &[("/serial", Value::is_number), ("/lineage", Value::is_string)],
@@ -95,7 +96,7 @@ impl FileAccess {
         };
         let target = read_root.resolve(nearest).map_err(|_| outside())?;
 
-        // A missing file counts, too: it may be there when the tools run.
+        // Refuse a denied path even if the file is missing, since it may exist when the tools run.
         let full_path = target.join(file.strip_prefix(nearest).unwrap_or(&file));
         let relative = read_root.relative_path(&full_path).to_string_lossy().to_lowercase();
         if read_root.is_denied(&full_path) || relative.contains(STATE_SUFFIX) {
@@ -121,7 +122,8 @@ impl FileAccess {
         }
     }
 
-    /// Reads a file of at most `MAX_HCL_BYTES`. State files are refused (promise 5).
+    /// Reads a file of at most `MAX_HCL_BYTES`. State files are refused, because a module source
+    /// could send their secrets to a server (promise 5).
     pub(crate) fn read(&self, path: &str) -> Result<Vec<u8>, EvalError> {
         let Some(file) = self.find(path)? else {
             let message = format!("the file `{}` does not exist", path.escape_debug());
@@ -146,7 +148,7 @@ impl FileAccess {
 }
 
 /// The path itself or its nearest existing ancestor. Errors other than a missing file are
-/// `Unsupported`, because the tools use shorter, relative paths and may not get them.
+/// `Unsupported`, because the tools use shorter, relative paths and may not get the same error.
 fn nearest_existing(path: &Path) -> Result<Option<&Path>, EvalError> {
     for ancestor in path.ancestors() {
         match ancestor.symlink_metadata().map_err(|error| error.kind()) {
@@ -172,7 +174,7 @@ pub(crate) fn is_state_file(bytes: &[u8]) -> bool {
     STATE_STRUCTURES.iter().any(|fields| fields.iter().all(has))
 }
 
-/// The format version of all states since Terraform 0.12.
+/// Whether `version` is 4, the format version of all states since Terraform 0.12.
 fn is_state_version(version: &Value) -> bool {
     version.as_u64() == Some(4)
 }

@@ -19,9 +19,10 @@ pub(crate) enum InputValue {
 /// Everything that a module's expressions can use besides its own declarations.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModuleInputs {
-    /// By name of the variable.
+    /// The values of input variables, by name.
     pub(crate) variables: BTreeMap<String, InputValue>,
-    /// The reason why all other variables are unknown instead of having their defaults.
+    /// If set, a variable that is not in `variables` is unknown for this reason, and does not get
+    /// its default.
     pub(crate) unknown_reason: Option<ValueRestriction>,
     /// The module's directory as in the tool: the value of `path.module`.
     pub(crate) module_path: String,
@@ -49,7 +50,8 @@ impl ModuleInputs {
         }
     }
 
-    /// Removes all values, because a later source may replace them but cannot be used.
+    /// Makes all variables unknown, because an input with higher precedence may override any of
+    /// them but cannot be used.
     pub(crate) fn mark_all_unknown(&mut self, reason: ValueRestriction) {
         self.variables.clear();
         self.unknown_reason = Some(reason);

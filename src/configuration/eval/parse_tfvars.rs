@@ -52,7 +52,8 @@ pub(crate) fn parse_tfvars(
     with_large_stack(read).map_err(|error| error.to_string())?
 }
 
-/// The usual syntax error in a variables file is a version without quotes.
+/// Adds advice to a syntax error in a variables file, whose usual cause is a version without
+/// quotes.
 fn suggest_quotes_for_syntax(problem: EvalError) -> EvalError {
     if problem.is_invalid() {
         return EvalError::invalid(format!("{problem}; strings need quotes"));
@@ -60,7 +61,8 @@ fn suggest_quotes_for_syntax(problem: EvalError) -> EvalError {
     problem
 }
 
-/// A word without quotes is parsed as a reference, which is not allowed here.
+/// Turns the error for a reference into advice to add quotes. In a variables file, a reference is
+/// usually an unquoted string.
 fn suggest_quotes(problem: EvalError) -> EvalError {
     let EvalError::NotStatic { name } = &problem else {
         return problem;

@@ -18,17 +18,23 @@ use crate::eval::inputs::{InputValue, ModuleInputs};
 use crate::eval::value::{EvalResult, Value};
 use crate::eval::variable::Variable;
 
-/// The names in a module and their values.
+/// Evaluates the expressions of one module for one set of inputs.
+///
+/// The scanner creates a scope whenever it evaluates a module's calls. Variables and locals are
+/// evaluated on first use and then cached. All expressions share one [`CostLimit`], so an untrusted
+/// module cannot take unbounded time or memory.
 pub(crate) struct EvalScope<'s> {
     tool: Tool,
     inputs: &'s ModuleInputs,
     variables: &'s BTreeMap<String, Variable>,
     locals: &'s BTreeMap<String, ExpressionText>,
-    /// Values by name. While a value is being evaluated, it is stored as a circular reference.
+    /// The evaluated variables and locals, by name. During its evaluation, an entry holds a cycle
+    /// error, which a reference to itself then finds.
     cache: RefCell<BTreeMap<String, EvalResult>>,
     limit: CostLimit,
     has_used_variables: Cell<bool>,
-    /// The scope for [`ExpressionText::Unit`], which sees nothing of the unit's source (promise 5).
+    /// The scope for a Terragrunt unit's own expressions. It hides the values in the unit's
+    /// external source, which the unit could otherwise leak through a module source (promise 5).
     unit: Option<Box<Self>>,
     /// Whether this scope is the `unit` scope of another one.
     is_unit: bool,
@@ -58,8 +64,9 @@ impl<'s> EvalScope<'s> {
         }
     }
 
-    /// The scope for the arguments of a call with this `source`. If a unit may have chosen the
-    /// called module, with an override file or a local, that module sees only what the unit sees.
+    /// The scope in which to evaluate the arguments of a call with this `source`. If a Terragrunt
+    /// unit may have chosen the called module, with an override file or a local, this is the unit's
+    /// restricted scope.
     pub(crate) fn for_arguments(&self, source: &ExpressionText, is_literal: bool) -> &Self {
         let Some(unit) = &self.unit else {
             return self;
@@ -88,8 +95,8 @@ impl<'s> EvalScope<'s> {
         self.evaluate(text)
     }
 
-    /// Evaluates only the member `key` of an object literal, because the others may be no values.
-    /// Null if it has no such member.
+    /// Evaluates only the member `key` of an object literal, because other members such as
+    /// `configuration_aliases` cannot be evaluated. Returns null if the member is missing.
     pub(crate) fn evaluate_member(&self, text: &ExpressionText, key: &str) -> EvalResult {
         if let Some(unit) = &self.unit
             && text.is_from_unit()
@@ -123,7 +130,7 @@ impl<'s> EvalScope<'s> {
         evaluator.evaluate(expression, depth).map_err(EvalError::truncate)
     }
 
-    /// The expression, without a value if this scope may not see it.
+    /// Returns `text`, or an expression that fails to evaluate if this scope may not see its value.
     fn visible(&self, text: &ExpressionText) -> ExpressionText {
         if self.is_unit { text.seen_from_unit() } else { text.clone() }
     }
@@ -133,7 +140,7 @@ impl<'s> EvalScope<'s> {
         self.has_used_variables.get() || self.unit.as_deref().is_some_and(Self::has_used_variables)
     }
 
-    /// Charges for copies that outlive the evaluation.
+    /// Counts `bytes` against the cost limit, for copies that outlive the evaluation.
     pub(crate) fn charge(&self, bytes: usize) -> Result<(), EvalError> {
         self.limit.charge(bytes)
     }

@@ -83,7 +83,7 @@ impl TypeParser<'_> {
         };
         let ty = self.parse(ty, depth)?;
 
-        // Converted once, since thousands of objects may share it.
+        // Convert the default here, once, since thousands of objects may share it.
         let default =
             default.map(|default| default.convert_with_limit(&ty, self.limit)).transpose()?;
         Ok((name, AttributeType { ty, default }))

@@ -82,7 +82,7 @@ impl Type {
             }
     }
 
-    /// The number of types that this one consists of.
+    /// The number of nodes in this type's tree, e.g. 2 for `list(string)`.
     pub(crate) fn node_count(&self) -> usize {
         1 + match self {
             Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::String => 0,
@@ -94,7 +94,8 @@ impl Type {
         }
     }
 
-    /// The type that a null or empty value stores, which is only known for simple types.
+    /// This type if it is a bool, number or string, and otherwise `Unknown`. Null and empty values
+    /// record no more about their type.
     pub(crate) fn primitive_or_unknown(&self) -> Self {
         let is_primitive = matches!(self, Self::Bool | Self::Number | Self::String);
         if is_primitive { self.clone() } else { Self::Unknown }

@@ -48,7 +48,7 @@ pub(crate) enum SequenceKind {
 }
 
 impl SequenceKind {
-    /// The kind of a result that contains items from this one in a fixed order.
+    /// The kind of an ordered result made from such a sequence: a set becomes a list.
     pub(crate) fn to_ordered(self) -> Self {
         match self {
             Self::List | Self::Set => Self::List,
@@ -76,12 +76,12 @@ pub(crate) struct ValueSize {
     pub(crate) depth: usize,
 }
 
-/// The shared parts of a value, with their size.
+/// The reference-counted elements of a collection value, with their total size.
 #[derive(Debug, Clone)]
 pub(crate) struct SharedValue<T> {
     parts: Arc<T>,
     size: ValueSize,
-    /// The element type if there are no parts.
+    /// The element type to assume if the collection is empty.
     pub(super) element_type: Type,
 }
 
@@ -138,7 +138,8 @@ impl Value {
         Self::Number(number.into())
     }
 
-    /// A set. The tools only define the order of strings, numbers and bools.
+    /// Builds a set. Fails for several items unless all are strings, numbers or bools, because the
+    /// tools define no order for other values.
     pub(crate) fn set(items: impl IntoIterator<Item = Self>) -> Result<Self, EvalError> {
         let items: BTreeSet<Self> = items.into_iter().collect();
         let has_order =
@@ -164,7 +165,7 @@ impl Value {
         Self::sequence(SequenceKind::Tuple, items)
     }
 
-    /// If several members have the same name, the last one is kept.
+    /// Builds a map or object. If several members have the same name, the last one is kept.
     pub(crate) fn mapping(
         kind: MappingKind,
         members: impl IntoIterator<Item = (Arc<str>, Self)>,

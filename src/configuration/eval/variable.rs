@@ -13,16 +13,16 @@ use crate::eval::value::{EvalResult, Value};
 /// A `variable` block, with override files applied.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Variable {
-    /// The expression of its type.
+    /// The `type` argument.
     pub(crate) ty: Option<ExpressionText>,
     pub(crate) default: Option<ExpressionText>,
     /// `const`, if it is set.
     pub(crate) is_const: Option<bool>,
-    /// Whether it is sensitive or ephemeral.
+    /// Whether the variable is sensitive or ephemeral.
     pub(crate) is_sensitive: bool,
     /// Whether null is replaced with the default: `nullable = false`.
     pub(crate) is_non_nullable: bool,
-    /// Why its value cannot be computed exactly as in the tools.
+    /// Why the variable's value cannot be computed exactly as in the tools.
     pub(crate) unsupported_reason: Option<&'static str>,
 }
 

@@ -53,7 +53,7 @@ pub(super) struct ImportTarget {
     pub(super) name: String,
 }
 
-/// The module that contains the target.
+/// Whether the target of an `import` block is in the same module or in a child module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum TargetModule {
     Current,

@@ -36,7 +36,7 @@ pub(super) struct ConfigFile {
 }
 
 impl ConfigFile {
-    /// Whether only OpenTofu reads it.
+    /// Whether only OpenTofu reads the file.
     pub(super) fn is_tofu_only(&self) -> bool {
         let suffixes = [".tofu", ".tofu.json", ".tofutest.hcl", ".tofutest.json"];
         strip_any_suffix(&self.name, &suffixes).is_some()
@@ -52,7 +52,7 @@ pub(super) struct FileSet {
     pub(super) overrides: Vec<ConfigFile>,
     /// Test files, which are only read for root modules.
     pub(super) tests: Vec<ConfigFile>,
-    /// The files of a Terraform Stack. In a called module, they only count if it has no others.
+    /// The files of a Terraform Stack. A called module only has these if `primary` is empty.
     pub(super) stack: Vec<ConfigFile>,
     /// Files whose names suggest a kind that a newer release of the tools reads.
     pub(super) unknown: Vec<ConfigFile>,
@@ -66,7 +66,8 @@ impl FileSet {
         Self::list_with(directory, tool, kind, DEFAULT_TEST_DIR, Vec::new())
     }
 
-    /// Like [`Self::list`], with tests in `test_dir`, as if the directory also had the files `added`.
+    /// Like [`Self::list`], with tests in `test_dir`, as if the directory also had the files
+    /// `added`.
     pub(super) fn list_with(
         directory: &Path,
         tool: Tool,

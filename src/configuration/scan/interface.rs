@@ -1,4 +1,4 @@
-//! What the caller of a module needs to know: its inputs, outputs and providers.
+//! Reads the inputs, outputs and providers of a module, for its documentation.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -35,9 +35,9 @@ pub struct ModuleInterface {
 #[derive(Debug, Default)]
 pub struct DeclaredValue {
     pub description: Option<String>,
-    /// The expression as written.
+    /// The `type` expression as written.
     pub ty: Option<String>,
-    /// The expression as written. An input without one is required.
+    /// The `default` expression as written. An input without a default is required.
     pub default: Option<String>,
     pub is_sensitive: bool,
 }

@@ -23,8 +23,8 @@ use crate::scan::unknown_block::{SourceArguments, UnknownBlock};
 
 const COMMENT: &str = "//";
 
-/// The limit for objects and values. Each needs up to a hundred times the memory of its text.
-/// Generated files have thousands.
+/// The maximum number of objects and values read from one file. Each needs up to a hundred times
+/// the memory of its text. Generated files have thousands.
 const MAX_NODES: usize = 200_000;
 
 /// The maximum length of a label in bytes. Each block below a label stores a copy of the label.
@@ -95,7 +95,8 @@ impl Reader<'_> {
         self.problems.push(ConfigProblem::new(location, text));
     }
 
-    /// Counts parts of `json`, and reports it if there are too many.
+    /// Adds `node_count` to the file's total. Beyond `MAX_NODES`, reports a problem at `json` and
+    /// returns `false`.
     fn count_nodes(&mut self, json: RawJson<'_>, node_count: usize) -> bool {
         self.node_count += node_count;
         let is_within_limit = self.node_count <= MAX_NODES;

@@ -20,14 +20,14 @@ pub(crate) struct LocalCalls {
     pub(crate) tests: BTreeSet<String>,
     /// Whether there are calls whose source is not local, or is unknown.
     pub(crate) non_local: NonLocalCalls,
-    /// What the configuration declares, or `None` if it is invalid.
+    /// The signs that the directory is a root module; `None` if its configuration is invalid.
     pub(crate) evidence: Option<RootModuleEvidence>,
 }
 
 /// The parts of a configuration that suggest a root module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RootModuleEvidence {
-    /// Whether it has a `backend` or `cloud` block.
+    /// Whether the module has a `backend` or `cloud` block.
     pub(crate) has_backend: bool,
     pub(crate) has_provider_block: bool,
     pub(crate) requires_providers: bool,
@@ -61,7 +61,8 @@ impl LocalCalls {
         }
     }
 
-    /// A computed source may have another value at installation, so it counts as not local.
+    /// Sorts module sources into local and other calls. A computed source (`None`) counts as not
+    /// local, because its value may differ at installation.
     fn from_sources(literal_sources: impl Iterator<Item = (Option<String>, bool)>) -> Self {
         let mut all = Self::default();
         for (source, is_in_test) in literal_sources {

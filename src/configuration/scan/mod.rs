@@ -10,11 +10,12 @@
 //!
 //! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
-//!   [`MAX_CONFIG_BYTES`](provender_foundation::hcl::MAX_CONFIG_BYTES) are refused, and expressions are kept only
-//!   as text.
+//!   [`MAX_CONFIG_BYTES`](provender_foundation::hcl::MAX_CONFIG_BYTES) are refused, and
+//!   expressions are kept only as text.
 //! - *Nesting deep enough to exhaust the stack*: the HCL reader has its own limit and runs on a
 //!   stack that is large enough for it. JSON is parsed level by level, only as deep as the known
-//!   blocks, and values at most [`MAX_VALUE_DEPTH`](provender_foundation::hcl::MAX_VALUE_DEPTH) levels deep.
+//!   blocks, and values at most [`MAX_VALUE_DEPTH`](provender_foundation::hcl::MAX_VALUE_DEPTH)
+//!   levels deep.
 //! - *A pipe or device with the name of a configuration file*: only regular files are opened, also
 //!   through links.
 //! - *A link to a file outside the package*, to have it read: refused.

@@ -28,7 +28,7 @@ pub(super) struct Module {
     required_providers_location: Option<Location>,
     pub(super) required_providers: BTreeMap<String, ProviderEntry>,
     pub(super) tool_versions: ToolVersions,
-    /// By name and alias.
+    /// The `provider` blocks, by name and alias.
     pub(super) providers: BTreeMap<(String, Option<String>), ProviderBlock>,
     pub(super) resources: BTreeMap<ResourceKey, Resource>,
     pub(super) imports: Vec<Import>,
@@ -90,7 +90,8 @@ impl Module {
         let nested = file.blocks("terraform").flat_map(|block| &block.content.unknown_blocks);
 
         for block in file.unknown_blocks.iter().chain(nested) {
-            // The type is not quoted, because a link can lead to any file (promise 5).
+            // Do not log the block type. The file may be a symlink to a file with secrets
+            // (promise 5).
             tracing::info!("{}: skipped a block of an unknown type", block.location);
             self.unknown_blocks.push(block.clone());
         }
@@ -105,7 +106,8 @@ impl Module {
             let variable = self.variables.entry(block.labels[0].clone()).or_default();
             merge_variable_block(variable, &block.content);
             if earlier_type.is_some_and(|ty| ty != variable.ty) {
-                // The tools use parts of both types.
+                // The tools mix the original type with the overriding type, which is not reproduced
+                // here.
                 variable.unsupported_reason = Some("a variable whose type is overridden");
             }
         }
@@ -115,7 +117,7 @@ impl Module {
         }
     }
 
-    /// A module can have only one such block. A second one in any primary file is an error.
+    /// Adds a `required_providers` block. A second block outside of override files is an error.
     fn add_required_providers(&mut self, block: &Block, decoder: &mut DeclarationDecoder<'_>) {
         if let Some(first) = &self.required_providers_location {
             let text = format!(
@@ -173,7 +175,7 @@ impl Module {
         }
     }
 
-    /// A provider block that does not override another one is added.
+    /// Applies a `provider` block of an override file, or adds the block if it overrides none.
     fn override_provider(&mut self, later: ProviderBlock) {
         let key = (later.name.clone(), later.alias.clone());
         match self.providers.get_mut(&key) {

@@ -23,7 +23,8 @@ pub enum CallSource {
     Literal(String),
     /// The source or version is not known before `plan`.
     Unknown(EvalError),
-    /// The source may be one of a newer release.
+    /// The source uses syntax that this program does not know, but a newer release of the tools
+    /// may.
     UnsupportedSyntax(UnsupportedSyntax),
 }
 
@@ -38,9 +39,9 @@ pub struct ModuleCall {
     pub(crate) version: Option<String>,
     pub(crate) file: PathBuf,
     pub(crate) line: usize,
-    /// The text of that line, unless the file must not be quoted.
+    /// The first line of the `module` block for error messages, unless the file must not be quoted.
     pub(crate) snippet: Option<Snippet>,
-    /// The `version` argument, or else the `source` argument.
+    /// The location of the `version` argument, or else of the `source` argument.
     pub(crate) version_location: Location,
     /// Whether the source is in a linked file outside the repository.
     pub(crate) is_external: bool,
@@ -130,7 +131,8 @@ impl ModuleBlock {
         self.arguments.extend(later.arguments);
     }
 
-    /// Checks the call except for its arguments. Returns `None` if it has a problem.
+    /// Evaluates the source and version of the call. If the call is invalid, adds to `problems` and
+    /// returns `None`.
     pub(super) fn evaluate(
         &self,
         scope: &EvalScope<'_>,
@@ -202,7 +204,8 @@ impl ModuleBlock {
         let version = self.version.as_ref();
         let values = scope.evaluate_source(&source.text).and_then(|address| {
             let version = version.map(|version| scope.evaluate(&version.text)).transpose()?;
-            // The call keeps a copy of both.
+            // Count the source and version against the cost limit, because the call keeps copies of
+            // them.
             let sizes = [&address].into_iter().chain(&version).map(|value| value.size().bytes);
             scope.charge(self.name.len() + sizes.sum::<usize>())?;
             Ok((address, version))
@@ -254,15 +257,17 @@ impl ModuleBlock {
     }
 }
 
-/// Names the kind of a source that is left to the tool. A linked file outside the
-/// repository is not quoted (promise 5).
+/// Describes a module source whose getter this program does not support; `None` for other sources.
+/// The getter is not named if the file is outside the repository, since its text may be secret
+/// (promise 5).
 fn unknown_kind(address: &str, is_external: bool) -> Option<UnsupportedSyntax> {
     // OpenTofu has all the getters of Terraform.
     let Ok(ModuleSource::Remote(module)) = ModuleSource::parse(address, Tool::Tofu) else {
         return None;
     };
 
-    // Known mistakes stay errors, such as a host with a port, or a repository without `git::`.
+    // Common mistakes, such as a repository without `git::`, are reported as errors later, and not
+    // as unsupported syntax.
     let has_kind = address.contains("://") || address.contains("::");
     if !has_kind || module.getter().name() == "ssh" {
         return None;

@@ -85,7 +85,8 @@ impl Reader<'_> {
         Content { attributes, blocks, unknown_blocks }
     }
 
-    /// An argument. It is only parsed here if its value is always needed.
+    /// Converts an argument. Its expression is only parsed here if the schema says that it is
+    /// always needed.
     fn attribute(&mut self, attribute: &hcl::Attribute<'_>, schema: &BodySchema) -> Attribute {
         let mut value = Constant::Dynamic;
         if schema.is_eager(attribute.name) {

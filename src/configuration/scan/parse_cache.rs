@@ -2,7 +2,7 @@
 //!
 //! The search for root modules, the choice of their tools and the module walks read the same files,
 //! and a package is installed in many directories. The key is the digest of the text, so an entry
-//! cannot be stale, and each reader still needs access to its own file (promise 5).
+//! cannot be stale, and cannot reveal a file that the caller may not read (promise 5).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,10 +16,12 @@ use crate::scan::schema::BodySchema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::Content;
 
-/// The total size of the texts that have entries. An entry takes up to four times as much memory.
+/// The maximum total size of the cached files. A parsed file takes up to four times as much memory
+/// as its text.
 const MAX_TOTAL_BYTES: usize = 16 << 20;
 
-/// Larger files are generated, and would displace many others.
+/// The maximum size of a cached file. Larger files are usually generated, and would displace many
+/// others.
 const MAX_FILE_BYTES: usize = 512 << 10;
 
 static CACHE: Mutex<ParseCache> = Mutex::new(ParseCache::new());
@@ -60,7 +62,8 @@ pub(super) struct ParseCacheEntry<'f> {
 }
 
 impl<'f> ParseCacheEntry<'f> {
-    /// `None` for a large file, and for one outside the repository, whose values are hidden.
+    /// The cache entry for `file`. `None` if the file is not cached, because it is large or outside
+    /// the repository.
     pub(super) fn new(file: &'f SourceFile, schema: &'static BodySchema) -> Option<Self> {
         if file.is_external() || file.text().len() > MAX_FILE_BYTES {
             return None;

@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{
 #[derive(Debug)]
 pub struct ConfigProblem {
     pub(crate) location: Location,
-    /// What is wrong, without the location.
+    /// The description of the problem, without its position.
     pub message: String,
     hint: Option<&'static str>,
 }
@@ -19,7 +19,8 @@ pub struct ConfigProblem {
 impl ConfigProblem {
     pub(super) fn new(location: &Location, message: impl Into<String>) -> Self {
         if location.is_external {
-            // The text may quote the file (promise 5).
+            // Replace the message, which could quote a secret from a file outside the repository
+            // (promise 5).
             return Self {
                 location: location.clone(),
                 message: EXTERNAL_FILE_MESSAGE.to_owned(),
@@ -79,7 +80,7 @@ pub(super) const CONSTRAINT_NOT_STRING: &str = "a version constraint must be a c
 
 const EXTERNAL_FILE_MESSAGE: &str = "invalid configuration in a linked file outside the repository";
 
-/// For problems in files that messages must not quote.
+/// The hint for problems in files that messages must not quote.
 pub(crate) const VALIDATE_HINT: &str = "files outside the repository are not quoted; for details, run `terraform validate` or `tofu validate`";
 
 /// Why a module cannot be read.
@@ -138,7 +139,7 @@ pub(super) fn invalid_constraint_message(text: &str) -> String {
 
 /// The start of a text from a configuration for messages, with control characters escaped.
 pub(crate) fn escape_for_message(text: &str) -> String {
-    /// Modules can repeat a problem thousands of times.
+    /// The maximum number of quoted characters. A module can repeat a problem thousands of times.
     const MAX_LEN: usize = 200;
 
     text.chars()

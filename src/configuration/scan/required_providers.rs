@@ -25,7 +25,7 @@ const MAX_SOURCE_LEN: usize = 1000;
 const SOURCE: &str = "source";
 const VERSION: &str = "version";
 
-/// An entry of `required_providers`, as far as it can be read without the values of a call.
+/// An entry of `required_providers`, as far as it can be read without the module's input values.
 #[derive(Debug, Clone)]
 pub(super) enum ProviderEntry {
     Constant(RequiredProvider),
@@ -84,8 +84,8 @@ fn parse_entry(entry: &Attribute, tool: Tool) -> Result<ProviderEntry, String> {
         }
         scalar @ (Constant::String(_) | Constant::Number(_) | Constant::Bool(_)) => {
             let constraints = parse_provider_constraints(scalar)?;
-            // Only this form allows upper case. `AWS` then requires `hashicorp/aws`, whatever `aws`
-            // is.
+            // Only the short form `NAME = "CONSTRAINT"` allows upper case. `AWS` then requires
+            // `hashicorp/aws`, whatever source the name `aws` has.
             let source = implied_provider(&entry.name.to_lowercase(), tool)?;
             let location = entry.location.clone();
             Ok(ProviderEntry::Constant(RequiredProvider { source, constraints, location }))
@@ -98,7 +98,8 @@ fn parse_entry(entry: &Attribute, tool: Tool) -> Result<ProviderEntry, String> {
     }
 }
 
-/// Evaluates a [`ProviderEntry::Computed`] for one call of its module. The result is not computed.
+/// Evaluates a [`ProviderEntry::Computed`] for one call of its module. The result is never
+/// `Computed`.
 pub(super) fn evaluate(
     entry: &Attribute,
     scope: &EvalScope<'_>,
@@ -127,7 +128,7 @@ pub(super) fn evaluate(
     parse_object_form(entry, &members, tool)
 }
 
-/// The entry whose `source` or `version` cannot be evaluated.
+/// Builds the unresolved entry for a requirement whose `source` or `version` cannot be evaluated.
 fn without_value(
     entry: &Attribute,
     members: &[(String, Constant)],
@@ -160,7 +161,7 @@ fn installable(source: Option<ProviderSource>) -> Option<ProviderAddr> {
     }
 }
 
-/// If a key appears twice, the later one wins.
+/// The value of `key` in an object. If the key appears twice, the later value wins.
 fn member<'m>(members: &'m [(String, Constant)], key: &str) -> Option<&'m Constant> {
     members.iter().rfind(|(name, _)| name == key).map(|(_, value)| value)
 }
@@ -189,7 +190,7 @@ fn parse_object_form(
     let constraints = match member(members, VERSION) {
         None => VersionConstraints::default(),
         Some(text @ Constant::String(_)) => parse_provider_constraints(text)?,
-        // Numbers are only accepted in the short form.
+        // A number is only a valid constraint in the short form `NAME = CONSTRAINT`.
         Some(_) => return Err(CONSTRAINT_NOT_STRING.to_owned()),
     };
 

@@ -38,7 +38,7 @@ pub struct Requirements {
     pub(crate) constraints: Vec<DeclaredProvider>,
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
-    /// The entries of `required_providers` that were not read.
+    /// The entries of `required_providers` that are not understood or cannot be evaluated.
     pub(crate) unresolved: Vec<UnresolvedPart>,
 }
 
@@ -72,7 +72,8 @@ impl Requirements {
         }
     }
 
-    /// A computed entry adds nothing yet.
+    /// Adds the provider of a `required_providers` entry. Skips a computed entry, which
+    /// [`Self::add_computed`] adds later.
     fn add_entry(&mut self, entry: &ProviderEntry) {
         match entry {
             ProviderEntry::Constant(required) => {
@@ -89,7 +90,7 @@ impl Requirements {
         }
     }
 
-    /// Combines the constraints from all declarations.
+    /// Records that `source` is required, and adds `constraints` to its earlier constraints.
     fn add(
         &mut self,
         source: &ProviderSource,
@@ -111,7 +112,8 @@ impl Requirements {
             ProviderSource::BuiltIn(address) => {
                 self.built_in.insert(address.clone());
             }
-            // Refused when `source` is read. A local name never implies one.
+            // A legacy address cannot occur here: it is refused as a `source`, and no local name
+            // implies one.
             ProviderSource::Legacy(_) => {}
         }
     }
@@ -201,7 +203,8 @@ impl<'c> RequirementCollector<'c> {
         }
     }
 
-    /// For `terraform`, an import adds nothing if its resource is declared or in a child module.
+    /// Adds the provider that an `import` block requires. For Terraform, there is none if the
+    /// resource is declared or in a child module.
     fn add_import(&mut self, import: &Import) {
         let Some(target) = &import.target else { return };
 

@@ -35,7 +35,11 @@ use crate::unresolved_part::UnresolvedPart;
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
 const MAX_MODULE_BYTES: usize = 64 << 20;
 
-/// The contents of one module directory.
+/// The requirements and module calls of one module, evaluated for one set of inputs.
+///
+/// [`scan_module`] and [`crate::ModuleWalk`] create it. Override files are applied, and called
+/// modules are not included. A source that cannot be computed is [`crate::CallSource::Unknown`],
+/// never a guess.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ModuleScan {
     /// The declarations. All calls of the module share them, unless a requirement is computed.
@@ -51,7 +55,7 @@ pub struct Declarations {
     pub(crate) tool_versions: ToolVersions,
     /// The blocks and files that are not understood, and may name packages.
     pub(crate) unresolved: Vec<UnresolvedPart>,
-    /// Whether it has any block of an unknown type, which may require providers.
+    /// Whether the module has any block of an unknown type, which may require providers.
     pub(crate) has_unknown_blocks: bool,
     /// Where the state is, if there is a backend.
     pub state: Option<StateLocation>,
@@ -74,7 +78,10 @@ pub fn scan_module(
     ParsedModule::read(directory, None, tool, kind)?.scan(&ModuleInputs::for_root())
 }
 
-/// The files of a module, parsed and checked.
+/// The files of one module, parsed, checked and merged with their override files.
+///
+/// [`Self::read`] creates it, and fails if any file is invalid. Nothing in it depends on input
+/// values, so all calls of the module can share it. [`Self::scan`] evaluates it for one call.
 #[derive(Debug)]
 pub(crate) struct ParsedModule {
     directory: PathBuf,
@@ -91,8 +98,8 @@ impl ParsedModule {
         self.calls.len()
     }
 
-    /// The sources of its calls as written, and whether a test has the call. `None` for a source
-    /// that is not plain text.
+    /// The source of each module call, and whether the call is in a test file. A source that is not
+    /// a constant is `None`.
     pub(super) fn literal_sources(&self) -> impl Iterator<Item = (Option<String>, bool)> {
         self.calls.iter().map(|call| {
             let source = call.source.as_ref().and_then(|source| source.value.to_text());
@@ -104,7 +111,7 @@ impl ParsedModule {
         &self.declarations
     }
 
-    /// Whether it has configuration files, besides tests.
+    /// Whether the module has configuration files, besides tests.
     pub(super) fn has_files(&self) -> bool {
         !self.declarations.files.is_empty()
     }
@@ -119,8 +126,8 @@ impl ParsedModule {
         Self::read_with(directory, read_root, tool, kind, DEFAULT_TEST_DIR, None)
     }
 
-    /// Like [`Self::read`], with tests in `test_dir`, and with the files of a Terragrunt unit on top
-    /// of those in `directory`.
+    /// Like [`Self::read`], with tests in `test_dir`, and with the files of a Terragrunt unit on
+    /// top of those in `directory`.
     pub(crate) fn read_with(
         directory: &Path,
         read_root: Option<&ReadRoot>,
@@ -134,7 +141,7 @@ impl ParsedModule {
         let files =
             FileSet::list_with(directory, tool, kind, test_dir, added).map_err(unreadable)?;
 
-        // If this fails, each file reports why.
+        // If the directory cannot be resolved, reading each file reports the reason.
         let resolved = read_root.and_then(|read_root| read_root.resolve(directory).ok());
         let scanner = Scanner {
             directory,
@@ -166,7 +173,8 @@ impl ParsedModule {
         })?
     }
 
-    /// The values that each call passes to its module, in the order of [`ModuleScan::module_calls`].
+    /// The values that each call passes to its module, in the order of
+    /// [`ModuleScan::module_calls`].
     pub(crate) fn evaluate_arguments(
         &self,
         inputs: &ModuleInputs,
@@ -214,7 +222,7 @@ impl ParsedModule {
 
 struct Scanner<'d> {
     directory: &'d Path,
-    /// The same directory, without links if possible.
+    /// `directory` with its symlinks resolved, if that was possible.
     resolved: &'d Path,
     read_root: Option<&'d ReadRoot>,
     overlay: Option<&'d UnitOverlay<'d>>,
@@ -263,7 +271,7 @@ impl Scanner<'_> {
         };
 
         if !self.problems.is_empty() {
-            // All problems are reported at once.
+            // Also evaluate the module calls, so that their problems are reported in the same run.
             parsed.evaluate_calls(&parsed.scope(&ModuleInputs::for_root()), &mut self.problems);
         }
         self.problems.into_result(self.directory)?;
@@ -287,7 +295,8 @@ impl Scanner<'_> {
         module
     }
 
-    /// The problems in a file of an unknown kind do not count, since its syntax may be another.
+    /// Describes a file of an unknown kind as unresolved, if it has any blocks. Syntax errors are
+    /// ignored, since the file may not be HCL.
     fn read_unknown_file(&self, file: &ConfigFile) -> Option<UnresolvedPart> {
         let source = match self.overlay.and_then(|overlay| overlay.read(file)) {
             Some(replaced) => replaced,

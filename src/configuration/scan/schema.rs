@@ -26,10 +26,10 @@ enum NameFilter {
 pub(super) struct BlockSchema {
     pub(super) kind: &'static str,
     pub(super) labels: usize,
-    /// Whether it may also have no label.
+    /// Whether the block is also valid without a label.
     pub(super) is_label_optional: bool,
     pub(super) body: BodySchema,
-    /// How its strings are read in the JSON syntax.
+    /// How the block's strings are read in the JSON syntax.
     pub(super) json: JsonStringMode,
 }
 
@@ -70,7 +70,8 @@ const fn body(names: &'static [&'static str], blocks: &'static [BlockSchema]) ->
     }
 }
 
-/// A body whose other arguments are parsed later.
+/// The schema of a body whose `eager` arguments are always parsed, and whose `deferred` arguments
+/// are parsed on demand.
 const fn deferred(eager: &'static [&'static str], deferred: NameFilter) -> BodySchema {
     BodySchema { deferred, ..body(eager, &[]) }
 }
@@ -109,7 +110,7 @@ const ENCRYPTION: BlockSchema = ignored("encryption", 0);
 
 const COMPATIBLE_WITH: BlockSchema = block("compatible_with", 0, body(&["opentofu"], &[]));
 
-/// `for_each` only shows which tool the module is for.
+/// A `provider` block. `for_each` is only read as a sign that the module is for OpenTofu.
 const PROVIDER: BlockSchema =
     block("provider", 1, deferred(&["alias", "version"], NameFilter::Only(&["for_each"])));
 
@@ -119,13 +120,14 @@ const MODULE_ARGUMENTS: [&str; 2] = ["source", "version"];
 
 const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "ephemeral"];
 
-/// A block for arguments of a module call whose names have another meaning outside of it.
+/// The `_` block of a module call, which sets variables that are named like meta-arguments, such as
+/// `count`.
 const ESCAPED: BlockSchema = evaluated("_", 0, deferred(&[], NameFilter::All));
 
 const DOCUMENTED_VALUE: BodySchema =
     deferred(&["description", "sensitive"], NameFilter::Only(&["type", "default"]));
 
-/// What the documentation of a module shows.
+/// The `variable` and `output` blocks, for the documentation of a module.
 pub(super) static INTERFACE: BodySchema = body(&[], INTERFACE_BLOCKS);
 
 const INTERFACE_BLOCKS: &[BlockSchema] =
@@ -151,7 +153,7 @@ const BLOCKS: &[BlockSchema] = &[
     block("variable", 1, deferred(&VARIABLE_ARGUMENTS, NameFilter::Only(&["type", "default"]))),
     evaluated("locals", 0, deferred(&[], NameFilter::All)),
     block("language", 0, body(&[], &[COMPATIBLE_WITH])),
-    // Belongs in a `terraform` block.
+    // This block is invalid outside a `terraform` block, and is only read to report that.
     ignored("required_providers", 0),
 ];
 

@@ -17,7 +17,7 @@ pub(super) struct SourceFile {
     text: SourceText,
     /// See [`Location::is_external`].
     is_external: bool,
-    /// Whether errors may show its lines.
+    /// Whether errors may show lines of the file.
     is_quotable: bool,
 }
 
@@ -87,7 +87,7 @@ impl SourceFile {
     }
 
     /// A file that Terragrunt would generate at `path`. Errors do not show its lines, which may
-    /// have values from the environment (promise 5).
+    /// contain secrets from the environment (promise 5).
     pub(super) fn generated(path: &Path, text: &str) -> Self {
         let text = SourceText::new(text);
         Self { path: Arc::from(path), text, is_external: false, is_quotable: false }

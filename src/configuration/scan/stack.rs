@@ -7,7 +7,7 @@ use crate::scan::problem::ConfigProblems;
 use crate::scan::required_providers::{self, ProviderEntry};
 use crate::scan::syntax::{Block, Content};
 
-/// What a stack declares. Components and embedded stacks count as module calls.
+/// The declarations of a Terraform Stack. Components and embedded stacks count as module calls.
 #[derive(Debug, Default)]
 pub(super) struct Stack {
     pub(super) providers: Vec<ProviderEntry>,

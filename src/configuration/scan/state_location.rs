@@ -9,7 +9,7 @@ use crate::scan::syntax::{Block, Content};
 pub enum StateLocation {
     /// On this disk, in files that a `backend "local"` block may specify.
     Local { path: Option<String>, workspace_dir: Option<String> },
-    /// On this disk, at a path that the tools have to compute.
+    /// The state is on this disk, but the path in the `backend "local"` block is not a literal.
     Unknown,
     /// In HCP Terraform, or in a service with the same API.
     Service(ServiceBackend),
@@ -49,7 +49,8 @@ impl StateLocation {
     }
 
     fn from_local_backend(backend: &Block) -> Self {
-        // `tofu` reads strings in JSON as templates, and numbers have many spellings.
+        // Accept only plain strings as paths: `tofu` reads strings in JSON as templates, and
+        // numbers have many spellings.
         let literal = |name| match backend.content.attribute(name).map(|attribute| &attribute.value)
         {
             None | Some(Constant::Null) => Some(None),

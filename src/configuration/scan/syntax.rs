@@ -71,7 +71,7 @@ pub(super) struct Block {
 pub(super) struct Attribute {
     pub(super) name: String,
     pub(super) value: Constant,
-    /// The whole expression, which sources may depend on.
+    /// The unparsed expression, which is evaluated if a module source depends on it.
     pub(super) text: ExpressionText,
     pub(super) location: Location,
 }
@@ -79,8 +79,8 @@ pub(super) struct Attribute {
 impl Attribute {
     /// An argument with its `value`, as far as that is constant, and its `text`.
     ///
-    /// In a file outside the repository, only constants can be evaluated, so
-    /// that none of its values enters a computed source (promise 5).
+    /// In a file outside the repository, only constants can be evaluated, so that none of its
+    /// values can reach a server as part of a computed module source (promise 5).
     pub(super) fn new(
         name: String,
         value: Constant,

@@ -39,7 +39,8 @@ pub(crate) struct TerragruntFile {
 }
 
 impl TerragruntFile {
-    /// Reads the file at `path`. Needs a [large stack](provender_foundation::task::with_large_stack).
+    /// Reads the file at `path`. Needs a [large
+    /// stack](provender_foundation::task::with_large_stack).
     pub(crate) fn read(path: &Path, read_root: &ReadRoot) -> Result<Self, ScanError> {
         let directory = path.parent().unwrap_or(path);
         let name = path.file_name().unwrap_or_default();

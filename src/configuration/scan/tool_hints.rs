@@ -13,7 +13,8 @@ use crate::scan::state_location::StateLocation;
 use crate::scan::syntax::{Block, Content};
 use crate::scan::{json, native, schema};
 
-/// The hints at a tool in the files of the root module in `directory`, each with its location.
+/// The files and blocks in `directory` that indicate one of the tools, each as that tool and a
+/// location.
 pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
     // OpenTofu reads all files that Terraform reads.
     let files = FileSet::list(directory, Tool::Tofu, ModuleKind::Root).unwrap_or_default();

@@ -6,7 +6,8 @@ use provender_foundation::version::ModuleConstraints;
 use crate::scan::file_set::strip_any_suffix;
 use crate::scan::syntax::{Attribute, Content};
 
-/// The constraints of one module on the tool. Invalid ones are left to the tools.
+/// The constraints of one module on the version of Terraform or OpenTofu. Invalid constraints are
+/// ignored here; the tools report them.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct ToolVersions {
     /// Each `required_version` in a file that both tools read.
@@ -46,8 +47,8 @@ impl ToolVersions {
 
     /// The constraints that `tool` obeys in this module of the root module `root`.
     ///
-    /// OpenTofu 1.12 added `language`, and ignores `required_version` in `.tf` files. A block in
-    /// either module shows that no older release runs them.
+    /// OpenTofu 1.12 added `language`, and ignores `required_version` in `.tf` files. A `language`
+    /// block in this module or in `root` rules out older releases, so that rule then applies.
     pub(crate) fn constraints(&self, tool: Tool, root: Option<&Self>) -> Vec<ModuleConstraints> {
         if tool == Tool::Terraform {
             return self.shared.clone();

@@ -21,18 +21,20 @@ pub(super) struct UnknownBlock {
     pub(super) location: Location,
 }
 
-/// The `source` arguments in a block, at any level. Later variants matter more.
+/// The kinds of `source` arguments in an unknown block, at any depth. If there are several, the
+/// greatest variant applies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(super) enum SourceArguments {
     #[default]
     None,
     Local,
-    /// At least one is not a local path, or has to be computed.
+    /// At least one `source` is not a local path, or has to be computed.
     Remote,
 }
 
 impl UnknownBlock {
-    /// `None` for a block without a `source`. Most new blocks have nothing to do with packages.
+    /// Describes the block as unresolved if it has a `source`. Other unknown blocks rarely involve
+    /// packages.
     pub(super) fn to_part(&self) -> Option<UnresolvedPart> {
         let subject = format!("the block type `{}`", escape_for_message(&self.kind));
         let part = UnresolvedPart::unsupported(self.sources.part_kind(), subject, &self.location);

@@ -121,7 +121,8 @@ fn split_around<'t>(text: &'t str, part: &str) -> Vec<(&'t str, &'t str)> {
         .collect()
 }
 
-/// Whether the words before the type are not the start of another type.
+/// Whether `prefix` may precede the provider type in a file name. It may not if both together could
+/// name another provider.
 fn is_valid_prefix(prefix: &str, namespace: &str) -> bool {
     let is_known = |word| TOOLS.contains(&word) || words(namespace).any(|known| known == word);
     match split_around(prefix, "provider").first() {

@@ -11,7 +11,8 @@ use globset::{GlobBuilder, GlobMatcher};
 pub struct DirPattern {
     /// The pattern as the user wrote it.
     text: String,
-    /// Takes linear time, since the pattern and the path may be an attacker's.
+    /// The compiled glob. Matching takes linear time, which matters because the pattern and the
+    /// path may be an attacker's.
     pattern: GlobMatcher,
     /// Matches the directory itself, if the pattern ends with `/**`.
     dir_matcher: Option<GlobMatcher>,

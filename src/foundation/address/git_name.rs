@@ -6,8 +6,8 @@ pub fn contains_git_dir(path: &str) -> bool {
     path.split(['/', '\\']).any(|part| matches!(&*normalize_file_name(part), ".git" | "git~1"))
 }
 
-/// Removes from a name what file systems ignore: case and some characters on macOS, and on Windows
-/// also a suffix.
+/// Normalises a file name by removing the differences that file systems ignore: case, invisible
+/// characters on macOS, and stream names and trailing dots or spaces on Windows.
 pub fn normalize_file_name(name: &str) -> String {
     let is_ignored = |c: char| matches!(c, '\u{200c}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{206a}'..='\u{206f}' | '\u{feff}');
     let name = name.replace(is_ignored, "");

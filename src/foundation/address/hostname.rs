@@ -22,7 +22,8 @@ use crate::address::idn::Idn;
 use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::serialize_as_string;
 
-/// OpenTofu uses the second name for its `remote` backend.
+/// The host names that stand for the host of a root module's `cloud` or `remote` backend. The
+/// second is OpenTofu's.
 const BACKEND_ALIASES: [&str; 2] = ["localterraform.com", "localtofu.com"];
 
 const HTTPS_PORT: u16 = 443;
@@ -67,8 +68,8 @@ impl Hostname {
         &self.display
     }
 
-    /// Whether it stands for the host of a root module's `cloud` or `remote` backend
-    /// (facts/providers 1.17).
+    /// Whether this name, like `localterraform.com`, stands for the host of a root module's `cloud`
+    /// or `remote` backend (facts/providers 1.17).
     pub(crate) fn is_backend_alias(&self) -> bool {
         BACKEND_ALIASES.contains(&self.for_comparison())
     }

@@ -15,11 +15,11 @@ use idna::uts46::{AsciiDenyList, DnsLength, Hyphens, Uts46};
 const DENY_LIST_ALLOWING_UNDERSCORE: AsciiDenyList =
     AsciiDenyList::new(true, "!\"#$%&'()*+,/:;<=>?@[\\]^`{|}~");
 
-/// A name in both of its forms.
+/// An internationalised name in its ASCII (punycode) and Unicode forms.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Idn {
     pub(crate) ascii: String,
-    /// Normalised and in lower case.
+    /// The Unicode form, normalised and in lower case.
     pub(crate) unicode: String,
 }
 

@@ -101,7 +101,8 @@ impl fmt::Display for OciRepository {
     }
 }
 
-/// Letters and digits, with `.`, `_`, `__` or hyphens between them.
+/// Whether `text` is a valid path component of an OCI repository: lower-case letters and digits,
+/// with `.`, `_`, `__` or hyphens between them.
 fn is_component(text: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     let is_separator =

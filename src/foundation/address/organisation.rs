@@ -2,7 +2,8 @@
 //! project on it.
 //!
 //! A source that the user names may call other sources of its organisation with the user's
-//! credentials (promise 6).
+//! credentials. Calls to other organisations may not, or a third party could have private code
+//! mirrored (promise 6).
 
 use url::Url;
 
@@ -33,7 +34,8 @@ const SHARED_PREFIXES: [&str; 13] = [
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Organisation {
     host: String,
-    /// In lower case. Empty for a repository at the top of its server.
+    /// The account, group or project on the host, in lower case. Empty for a repository at the top
+    /// of its server.
     path: String,
     scheme: String,
     /// `None` for the default port of the scheme.
@@ -96,8 +98,8 @@ impl Organisation {
     }
 }
 
-/// The prefixes and the directory after them, in lower case. The repository's name is never
-/// included.
+/// The path segments of `url` up to and including the organisation, in lower case, e.g. `scm` and
+/// `acme`. The repository's name is never included.
 fn organisation_segments(url: &Url) -> Vec<String> {
     let segments = url.path().split('/').filter(|segment| !segment.is_empty());
     let mut segments: Vec<String> = segments.map(str::to_lowercase).collect();

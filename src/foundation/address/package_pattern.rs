@@ -105,7 +105,8 @@ impl PackagePattern {
         })
     }
 
-    /// `prefix` is `HOST/NAMESPACE`. Some of these are valid for only one kind of package.
+    /// Parses the pattern for all providers and modules below `prefix`, which is `HOST/NAMESPACE`.
+    /// If the prefix is valid for only one kind of package, the pattern matches only that kind.
     fn parse_both(text: &str, prefix: &str, tool: Tool) -> Result<Option<Self>, Diagnostic> {
         let modules = ModulePattern::parse(&format!("{prefix}/*/*"), tool).ok();
 
@@ -117,12 +118,12 @@ impl PackagePattern {
         }
     }
 
-    /// `None` if the host is `*`.
+    /// A pattern that matches only providers; `None` if the host is `*`.
     pub fn for_providers(pattern: ProviderPattern) -> Option<Self> {
         Some(Self { host: pattern.host()?.clone(), providers: Some(pattern), modules: None })
     }
 
-    /// `None` if the host is `*`.
+    /// A pattern that matches only modules; `None` if the host is `*`.
     pub fn for_modules(pattern: ModulePattern) -> Option<Self> {
         Some(Self { host: pattern.host()?.clone(), providers: None, modules: Some(pattern) })
     }
@@ -132,7 +133,7 @@ impl PackagePattern {
         &self.host
     }
 
-    /// The namespace of all matches; `None` for `*`. That of modules keeps its case.
+    /// The namespace of all matches; `None` for `*`. A module namespace keeps its case.
     pub fn namespace(&self) -> Option<&str> {
         match &self.modules {
             Some(modules) => modules.namespace(),
@@ -150,17 +151,19 @@ impl PackagePattern {
         Self::for_modules(self.modules.clone()?)
     }
 
-    /// Always `false` for a module pattern.
+    /// Whether the pattern matches this provider. Always `false` for a module pattern.
     pub fn matches_provider(&self, addr: &ProviderAddr) -> bool {
         self.providers.as_ref().is_some_and(|pattern| pattern.matches(addr))
     }
 
-    /// Ignores the case of names. Always `false` for a provider pattern.
+    /// Whether the pattern matches this module, ignoring case. Always `false` for a provider
+    /// pattern.
     pub fn matches_module(&self, addr: &ModuleAddr) -> bool {
         self.modules.as_ref().is_some_and(|pattern| pattern.matches(addr))
     }
 
-    /// The match `addr`, with the upper and lower case of this pattern's literal parts.
+    /// Rewrites `addr`, which this pattern matches, with the upper and lower case of the pattern's
+    /// literal parts.
     pub fn respell_module(&self, addr: &ModuleAddr) -> ModuleAddr {
         self.modules.as_ref().map_or_else(|| addr.clone(), |pattern| pattern.respell(addr))
     }

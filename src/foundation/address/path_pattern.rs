@@ -1,15 +1,16 @@
 //! Patterns that select packages of any kind by their host and path.
 //!
-//! An untrusted source may be written to look like an allowed one. So a name is what the
-//! server would be asked for, after escapes and `..` are resolved. A source that programs read in
-//! different ways has no name. Only `**` is known to match it, but other patterns may.
+//! An untrusted source may be written to look like an allowed one. So patterns are matched against
+//! the host and path that would be requested, after escapes and `..` are resolved. A source that
+//! URL parsers read in different ways is ambiguous: only `**` is certain to match it.
 
 use globset::{GlobBuilder, GlobMatcher};
 use url::Url;
 
 use crate::address::go_url::{split_query, unescape};
 
-/// Other names of git hosts, and the start of the path that only such a name has.
+/// Aliases of git hosts. Each row has the alias, the main host, and a leading path segment that
+/// only the alias uses.
 const HOST_ALIASES: [(&str, &str, &str); 6] = [
     ("www.github.com", "github.com", ""),
     ("ssh.github.com", "github.com", ""),
@@ -22,12 +23,13 @@ const HOST_ALIASES: [(&str, &str, &str); 6] = [
 /// The hosts that the tools take for git repositories, even without a scheme.
 const SHORTHAND_HOSTS: [&str; 2] = ["github.com/", "bitbucket.org/"];
 
-/// A glob for `HOST/PATH`, in which `*` stays within one part and `**` stands for any number of parts.
+/// A glob for `HOST/PATH`, in which `*` stays within one part and `**` stands for any number of
+/// parts.
 #[derive(Debug, Clone)]
 pub struct PathPattern(GlobMatcher);
 
 impl PathPattern {
-    /// Whether a label is meant as such a pattern, and not as the address of a provider or of a
+    /// Whether `text` is meant as a path pattern, and not as the address of a provider or of a
     /// registry module.
     pub fn looks_like(text: &str) -> bool {
         let is_shorthand = SHORTHAND_HOSTS.iter().any(|host| text.starts_with(host));
@@ -61,7 +63,8 @@ impl PathPattern {
         Ok(Self(glob.map_err(|error| error.kind().to_string())?.compile_matcher()))
     }
 
-    /// Whether it matches `package`: a source without its subdirectory, or an address with its host.
+    /// Whether the pattern matches `package`: a source without its subdirectory, or an address with
+    /// its host.
     pub fn matches(&self, package: &str) -> bool {
         match package_name(package) {
             Some(name) => self.0.is_match(name + "/"),
@@ -69,7 +72,8 @@ impl PathPattern {
         }
     }
 
-    /// Like [`Self::matches`], but for a source without a name, only its host can rule a match out.
+    /// Like [`Self::matches`], but a source with an ambiguous path counts as a match unless its
+    /// host rules that out.
     pub fn may_match(&self, package: &str) -> bool {
         if package_name(package).is_some() {
             return self.matches(package);
@@ -85,7 +89,7 @@ impl PathPattern {
         }
     }
 
-    /// Whether it is `**`.
+    /// Whether the pattern is `**`.
     pub fn matches_everything(&self) -> bool {
         self.0.glob().glob() == "**"
     }

@@ -10,7 +10,7 @@ use parking_lot::{Condvar, Mutex};
 use crate::fs::read_at;
 use crate::task::CpuPermit;
 
-/// How many new bytes are worth waking the reader.
+/// The reader of a growing archive is woken each time this many more bytes have arrived.
 const WAKE_BYTES: u64 = 512 << 10;
 
 /// Tells the reader of a growing file how its download proceeds. Clones share the state.
@@ -19,14 +19,14 @@ pub struct DownloadState(Arc<(Mutex<Progress>, Condvar)>);
 
 #[derive(Debug, Clone, Copy, Default)]
 struct Progress {
-    /// Some of them may not be in the file yet.
+    /// The number of bytes received. Some may not have been written to the file yet.
     bytes: u64,
     is_complete: bool,
     is_cancelled: bool,
 }
 
 impl Progress {
-    /// Changes whenever the reader should look at the file again.
+    /// A value that changes whenever the waiting reader should be woken.
     fn step(self) -> (u64, bool, bool) {
         (self.bytes / WAKE_BYTES, self.is_complete, self.is_cancelled)
     }
@@ -76,7 +76,8 @@ pub(crate) struct ArchiveBytes {
     size: u64,
     /// During a download: the tail of the archive, and the state of the download.
     streaming: Option<(Bytes, DownloadState)>,
-    /// Held while there are downloaded bytes to unpack, and never while waiting for more.
+    /// The permit for CPU-bound work. It is held while there are bytes to unpack, and released
+    /// while waiting for the download.
     permit: Mutex<Option<CpuPermit>>,
 }
 

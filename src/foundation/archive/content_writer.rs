@@ -13,7 +13,7 @@ use sha2::Digest as _;
 use crate::fs::ReadBuffer;
 use crate::hash::{Sha256Digest, Sha256Hasher};
 
-/// Below this size, a second thread is not worth starting.
+/// Files of at least this size are written and hashed on a second thread.
 const BACKGROUND_THRESHOLD: u64 = 4 << 20;
 
 /// How many full buffers may wait for the second thread.
@@ -32,7 +32,7 @@ pub(crate) struct ChecksumWriter<W> {
 }
 
 pub(crate) struct BackgroundWriter<W> {
-    /// `None` once everything is sent.
+    /// Sends filled buffers with their lengths to the writer thread; `None` once all are sent.
     full_buffers: Option<SyncSender<(ReadBuffer, usize)>>,
     empty_buffers: Receiver<ReadBuffer>,
     /// `None` once the thread has been joined.
@@ -120,7 +120,8 @@ impl<W: Write + Send + 'static> BackgroundWriter<W> {
     }
 }
 
-/// Closes the file, which may be removed after an error in the archive.
+/// Waits for the writer thread to close the file, so that the caller can remove the file after an
+/// error.
 impl<W> Drop for BackgroundWriter<W> {
     fn drop(&mut self) {
         self.full_buffers = None;

@@ -16,14 +16,14 @@ pub enum ArchiveError {
     Write { path: PathBuf, source: io::Error },
     #[error("`{}` is not empty", path.user_display())]
     DestinationNotEmpty { path: PathBuf },
-    /// Also an archive that is truncated or contradicts itself.
+    /// The file is not a zip archive, is truncated, or contradicts itself.
     #[error("the archive is not a valid zip file")]
     InvalidZip { path: PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
     #[error("the archive has more entries than the {declared} that it declares")]
     HiddenEntries { declared: usize },
     #[error("the archive is empty")]
     Empty,
-    /// Also counts the parent directories of the entries.
+    /// The number of entries, including their parent directories, exceeds the limit.
     #[error("the archive has more than {limit} files and directories")]
     TooManyEntries { limit: u64 },
     #[error("the entry names and comments of the archive exceed {limit} bytes in total")]

@@ -29,7 +29,7 @@ use crate::archive::zip_reader::{MAX_ENTRIES, MAX_UNPACKED_SIZE, ZipEntry, ZipRe
 /// Why a directory has no `h1:` hash.
 #[derive(Debug, thiserror::Error)]
 pub enum DirectoryHashError {
-    /// Includes broken links.
+    /// A file or directory cannot be read, or a symlink is broken.
     #[error("cannot read `{}`", path.user_display())]
     Read { path: PathBuf, source: io::Error },
     /// A link to a directory, a pipe or a device.

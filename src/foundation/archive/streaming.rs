@@ -63,7 +63,7 @@ pub struct StreamedContents {
 }
 
 impl StreamedContents {
-    /// The hashes and sizes, which stay available after [`Self::move_to`].
+    /// The hashes, which stay available after [`Self::move_to`].
     pub fn contents(&self) -> &PackageContents {
         &self.contents
     }

@@ -18,7 +18,7 @@ use crate::archive::layout::{ItemKind, LayoutItem, PackageLayout};
 use crate::archive::zip_extract::{DiscardSink, EntrySink};
 use crate::archive::zip_reader::ZipReader;
 
-/// The hashes and sizes of a provider package, computed in one pass over its archive.
+/// The hashes of a provider package, computed in one pass over its archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PackageContents {
     /// The `h1:` hash of the archive, for mirror indexes (facts/providers 4.5).
@@ -75,7 +75,8 @@ pub(crate) fn unpack_archive(
 
     let mut contents = summarize_contents(archive, &layout, &digests);
     if layout.has_similar_names {
-        // The file system may have merged these names. The tools lock what is on the disk.
+        // The file system may have merged names that differ only in case or normalisation. Hash the
+        // files on disk, as the tools do.
         contents.h1_directory = hash_directory(dest).map_err(|error| ArchiveError::Read {
             path: dest.to_owned(),
             source: io::Error::other(error),

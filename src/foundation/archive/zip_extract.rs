@@ -15,7 +15,8 @@ use crate::archive::content_writer::ContentWriter;
 use crate::archive::error::ArchiveError;
 use crate::archive::zip_reader::{ZipEntry, ZipReader};
 
-/// Large enough to make system calls cheap, small enough to fit the processor's cache.
+/// The size of the extraction buffer: large enough to make system calls cheap, small enough to fit
+/// the processor's cache.
 const BUFFER_SIZE: usize = 128 << 10;
 
 /// The destination of extracted entries.
@@ -25,7 +26,7 @@ pub(crate) trait EntrySink {
     /// Opens the destination for the entry with this index, which has content.
     fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError>;
 
-    /// The error for a failed write to that entry's destination.
+    /// The error for a failed write to the destination of the entry with this index.
     fn write_error(&self, index: usize, source: io::Error) -> ArchiveError;
 }
 

@@ -69,7 +69,8 @@ impl ZipEntry {
         display_name(&self.name)
     }
 
-    /// Refuses entries that no caller can use.
+    /// Builds an entry. Fails if its name is unsafe, or its content is encrypted or has an
+    /// unsupported compression method.
     fn new(record: ZipFileEntry<'static>, header: CentralHeader) -> Result<Self, ArchiveError> {
         let CentralHeader { name, system, method, .. } = header;
         let entry = || display_name(&name);
@@ -101,8 +102,8 @@ fn unix_mode(system: u8, attributes: u32) -> u32 {
 
 /// The fields of a central directory header that `zip` does not give as stored (APPNOTE 4.3.12).
 struct CentralHeader {
-    /// `zip` prefers the name in a Unicode Path field. The tools ignore that field, so `h1` must
-    /// too.
+    /// The name as stored in the header. The `zip` crate prefers a Unicode Path field, which the
+    /// tools ignore when they compute `h1:`.
     name: Vec<u8>,
     system: u8,
     method: u16,

@@ -61,7 +61,7 @@ impl ErrorKind {
     }
 }
 
-/// Without hints.
+/// Classifies an error by its kind alone, without hints.
 impl From<ErrorKind> for Classification {
     fn from(kind: ErrorKind) -> Self {
         Self { kind, hints: Vec::new(), reason: None, request_failure: None, is_permanent: false }
@@ -69,6 +69,10 @@ impl From<ErrorKind> for Classification {
 }
 
 /// A typed error that `?` converts to a [`Diagnostic`].
+///
+/// Errors that callers match on are enums or structs that implement this trait. `Display` and
+/// `source` supply the message and its causes; [`Self::classify`] adds the [`ErrorKind`] and the
+/// hints. Advice belongs in the hints, never in the message.
 pub trait Classify: Error {
     /// The error kind and the hints.
     fn classify(&self) -> Classification;
@@ -78,7 +82,7 @@ pub trait Classify: Error {
         self.classify().kind
     }
 
-    /// What the user can do.
+    /// The hints, which tell the user how to fix the error.
     fn hints(&self) -> Vec<Hint> {
         self.classify().hints
     }

@@ -38,12 +38,13 @@ pub struct Hint(Vec<HintPart>);
 enum HintPart {
     Text(String),
     Command(Suggestions),
-    /// Printed with commas.
+    /// Items that are printed with commas between them. Merging hints unites their lists.
     List(BTreeSet<String>),
 }
 
-/// The suggestions at one position of a hint, each with the names of the root modules that need it.
-/// A suggestion without names is for the whole run. Only suggestions to lock share a position.
+/// The commands to print at one position of a hint, each with the names of the root modules that
+/// need it. A command without names is for the whole run. Only merged [`Suggestion::Lock`] values
+/// give the map several entries.
 pub type Suggestions = BTreeMap<Suggestion, BTreeSet<String>>;
 
 /// Carries the hint of [`Hint::warn`] to the logger. Errors are the only values that keep their
@@ -65,7 +66,8 @@ impl Hint {
         self.with(HintPart::Command(Suggestions::from([(command.into(), BTreeSet::new())])))
     }
 
-    /// Appends text that becomes a list if the hints of several errors differ only in it.
+    /// Appends `text` as a list with one item. Hints that differ only in such items are merged into
+    /// one hint that lists them all.
     #[must_use]
     pub fn item(self, text: impl Into<String>) -> Self {
         self.with(HintPart::List(BTreeSet::from([text.into()])))
@@ -92,7 +94,8 @@ impl Hint {
         self
     }
 
-    /// Says which root modules need the commands of this hint, unless the commands already have some.
+    /// Records which root modules need the commands of this hint. A command that already names root
+    /// modules is unchanged.
     #[must_use]
     pub fn for_roots(mut self, names: impl IntoIterator<Item: Into<String>>) -> Self {
         let names: BTreeSet<String> = names.into_iter().map(Into::into).collect();

@@ -1,10 +1,11 @@
-//! What errors have in common, so that one cause is printed as one error.
+//! The causes that errors can share, so that one cause is printed as one error.
 
 use std::fmt;
 
 use crate::diagnostic::value::Diagnostic;
 
-/// Why something has failed, without its root module or the name of its call.
+/// The cause of an error, used to print errors with the same cause as one. It leaves out the root
+/// module and the module call in which the error occurred.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Reason {
     /// Errors of the same kind are printed as one.
@@ -21,7 +22,7 @@ pub enum ReasonKind {
     Downgrade,
     /// `install` would change a root module.
     NotInstalled,
-    /// The source of a module has another package than the locked one.
+    /// A module source now serves a package that differs from the locked package.
     ChangedModule,
     /// A project file denies a release.
     Denied,
@@ -46,7 +47,7 @@ pub struct RequestFailure {
 }
 
 /// A statement about a package or a file, e.g. `` `acme/net` 1.0.0 does not match `~> 2.0` ``.
-/// Facts with a single value share a line if they differ only in that.
+/// Statements with a single value are printed on one line if they differ only in that value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct ReasonDetail {
     pub subject: String,
@@ -58,7 +59,7 @@ pub struct ReasonDetail {
 }
 
 impl ReasonDetail {
-    /// A fact without values.
+    /// A statement without a version or an object.
     pub fn new(subject: impl Into<String>, predicate: impl Into<String>) -> Self {
         Self { subject: subject.into(), predicate: predicate.into(), ..Self::default() }
     }

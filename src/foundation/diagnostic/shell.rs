@@ -17,7 +17,8 @@ pub fn shell_word(text: &str) -> String {
 }
 
 /// Whether `text` reaches the screen unchanged as a word of a command. Masking and escaping could
-/// change how a shell splits the command, and a backtick would end it early (promise 1).
+/// change how a shell splits the command, and a backtick would end it early, so that pasting it
+/// could run an attacker's command (promise 1).
 pub fn is_printable_word(text: &str) -> bool {
     let is_escaped = text.contains(is_deceptive) || text.contains("##");
     !is_escaped && !text.contains('`') && is_unmasked_in_quotes(text)

@@ -77,7 +77,7 @@ impl fmt::Debug for SourceText {
 #[derive(Debug, Clone)]
 pub struct Snippet {
     source: SourceText,
-    /// Where the marker goes.
+    /// The position in the file that the error points at.
     pub position: Position,
 }
 

@@ -6,10 +6,12 @@ use std::sync::OnceLock;
 
 use crate::secret::redact;
 
-/// Unset if the output is for programs.
+/// The directory relative to which messages show paths. Unset if the output is for programs, which
+/// get full paths.
 static WORKING_DIR: OnceLock<PathBuf> = OnceLock::new();
 
-/// Makes [`UserDisplay`] show the paths in `working_dir` relative to it. Only the first call counts.
+/// Makes [`UserDisplay`] show the paths in `working_dir` relative to it. Only the first call
+/// counts.
 pub fn shorten_paths_in(working_dir: &Path) {
     WORKING_DIR.get_or_init(|| working_dir.to_owned());
 }
@@ -43,7 +45,8 @@ impl fmt::Display for UserPath<'_> {
             return self.path.display().fmt(f);
         };
 
-        // Normalizing could change a secret so that the printer does not find it (promise 5).
+        // Mask secrets first. Normalising could alter a secret so that it is no longer recognised,
+        // and is printed (promise 5).
         let masked = redact(&relative.to_string_lossy());
         if masked.contains("://") {
             return masked.fmt(f);

@@ -16,8 +16,11 @@ use crate::diagnostic::user_path::UserDisplay;
 /// An error as the user sees it: error kind, message, causes, hints and location.
 ///
 /// Create it where the error arises, with `ErrorKind::error`. A typed error that implements
-/// `Classify` converts with `?`. `Display` prints only the message; the causes are the
-/// `source` chain.
+/// `Classify` converts with `?`. `Display` prints only the message; the causes are the `source`
+/// chain.
+///
+/// This is the error type of all code whose callers do not match on the failure. Only `cli` prints
+/// it, and turns its [`ErrorKind`] into an exit code.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Diagnostic(Box<Inner>);
 
@@ -32,7 +35,7 @@ struct Inner {
     /// The message without its location.
     message: String,
     cause: Option<Diagnostic>,
-    /// Not empty if this is a [`Problems`].
+    /// The individual problems, if this error was made from [`Problems`]; otherwise empty.
     problems: Vec<Problem>,
     snippet: Option<Snippet>,
     location: Option<Location>,
@@ -45,9 +48,9 @@ struct Inner {
 pub struct Location {
     /// The path as it is shown to the user.
     pub file: Arc<Path>,
-    /// Starts at 1.
+    /// The line number, counted from 1.
     pub line: usize,
-    /// Starts at 1, and counts characters.
+    /// The column in characters, counted from 1.
     pub column: Option<usize>,
     /// Whether the file is outside the repository, and reached through a symlink.
     pub is_external: bool,
@@ -86,7 +89,8 @@ pub enum ErrorScope {
     /// All requests to a host, because its service discovery failed. The outer error names the
     /// host.
     Host,
-    /// All calls of a module package. The error of the first call has the reason.
+    /// The error repeats the failure of a module package for a further call of it. The error of the
+    /// first call has the cause.
     Package,
 }
 
@@ -144,7 +148,8 @@ impl Diagnostic {
         outer
     }
 
-    /// Names the root module in `dir`, which is `None` unless the run has several.
+    /// Wraps this error in one that names the root module `dir`. Does nothing for `None`, which
+    /// callers pass if the run has only one root module.
     #[must_use]
     pub fn in_root(self, verb: &'static str, dir: Option<&str>) -> Self {
         let Some(dir) = dir else { return self };
@@ -190,14 +195,15 @@ impl Diagnostic {
         self
     }
 
-    /// Sets what it may have in common with other errors. Takes an `Option`, too.
+    /// Sets the reason for this error, by which errors with the same cause are printed as one.
+    /// Takes an `Option`, too.
     #[must_use]
     pub fn with_reason(mut self, reason: impl Into<Option<Reason>>) -> Self {
         self.0.reason = reason.into();
         self
     }
 
-    /// What it may have in common with other errors.
+    /// The reason for this error. Errors whose reasons have the same kind are printed as one.
     pub fn reason(&self) -> Option<&Reason> {
         self.0.reason.as_ref()
     }
@@ -262,12 +268,13 @@ impl Diagnostic {
         self.0.kind
     }
 
-    /// Whether a later run will fail too, because of what a source offers.
+    /// Whether retrying later is pointless: verification has failed, something was not found, or
+    /// the error is marked as permanent.
     pub fn is_permanent(&self) -> bool {
         self.0.is_permanent || matches!(self.0.kind, ErrorKind::Verification | ErrorKind::NotFound)
     }
 
-    /// What [`Self::with_permanence`] has set.
+    /// Whether [`Self::with_permanence`] has marked the error as permanent, whatever its kind.
     pub(crate) fn is_marked_permanent(&self) -> bool {
         self.0.is_permanent
     }

@@ -30,7 +30,8 @@ fn open_package(path: &Path) -> io::Result<io::Take<File>> {
 
 /// The SHA-256 of the package at `path`.
 ///
-/// Fails if the file is unreadable or larger than 8 GiB (promise 8).
+/// Fails if the file is unreadable or larger than 8 GiB, since hashing a huge sparse file could
+/// take days (promise 8).
 pub fn sha256_file(path: &Path) -> Result<Sha256Digest, DiskError> {
     let (digest, _) = hash_package(path, io::sink()).map_err(DiskError::wrap("read", path))?;
     Ok(digest)

@@ -48,7 +48,8 @@ pub struct RemoteIoError {
     pub classification: Classification,
 }
 
-/// A symbolic link among the components of a path. Writing through it would break promise 2.
+/// A path has a symlink among its components. A write through it could land outside the target
+/// directory (promise 2).
 #[derive(Debug, thiserror::Error)]
 #[error("it is a symbolic link, which could point elsewhere")]
 pub(super) struct SymlinkInPathError;

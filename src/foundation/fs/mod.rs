@@ -1,7 +1,7 @@
 //! File system access: atomic writes, locks, safe paths, and errors that name the path.
 //!
-//! - `path` confines access. Write through a [`ConfinedPath`], and read untrusted directories through
-//!   a [`ReadRoot`].
+//! - `path` confines access. Write through a [`ConfinedPath`], and read untrusted directories
+//!   through a [`ReadRoot`].
 //! - `atomic` writes files beside their target, and renames them.
 //! - `tree` walks, copies, hashes and removes directories.
 //! - `lock` has the locks between processes.

@@ -8,7 +8,8 @@ use crate::fs::error::DiskError;
 
 /// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
 const SYSTEM_DIRS: [&str; 2] = ["/dev", "/proc"];
-/// Every user can create files there.
+/// A directory below `/dev` that is not trusted as a system path, because every user can create
+/// files in it.
 const SHARED_MEMORY_DIR: &str = "/dev/shm";
 
 /// Reads the file at `path`, but never more than `max_size` + 1 bytes of it.

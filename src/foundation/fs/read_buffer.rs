@@ -9,7 +9,7 @@ use std::ops::{Deref, DerefMut, Range};
 
 use sha2::Digest;
 
-/// A multiple of the cache line size, which is 64 bytes.
+/// The alignment of buffers: a multiple of the cache line size, which is 64 bytes.
 const PAGE_SIZE: usize = 4096;
 
 /// A buffer that starts at a page boundary.

@@ -6,8 +6,8 @@ use sha2::digest::{FixedOutput, HashMarker, Output, OutputSizeUser, Update};
 
 /// Computes SHA-256 with the fastest code for this processor. Use it through [`sha2::Digest`].
 ///
-/// `sha2` uses the processor's SHA instructions. Without them, the assembly code of `ring` is faster
-/// than the portable code of `sha2`.
+/// `sha2` uses the processor's SHA instructions. Without them, the assembly code of `ring` is
+/// faster than the portable code of `sha2`.
 #[derive(Clone)]
 pub struct Sha256Hasher(Backend);
 

@@ -52,7 +52,7 @@ impl fmt::Display for PackageIdentity {
 }
 
 impl CommitId {
-    /// The first digits, for people.
+    /// The first seven digits of the commit id, for messages.
     pub fn short(&self) -> &str {
         &self.0[..7]
     }

@@ -138,7 +138,8 @@ fn template_text(parts: &[TemplatePart], depth: usize) -> Option<String> {
     parts.iter().map(text).collect()
 }
 
-/// A number whose text depends on the tools' precision is not a constant.
+/// Converts a parsed number to a constant. `None`, a number that the tools may print differently,
+/// becomes `Dynamic`.
 fn number(number: Option<Number>) -> Constant {
     number.map_or(Constant::Dynamic, |number| Constant::Number(number.to_string()))
 }

@@ -25,7 +25,7 @@ use crate::task::with_large_stack;
 /// Contains all problems, in the order of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclFileError {
-    /// Never empty.
+    /// The problems in the order of the file. There is at least one.
     pub problems: Vec<HclProblem>,
     messages: Problems,
 }
@@ -56,16 +56,16 @@ impl HclFileError {
 pub struct HclProblem {
     /// Where the offending text begins.
     pub position: Position,
-    /// What to show to the user.
+    /// The description of the problem, with its hints.
     pub message: HclMessage,
-    /// `None` if the file must not be quoted.
+    /// The line with the problem; `None` if the file must not be quoted.
     snippet: Option<Snippet>,
 }
 
 /// The text of a problem, with its hints.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclMessage {
-    /// What is wrong, without the position.
+    /// The description of the problem, without its position.
     pub text: String,
     hints: Vec<Hint>,
 }

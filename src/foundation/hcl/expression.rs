@@ -78,7 +78,7 @@ pub struct ForExpression {
     pub value: Expression,
     /// Whether members with the same key are grouped into lists: `value...`.
     pub is_grouped: bool,
-    /// Selects the members or elements.
+    /// The expression after `if`, which filters the elements.
     pub condition: Option<Expression>,
 }
 

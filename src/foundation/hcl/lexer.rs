@@ -41,7 +41,7 @@ pub(super) enum TokenKind {
     SequenceEnd,
     /// The closing quote, or the line with the marker of a heredoc.
     TemplateEnd,
-    /// Refused by the lexer.
+    /// Stands for text that the lexer has refused.
     Invalid,
 }
 

@@ -53,8 +53,8 @@ impl ArgumentSpans {
         }
     }
 
-    /// The rest of the line after the argument in `line`. The syntax allows only comments there, and
-    /// the brace of a block with one line.
+    /// The rest of the line after the argument in `line`. The syntax allows only comments there,
+    /// and the brace of a block with one line.
     pub fn comment(&self, file: &str, line: usize) -> Option<Range<usize>> {
         let start = self.0.get(&line)?.end;
         Some(start..start + file[start..].lines().next()?.len())

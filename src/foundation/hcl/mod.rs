@@ -27,8 +27,8 @@ pub use number::{Number, may_be_number};
 pub use parser::{parse_expression, parse_template};
 pub use structure::{Attribute, Block, list_item_offsets, scan};
 
-/// The maximum size in bytes of one expression, and of a file that is parsed completely. Parsing may
-/// take about 50 times as much memory.
+/// The maximum size in bytes of one expression, and of a file that is parsed completely. Parsing
+/// may take about 50 times as much memory.
 pub const MAX_HCL_BYTES: u64 = 2 << 20;
 
 /// The maximum size in bytes of a configuration or variables file, in either syntax. Importers and

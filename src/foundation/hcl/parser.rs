@@ -481,7 +481,7 @@ fn splat_element() -> Expression {
     Expression::Name("*".into())
 }
 
-/// The lexer also reads texts such as `1.2.3` as numbers.
+/// Whether a number token is valid. The lexer also accepts texts such as `1.2.3`.
 fn is_number(text: &str) -> bool {
     let (digits, exponent) = text.split_once(['e', 'E']).unwrap_or((text, ""));
     digits.matches('.').count() < 2 && !exponent.contains(['.', 'e', 'E'])

@@ -21,7 +21,7 @@ pub struct Body<'t> {
 pub struct Attribute<'t> {
     /// The identifier before `=`.
     pub name: &'t str,
-    /// The byte offset of its start.
+    /// The byte offset of the argument's name.
     pub offset: usize,
     /// The text of the expression, for [`parse_expression`](crate::hcl::parser::parse_expression).
     pub expression: &'t str,
@@ -36,11 +36,11 @@ pub struct Block<'t> {
     pub kind: &'t str,
     /// The labels, without quotes.
     pub labels: Vec<Cow<'t, str>>,
-    /// The byte offset of its start.
+    /// The byte offset at which the block starts.
     pub offset: usize,
     /// The byte offset of the token after its type.
     pub labels_offset: usize,
-    /// What is between the braces.
+    /// The arguments and blocks between the braces.
     pub body: Body<'t>,
     /// The whole block, from its type to its `}`.
     pub text: &'t str,

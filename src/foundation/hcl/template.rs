@@ -64,7 +64,8 @@ impl<'t> Parser<'t> {
             if token.kind == TokenKind::Literal {
                 let text = unescape(token, quoting)?;
                 if token.text.trim_end_matches("\r\n").contains('\r') {
-                    // The tools take the rest of the template as it is written.
+                    // After a lone carriage return, the tools treat the rest of the template as
+                    // literal text. Refuse it instead of computing another value.
                     return self.error("a carriage return must be followed by a line feed");
                 }
 
@@ -77,7 +78,8 @@ impl<'t> Parser<'t> {
                 {
                     let kept = text.trim_end().len();
                     if text.ends_with('\n') && text[..kept].ends_with(['$', '%']) {
-                        // In some of these cases, the tools keep one whitespace character.
+                        // The tools sometimes keep one whitespace character here. Refuse the
+                        // template instead of computing another value.
                         return self.error("`~` cannot remove a line break after `$` or `%`");
                     }
                     text.truncate(kept);

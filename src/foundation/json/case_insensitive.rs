@@ -23,7 +23,8 @@ impl<T> CaseInsensitive<T> {
     }
 }
 
-/// Go also reads the long s as `s`, and the sign for kelvin as `k`.
+/// Whether a JSON key matches a field name, ignoring case. Like Go, reads the long s as `s`, and
+/// the kelvin sign as `k`.
 fn is_same_name(key: &str, field: &str) -> bool {
     let fold = |c: char| match c {
         'ſ' => 's',

@@ -49,7 +49,8 @@ fn read<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<(T, Parser<'de>
         Err(error) => return Err(JsonError::Syntax(error)),
     };
 
-    // Tracking the path allocates for each key, so only a failure pays for it.
+    // Parse again to find the path of the invalid field. Tracking paths allocates for each key, so
+    // the first pass does not.
     let mut parser = Parser::from_slice(document);
     let tracked = serde_path_to_error::deserialize::<_, T>(CaseInsensitive::new(&mut parser)).err();
     let reason = redact_value(&error.to_string());

@@ -15,7 +15,7 @@ use crate::json::escape_like_go;
 /// The maximum nesting, which real documents never reach.
 const MAX_DEPTH: usize = 64;
 
-/// A value that keeps its original spelling where it matters.
+/// An untyped JSON value that keeps numbers exactly as they were written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum JsonTree {
     /// A number, `true`, `false` or `null`, as written.

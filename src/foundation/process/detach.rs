@@ -13,20 +13,22 @@ use crate::process::{has_controlling_terminal, replace_with, user_command};
 
 const NAME: &str = "provender-detach";
 
-/// Unset in programs that only use the library.
+/// The path by which this program can start itself. Unset unless [`run_if_detaching`] was called.
 static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
 
-/// Runs the command in the arguments of this process if it was started for that. Otherwise records
-/// that this program can do so. Call it first.
+/// If [`without_terminal`] has started this process, leaves the terminal and replaces the process
+/// with the command in its arguments. Otherwise, enables [`without_terminal`] and returns. Call it
+/// at the start of `main`.
 ///
 /// Fails if the command cannot start.
 pub fn run_if_detaching() -> Result<(), Diagnostic> {
-    // A program that embeds this one may pass it other arguments.
+    // Read the real arguments of the process, since a program that embeds this library may pass
+    // other arguments to it.
     let args: Vec<_> = std::env::args_os().collect();
     if let [name, program, arguments @ ..] = args.as_slice()
         && name == NAME
     {
-        // Fails only for the leader of a process group, which this process is not.
+        // `setsid` fails only for the leader of a process group, which this process is not.
         #[cfg(unix)]
         let _session = rustix::process::setsid();
 
@@ -41,18 +43,19 @@ pub fn run_if_detaching() -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// On Linux, this path still works after the program's file was replaced or removed.
+/// The path of this program. On Linux, it still works after the program's file was replaced or
+/// removed.
 fn own_program() -> std::io::Result<PathBuf> {
     if cfg!(target_os = "linux") {
         return Ok(PathBuf::from("/proc/self/exe"));
     }
 
-    // The command may have another working directory.
+    // Make the path absolute, since the command may have another working directory.
     crate::fs::canonicalize(&std::env::current_exe()?)
 }
 
-/// A copy of `command`, apart from its streams, that leaves the terminal. Start it with
-/// `ProcessTree::spawn_in_foreground`. `None` if there is no terminal, or no way to leave it.
+/// A copy of `command`, apart from its streams, that runs without a controlling terminal. Start it
+/// with `ProcessTree::spawn_in_foreground`. `None` if there is no terminal, or no way to leave it.
 pub fn without_terminal(command: &Command) -> Option<Command> {
     let program = PROGRAM.get()?;
     if !has_controlling_terminal() || !program.exists() {

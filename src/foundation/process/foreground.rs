@@ -8,7 +8,8 @@ use crate::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 
 static HAS_COMMAND: AtomicBool = AtomicBool::new(false);
 
-/// Whether signals are meant for the user's command. This process must then wait for it.
+/// Whether [`run_and_exit`] is running the user's command. On a signal, this process must then wait
+/// for the command instead of exiting.
 pub fn has_foreground_command() -> bool {
     HAS_COMMAND.load(Ordering::Relaxed)
 }
@@ -26,7 +27,7 @@ pub fn run_and_exit(
         Err(error) => return start_error(&command, &error),
     };
 
-    // `after` may need a credentials helper, although earlier work has ended with `kill_all`.
+    // Allow child processes again after `kill_all`, since `after` may need a credentials helper.
     super::RUNNING.lock().get_or_insert_default();
     if let Some(code) = after(status) {
         std::process::exit(code.into());

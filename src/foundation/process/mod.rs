@@ -25,7 +25,8 @@ pub use terminal::{
 
 use crate::diagnostic::{Diagnostic, ErrorKind};
 
-/// The groups of all running processes; `None` once the program ends.
+/// The process group ids of all running child processes; `None` after [`kill_all`], so that no more
+/// can start.
 static RUNNING: Mutex<Option<BTreeSet<u32>>> = Mutex::new(Some(BTreeSet::new()));
 
 /// Makes the first Ctrl-C or SIGTERM wait until the guard is dropped, for writes that belong
@@ -149,7 +150,7 @@ pub fn has_terminal_open(id: u32) -> Option<bool> {
 
     let mut pending = vec![id];
     while let Some(id) = pending.pop() {
-        // A program that protects its memory also hides its files.
+        // A process that forbids tracing also hides its open files in `/proc`.
         let files = match std::fs::read_dir(format!("/proc/{id}/fd")) {
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return None,
             files => files.into_iter().flatten().flatten(),

@@ -12,7 +12,8 @@ use rustix::process::{Pid, Signal, kill_process};
 use signal_hook::consts::{SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::iterator::Signals;
 
-/// `timeout` signals its child and then its group. Within this time, both count as one.
+/// Equal signals within this time count as one, because `timeout` signals its child and then the
+/// whole process group.
 const DEBOUNCE: Duration = Duration::from_millis(50);
 
 /// Runs `command` to its end, in the process group of this program.

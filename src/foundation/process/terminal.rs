@@ -14,7 +14,7 @@ type ShowProgress = Box<dyn Fn(bool) + Send + Sync>;
 type RestoreTerminal = Box<dyn Fn() + Send>;
 
 static TERMINAL: OnceLock<Mutex<ShowProgress>> = OnceLock::new();
-/// Set while a prompt may be open.
+/// The function that restores the terminal's settings. It is set while a prompt may be open.
 static RESTORE: SyncMutex<Option<RestoreTerminal>> = SyncMutex::new(None);
 
 /// Exclusive use of the terminal. Progress bars are hidden until it is dropped. Dropping it also
@@ -24,8 +24,8 @@ pub struct TerminalGuard {
     show_progress: MutexGuard<'static, ShowProgress>,
 }
 
-/// Restores the settings of the terminal when it is dropped. A prompt that is killed leaves the echo
-/// off.
+/// Restores the settings of the terminal when it is dropped. A prompt that is killed leaves the
+/// echo off.
 pub struct SavedTerminal(());
 
 /// Declares that a user sees the terminal of this process. `show_progress` hides the progress bars
@@ -77,7 +77,8 @@ pub fn restore_terminal() {
     }
 }
 
-/// In the background, the settings belong to another program.
+/// Returns a function that restores the terminal's current settings. `None` in a background
+/// process, where the settings belong to another program.
 #[cfg(unix)]
 fn read_settings() -> Option<RestoreTerminal> {
     use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
@@ -96,13 +97,14 @@ fn read_settings() -> Option<RestoreTerminal> {
     }))
 }
 
-/// Shells on this system set the console up again themselves.
+/// Always `None`: shells on this system restore the console's settings themselves.
 #[cfg(not(unix))]
 fn read_settings() -> Option<RestoreTerminal> {
     None
 }
 
-/// Shows what a child process has written for the user. The caller has a [`TerminalGuard`].
+/// Writes the output of a child process directly to the terminal. The caller holds a
+/// [`TerminalGuard`].
 pub fn write_to_terminal(text: &str) {
     let device = if cfg!(windows) { "CONOUT$" } else { "/dev/tty" };
     let terminal = std::fs::File::options().write(true).open(device);

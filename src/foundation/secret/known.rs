@@ -33,8 +33,8 @@ pub fn register_path_tokens(url: &Url) {
     PATH_TOKENS.write().extend(PathToken::all_in(url));
 }
 
-/// The registered tokens that a request for `url` sends, except those that may be names. The
-/// response may repeat them in any form.
+/// The registered tokens in the path of `url`, except tokens that look like ordinary names. The
+/// response to a request for `url` may repeat them in any form.
 pub fn sent_path_tokens(url: &Url) -> Vec<Secret> {
     let tokens = PATH_TOKENS.read();
     let sent = tokens.iter().filter(|token| token.is_random() && url.path().contains(&token.text));
@@ -46,8 +46,8 @@ pub fn redact_known_secrets(text: &str) -> String {
     redact_ranges(text, known_ranges(text))
 }
 
-/// Like [`redact_known_secrets`], but masks random tokens outside of URLs, too. A server's text
-/// does not name the user's directories.
+/// Like [`redact_known_secrets`], but masks random tokens outside of URLs, too. That is safe for
+/// text from a server, which has no local paths that could be masked by mistake.
 fn redact_server_text(text: &str) -> String {
     let mut ranges = known_ranges(text);
     for token in PATH_TOKENS.read().iter().filter(|token| token.is_random()) {

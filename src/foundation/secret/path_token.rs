@@ -1,4 +1,5 @@
-//! Segments in the path of a configured URL that may be tokens (promise 5).
+//! Segments in the path of a configured URL that may be tokens, which messages would otherwise
+//! print (promise 5).
 //!
 //! Such a segment may also be the name of a team, which directories and addresses share. So it is
 //! masked only in URLs and in text from a server.
@@ -33,7 +34,7 @@ impl PathToken {
         })
     }
 
-    /// Whether it is too irregular for a name such as `k8s-platform`.
+    /// Whether the token looks random, unlike a name such as `k8s-platform`.
     pub(super) fn is_random(&self) -> bool {
         let irregular = self.text.split(['-', '_', '.']).filter(|part| !is_word(part));
         irregular.map(str::len).sum::<usize>() >= MIN_TOKEN_LEN
@@ -48,7 +49,8 @@ impl PathToken {
             .collect()
     }
 
-    /// `before` is the word up to the token, and `rest` starts with the token.
+    /// Whether an occurrence of the token is part of a URL in which it must be masked. `before` is
+    /// the word up to the token, and `rest` starts with the token.
     fn is_in_url(&self, before: &str, rest: &str) -> bool {
         let (authority, parent) = match before.rsplit_once("://") {
             Some((_, url)) => url.split_at(url.find('/').unwrap_or(url.len())),

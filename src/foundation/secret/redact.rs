@@ -10,8 +10,8 @@ use url::form_urlencoded;
 
 use crate::secret::known::redact_known_secrets;
 
-/// Query keys whose values are not secret. Module locks have these values, so a new key makes the
-/// entries that use it stale.
+/// Query keys whose values are not secret. Module locks have these values, so adding a key here
+/// makes existing lock entries with that key out of date.
 const PUBLIC_QUERY_KEYS: [&str; 14] = [
     "ref",
     "depth",
@@ -36,7 +36,7 @@ const CREDENTIAL_QUERY_KEYS: [&str; 4] =
 /// The characters that end the host part of a URL. A backslash does so only for some parsers.
 const AUTHORITY_ENDS: [char; 3] = ['/', '?', '#'];
 
-/// No real login is longer, and no real password has more quotation marks. These limits keep the
+/// Limits on the length of `USER:PASSWORD`, and on the quotation marks in a password. They keep the
 /// run time linear for hostile text.
 const MAX_USERINFO_LEN: usize = 1000;
 const MAX_QUOTES: usize = 8;
@@ -121,14 +121,16 @@ pub fn may_have_secrets(url: &str) -> bool {
 pub(crate) fn is_unmasked_in_quotes(word: &str) -> bool {
     let quoted = format!("'{word}'");
 
-    // Otherwise a URL would not end at the closing quote, and its mask could replace that.
+    // A URL in the word must end at the closing quote. Otherwise, masking the URL could remove the
+    // quote.
     let ends_at_quote = next_url(&quoted).is_none_or(|(start, _)| {
         !word.contains(['\'', '"', '`']) && quote_before(&quoted[..start]).is_some()
     });
     ends_at_quote && redact(&quoted) == quoted
 }
 
-/// The URL without its login and its known credentials. Other values that may be secrets are masked.
+/// The URL without its login and its known credentials. Other values that may be secrets are
+/// masked.
 pub(crate) fn without_credentials(url: &str) -> String {
     remove_secrets(url, "", &CREDENTIAL_QUERY_KEYS)
 }
@@ -289,11 +291,12 @@ fn userinfo_end(rest: &str) -> Option<usize> {
         return rest.rfind('@').or(Some(rest.len()));
     }
 
-    // The `@` of a git ref such as `ana@example.com/fix` ends no login.
+    // The `@` in a git ref such as `ana@example.com/fix` does not mark the end of credentials.
     let ref_start = rest.find("?ref=").or_else(|| rest.find("&ref="));
     let last = rest[..ref_start.unwrap_or(rest.len())].rfind('@');
 
-    // Half of a token also looks like a host, unless the real host follows.
+    // If a token contains `/`, its first part looks like a host. Treat it as credentials if `@` and
+    // a real host follow.
     let may_be_token = inner.is_some() || !(host.is_empty() || is_definitely_host(host));
     last.filter(|at| may_be_token && is_definitely_host_and_path(&rest[at + 1..])).or(inner)
 }

@@ -6,7 +6,11 @@ use std::ops::Range;
 use serde_json::Value;
 use url::form_urlencoded::byte_serialize;
 
-/// A token or password. Prints as `***`.
+/// A token or password.
+///
+/// Code that reads a credential wraps it at once. `Debug` and `Display` print `***`, and there is
+/// no `Serialize`, so logs and reports cannot include it by accident. [`Self::expose`] returns the
+/// text.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(String);
 
@@ -49,8 +53,8 @@ impl Secret {
         (!ranges.is_empty()).then(|| redact_ranges(text, ranges))
     }
 
-    /// JSON has several escapes for each character, so the document and the secret are serialised
-    /// again first.
+    /// Masks the secret in a JSON document. JSON has several escapes for each character, so both
+    /// are serialised again before they are compared.
     fn redact_json(&self, text: &str) -> Option<String> {
         if !text.contains('\\') {
             return None;

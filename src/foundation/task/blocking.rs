@@ -46,8 +46,8 @@ where
     async move { *task.await.downcast::<T>().expect("it is what `work` has returned") }
 }
 
-/// Not generic, because the compiler would otherwise generate Tokio's task code for each of our
-/// 150 callers.
+/// Starts boxed work on the blocking pool. It is not generic, because the compiler would otherwise
+/// generate Tokio's task code for each of our 150 callers.
 fn start_erased(
     work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>,
 ) -> impl Future<Output = Box<dyn Any + Send>> {
@@ -83,7 +83,8 @@ pub(crate) struct CpuPermit {
 }
 
 impl CpuPermit {
-    /// Blocks a thread of the blocking pool. A thread outside the runtime needs no permit.
+    /// Waits for a permit, blocking the current thread. A thread outside the Tokio runtime needs no
+    /// permit.
     pub(crate) fn acquire_blocking() -> Self {
         let runtime = Handle::try_current().ok();
         Self { _permit: runtime.and_then(|runtime| runtime.block_on(CPU_PERMITS.acquire()).ok()) }

@@ -6,9 +6,8 @@ use std::thread::{self, Scope, ScopedJoinHandle};
 
 use tracing::Span;
 
-/// The HCL reader allows `MAX_DEPTH` levels of nesting, and
-/// evaluation recurses as deep. In an unoptimised build, this exceeds the default thread stack of 2
-/// MiB.
+/// The size of a large stack. The HCL reader allows `MAX_DEPTH` levels of nesting, and evaluation
+/// recurses as deep. In an unoptimised build, this exceeds the default thread stack of 2 MiB.
 const STACK_BYTES: usize = 32 << 20;
 
 thread_local! {
@@ -30,7 +29,8 @@ pub fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> io::Result<
     Ok(result.unwrap_or_else(|| unreachable!("the thread has run `work`")))
 }
 
-/// Not generic, so that the code that starts a thread is compiled once for all callers.
+/// Runs `work` on a new thread with a large stack, and waits for it. It is not generic, so that the
+/// code that starts a thread is compiled once for all callers.
 fn run_on_new_thread(work: Box<dyn FnOnce() + Send + '_>) -> io::Result<()> {
     thread::scope(|scope| {
         let worker = spawn_with_large_stack(scope, work)?;

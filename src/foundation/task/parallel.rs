@@ -9,7 +9,8 @@ use parking_lot::Mutex;
 use crate::task::core_count;
 use crate::task::large_stack::{share_large_stack, spawn_with_large_stack};
 
-/// Starting a thread costs about as much as reading one small module.
+/// The number of items that justify another thread. Starting a thread costs about as much as
+/// reading one small module.
 const MIN_ITEMS_PER_THREAD: usize = 4;
 
 /// Runs `work` on all items, on large stacks, and returns the results in order. Uses fewer threads

@@ -5,7 +5,8 @@ use std::time::Duration;
 use crate::task::run_blocking;
 use crate::task::waiting::WaitGuard;
 
-/// How often to check. A blocking wait in the system could not be interrupted.
+/// The pause between attempts to take a lock. Polling is used because a blocking system call could
+/// not be interrupted.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The number of checks before the user is informed, which take about a second.

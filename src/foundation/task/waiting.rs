@@ -1,6 +1,7 @@
-//! What the process is waiting for, so that a screen can say it.
+//! A process-wide list of the operations that are waiting, for the progress display.
 //!
-//! The code that waits is far from the code that draws, and most waits end before anybody looks.
+//! The list is global because the code that waits has no access to the display. Most waits end
+//! before they are shown.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,7 +11,7 @@ use parking_lot::Mutex;
 
 static WAITS: Mutex<BTreeMap<(WaitPriority, u64), (Instant, String)>> = Mutex::new(BTreeMap::new());
 
-/// Which wait is shown if there are several, the first one first.
+/// Decides which of several waits the progress display shows. Earlier variants win.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum WaitPriority {
     Retry,

@@ -17,9 +17,11 @@ pub struct Constraint {
     pub op: ConstraintOp,
     /// The first number, which is the only required one.
     pub major: u64,
-    /// `None` if not written; zero if it was left out before a prerelease or build part.
+    /// This part of the version number: `None` if it was not written, or zero if it was left out
+    /// before a prerelease or build part.
     pub minor: Option<u64>,
-    /// `None` if not written; zero if it was left out before a prerelease or build part.
+    /// This part of the version number: `None` if it was not written, or zero if it was left out
+    /// before a prerelease or build part.
     pub patch: Option<u64>,
     /// The prerelease, or empty.
     pub pre: Prerelease,

@@ -9,7 +9,7 @@ use crate::version::constraints_error::{ConstraintsError, TermErrorKind};
 use crate::version::provider_version::Version;
 use crate::version::scan::{VersionParts, scan};
 
-/// The first match wins, so `>=` comes before `>`.
+/// The operators of constraints. The first match wins, so `>=` comes before `>`.
 const OPERATORS: [(&str, ConstraintOp); 7] = [
     (">=", ConstraintOp::GreaterOrEqual),
     ("<=", ConstraintOp::LessOrEqual),
@@ -107,7 +107,9 @@ impl VersionConstraints {
         })
     }
 
-    /// Includes the lowest allowed version above `version`, which is a boundary or follows one.
+    /// A few versions to test in place of all possible versions. If any version above `version` is
+    /// allowed, the lowest one is among them, since it equals or directly follows `version` or the
+    /// version in a term.
     fn lowest_candidates(&self, version: &Version) -> Vec<Version> {
         let mut candidates: Vec<_> = self.terms.iter().map(Constraint::boundary).collect();
         candidates.push(version.clone());

@@ -24,7 +24,7 @@ pub enum VersionGrouping {
     Minor,
 }
 
-/// Counts the versions that have been taken.
+/// Counts the selected versions in each group, to enforce the limit of a [`LatestVersions`].
 #[derive(Debug)]
 pub struct VersionQuota {
     latest: LatestVersions,

@@ -156,8 +156,9 @@ impl Term {
             || (self.version.is_prerelease() && self.version.numbers() == version.numbers())
     }
 
-    /// All written numbers except the last are fixed, so a single number fixes none. If the term is
-    /// a prerelease, no release matches.
+    /// Whether `version` is in the range of this `~>` term. All written numbers except the last
+    /// must be equal, so `~> 1` has no upper bound. If the term is a prerelease, no release
+    /// matches.
     fn is_within_pessimistic(&self, version: &ModuleVersion) -> bool {
         let bound = self.version.numbers();
         let numbers = version.numbers();

@@ -25,7 +25,7 @@ const MAX_SEGMENTS: usize = 64;
 pub struct ModuleVersion {
     /// The numbers, padded with zeros to at least three.
     numbers: Vec<u64>,
-    /// How many of the numbers were written.
+    /// How many numbers the original text had, e.g. 2 for `1.5`.
     segment_count: usize,
     pre: String,
     meta: String,
@@ -44,7 +44,7 @@ impl ModuleVersion {
         self.numbers[..fixed] == other.numbers[..fixed]
     }
 
-    /// Whether it has a prerelease part, such as `rc1` in `1.2.0-rc1`.
+    /// Whether the version has a prerelease part, such as `rc1` in `1.2.0-rc1`.
     pub fn is_prerelease(&self) -> bool {
         !self.pre.is_empty()
     }
@@ -54,7 +54,7 @@ impl ModuleVersion {
         &self.numbers
     }
 
-    /// How many of the numbers were written.
+    /// How many numbers the original text had, e.g. 2 for `1.5`.
     pub fn segment_count(&self) -> usize {
         self.segment_count
     }

@@ -68,7 +68,7 @@ impl Version {
         &self.0.build
     }
 
-    /// Whether it has a prerelease part, such as `rc1` in `1.2.0-rc1`.
+    /// Whether the version has a prerelease part, such as `rc1` in `1.2.0-rc1`.
     pub fn is_prerelease(&self) -> bool {
         !self.0.pre.is_empty()
     }
@@ -99,7 +99,8 @@ impl PartialOrd for Version {
 
 impl Ord for Version {
     fn cmp(&self, other: &Self) -> Ordering {
-        // Much quicker than comparing the texts, even if they are empty.
+        // Test for equality first, which is much faster than ordering the prerelease and metadata
+        // texts.
         if self.0 == other.0 {
             return Ordering::Equal;
         }

@@ -14,7 +14,8 @@ pub struct VersionSortKey {
 }
 
 impl VersionSortKey {
-    /// Accepts any text. One without a version sorts before the versions with the same prefix.
+    /// The sort key of any text. A text without a version sorts before the versions with the same
+    /// prefix.
     pub fn new(text: &str) -> Self {
         // The first number of a version is followed by a dot, unlike the `3` in `s3-v1.0.0`.
         let head = text.split('.').next().unwrap_or(text);

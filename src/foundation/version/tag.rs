@@ -78,8 +78,8 @@ impl VersionTag {
         &self.text[self.span.clone()]
     }
 
-    /// The tags of this pattern among a repository's tags `names`, newest first. The result is
-    /// empty if `names` lacks this tag, since it may then be a branch.
+    /// The tags in `names` that differ from this tag only in their version, newest first. The
+    /// result is empty if `names` lacks this tag, since the ref may then be a branch.
     pub fn matching(&self, names: &[String]) -> Vec<Self> {
         let tags = ["", "tags/", "refs/tags/"].into_iter().find_map(|qualifier| {
             let name = self.text.strip_prefix(qualifier)?;

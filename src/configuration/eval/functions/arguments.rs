@@ -34,7 +34,8 @@ impl Arguments<'_> {
         value.to_text().ok_or_else(|| type_mismatch(value, "a string"))
     }
 
-    /// A text that all versions of the tools split into the same characters and words.
+    /// The string argument at `index`. Fails unless it is plain ASCII, because versions of the
+    /// tools split other text into characters differently.
     pub(super) fn ascii_string(&self, index: usize) -> Result<Arc<str>, EvalError> {
         let text = self.string(index)?;
         if !is_plain_ascii(&text) {

@@ -204,11 +204,11 @@ fn concat(arguments: &Arguments<'_>) -> EvalResult {
     }
 }
 
-/// An index beyond the end starts again at the beginning.
+/// Implements `element`. An index beyond the end of the list wraps around.
 fn element(arguments: &Arguments<'_>) -> EvalResult {
     let items = ordered_items(arguments, 0)?;
     if arguments.integer(1)? < 0 {
-        // Older versions of the tools refuse it.
+        // Older versions of the tools refuse a negative index.
         return Err(EvalError::Unsupported("an element with a negative index"));
     }
 
@@ -264,7 +264,7 @@ fn merge(arguments: &Arguments<'_>) -> EvalResult {
             continue;
         }
         if has_null && value.as_mapping().is_none() {
-            // In this case, the tools do not check all arguments.
+            // If any argument is null, the tools do not check the types of all others.
             return Err(EvalError::Unsupported("a merge with null"));
         }
         let members = arguments.members(index)?.iter();
@@ -288,7 +288,7 @@ fn merge(arguments: &Arguments<'_>) -> EvalResult {
 
 /// `range(END)`, `range(START, END)` or `range(START, END, STEP)`.
 fn range(arguments: &Arguments<'_>) -> EvalResult {
-    /// The same limit as in the tools.
+    /// The maximum length of the result, as in the tools.
     const MAX_LEN: usize = 1024;
 
     let (mut next, end) = match arguments.values.len() {

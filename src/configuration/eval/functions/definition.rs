@@ -8,5 +8,5 @@ use crate::eval::value::EvalResult;
 /// The name of a function, its number of arguments, and its implementation.
 pub(super) type Function = (&'static str, RangeInclusive<usize>, fn(&Arguments<'_>) -> EvalResult);
 
-/// For functions with any number of arguments.
+/// The maximum argument count of a function that takes any number of arguments.
 pub(super) const VARIADIC: usize = usize::MAX;

@@ -36,7 +36,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("urlencode", 1..=1, |args| Ok(escape_query(&args.string(0)?).into())),
 ];
 
-/// Bytes as text. The tools have no other type for them.
+/// Converts UTF-8 bytes to a string value. The language has no type for other bytes.
 pub(super) fn decode_utf8(bytes: Vec<u8>) -> EvalResult {
     let text = String::from_utf8(bytes);
     let text = text.map_err(|_| EvalError::invalid("the content is not UTF-8 text"))?;
@@ -51,14 +51,16 @@ pub(super) fn hex(bytes: &[u8]) -> Value {
     text.into()
 }
 
-/// Charges six times the length of the text, because values take more memory than their JSON.
+/// Decodes the argument. The cost is six times the length of the text, because values take more
+/// memory than their JSON.
 fn jsondecode(arguments: &Arguments<'_>) -> EvalResult {
     let text = arguments.string(0)?;
     arguments.limit.charge(text.len().saturating_mul(6))?;
     decode_json(&text)
 }
 
-/// Go accepts some documents that other parsers refuse, and the tools refuse some repeated names.
+/// The error for JSON that the tools may read differently: Go accepts some documents that other
+/// parsers refuse, and the tools refuse some repeated names.
 const AMBIGUOUS_JSON: EvalError =
     EvalError::Unsupported("invalid JSON, or JSON with repeated names,");
 

@@ -79,7 +79,8 @@ pub(super) fn replace(
     Ok(replaced.into())
 }
 
-/// The search for the next match may read the whole text, which takes longer than to copy it.
+/// The evaluation cost of one match with `parts` values. Each search may read the whole text, which
+/// is slower than copying it.
 fn cost_of_match(text: &str, parts: usize) -> usize {
     16 * text.len() + parts * size_of::<Value>()
 }
@@ -87,7 +88,8 @@ fn cost_of_match(text: &str, parts: usize) -> usize {
 /// Compiles a pattern for a search in `text`.
 fn compile(arguments: &Arguments<'_>, pattern: &str, text: &str) -> Result<Regex, EvalError> {
     let repeated = if pattern.contains('{') { REPETITION_FACTOR } else { 1 };
-    // Each state carries the positions of all groups.
+    // Estimate the size of the regex automaton, in which each state holds the positions of all
+    // groups.
     let states = pattern.len().saturating_mul(repeated * (1 + pattern.matches('(').count() / 8));
     let steps = (states + COMPILE_COST).saturating_mul(text.len() + REPETITION_FACTOR);
     arguments.limit.charge(steps)?;
@@ -144,7 +146,8 @@ fn translate(pattern: &str) -> String {
     translated
 }
 
-/// The names of all groups, or none. The tools refuse a mix even if nothing matches.
+/// The names of the capture groups; empty if they are unnamed. Like the tools, fails for a mix of
+/// named and unnamed groups.
 fn group_names(pattern: &Regex) -> Result<Vec<&str>, EvalError> {
     let names: Vec<&str> = pattern.capture_names().flatten().collect();
     if !names.is_empty() && names.len() + 1 != pattern.captures_len() {

@@ -23,7 +23,8 @@ const TABLES: [&[Function]; 10] = [
     yaml::FUNCTIONS,
 ];
 
-/// Functions that only read a part of their first argument, whatever its size, unless it is a text.
+/// The functions whose cost does not depend on the size of their first argument, unless that
+/// argument is a string.
 const CONSTANT_TIME_FUNCTIONS: [&str; 3] = ["element", "length", "lookup"];
 
 /// Calls the function `name` with these arguments.

@@ -30,7 +30,8 @@ const MAX_DEPTH: usize = 100;
 /// The key that adds the members of another map.
 const MERGE: &str = "<<";
 
-/// Charges six times the length of the text, because values take more memory than their YAML.
+/// Decodes the argument. The cost is six times the length of the text, because values take more
+/// memory than their YAML.
 fn yamldecode(arguments: &Arguments<'_>) -> EvalResult {
     let text = arguments.string(0)?;
     arguments.limit.charge(text.len().saturating_mul(6))?;
@@ -157,7 +158,8 @@ impl Converter<'_> {
             Content::Null if !source.eq_ignore_ascii_case("null") => Ok(Value::Null),
             Content::Null | Content::Literal => parse_plain_scalar(source),
             Content::Text(text) if source.starts_with(['"', '\'']) => Ok(text.as_str().into()),
-            // For the tools, a block can be a number or null, too.
+            // The tools also read a YAML block scalar as a number or null if its text looks like
+            // one.
             Content::Text(text) => parse_plain_scalar(text),
             Content::Sequence(items) => {
                 let items: Result<Vec<_>, _> = items.iter().map(|item| self.value(item)).collect();
@@ -167,7 +169,8 @@ impl Converter<'_> {
         }
     }
 
-    /// The last value of a key wins, even if it comes from a merged map.
+    /// Converts a YAML mapping to an object. The last value of a key wins, even if it comes from a
+    /// merged map.
     fn object(&self, nodes: &[(Node, Node)]) -> EvalResult {
         let mut members = Vec::new();
         for (key, value) in nodes {

@@ -11,10 +11,10 @@ pub enum Getter {
     Hg,
     S3,
     Gcs,
-    /// Only OpenTofu has it.
+    /// An OCI registry. Only OpenTofu has this getter.
     Oci,
     File,
-    /// No tool has it. The names are case-sensitive, so `GIT` is unknown, too.
+    /// A getter that neither tool has. The names are case-sensitive, so `GIT` is unknown, too.
     Unknown(String),
 }
 
@@ -43,7 +43,7 @@ impl Getter {
         }
     }
 
-    /// Whether it is `http` or `https`. Git over HTTP does not count.
+    /// Whether the getter is `http` or `https`. Git over HTTP does not count.
     pub fn is_http(&self) -> bool {
         matches!(self, Self::Http | Self::Https)
     }

@@ -73,7 +73,7 @@ impl PackageDir {
 impl FromStr for PackageDir {
     type Err = OutsidePackageError;
 
-    /// Accepts every spelling: the package itself is also empty or `/`.
+    /// Parses and normalises a directory. An empty text and `/` both mean the root of the package.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let clean = clean_path(text.trim_start_matches('/'));
         if clean.split(['/', '\\']).any(|part| part == "..") || contains_git_dir(&clean) {

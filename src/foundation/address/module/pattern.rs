@@ -67,8 +67,8 @@ impl ModulePattern {
         self.host.matches(addr.hostname()) && names.into_iter().all(is_match)
     }
 
-    /// The match `addr`, with the literal parts of this pattern. Hosts and target systems have only
-    /// one spelling.
+    /// Rewrites `addr`, which this pattern matches, with the pattern's upper and lower case in the
+    /// namespace and name.
     pub(crate) fn respell(&self, addr: &ModuleAddr) -> ModuleAddr {
         let namespace = self.namespace().unwrap_or(addr.namespace());
         let name = self.name.literal().map_or(addr.name(), String::as_str);

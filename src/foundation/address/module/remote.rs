@@ -88,8 +88,9 @@ impl RemoteModule {
         !matches!(getter, Getter::Unknown(_)) && (getter != Getter::Oci || tool == Tool::Tofu)
     }
 
-    /// Whether git reads it through the remote helper of AWS: `git::codecommit[::REGION]://NAME`. A
-    /// further transport nested in that does not count (promise 1).
+    /// Whether this is a source for the git remote helper of AWS:
+    /// `git::codecommit[::REGION]://NAME`. A source with another transport nested in it does not
+    /// count, since that could run a command (promise 1).
     pub fn is_codecommit(&self) -> bool {
         let rest = self.package.strip_prefix("git::codecommit");
         let Some((region, name)) = rest.and_then(|rest| rest.split_once("://")) else {

@@ -10,7 +10,7 @@ use crate::version::ModuleConstraints;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModuleRequest {
     pub addr: ModuleAddr,
-    /// `None` means any version.
+    /// The requested versions; `None` means any version.
     pub constraints: Option<ModuleConstraints>,
 }
 

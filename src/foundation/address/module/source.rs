@@ -99,7 +99,8 @@ impl ModuleSource {
         )
     }
 
-    /// The host of a registry source, if it stands for the host of the backend.
+    /// The host of a registry source, if it is an alias for the backend's host, such as
+    /// `localterraform.com`.
     pub fn backend_alias(&self) -> Option<&Hostname> {
         let Self::Registry(module) = self else { return None };
         Some(module.addr.hostname()).filter(|host| host.is_backend_alias())

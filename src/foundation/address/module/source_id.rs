@@ -1,11 +1,12 @@
-//! [`ModuleSourceId`]: what the module lock knows about a source.
+//! [`ModuleSourceId`]: a module source without its secrets, as the module lock stores it.
 
 use std::fmt;
 
 use crate::address::module::source::ModuleSource;
 use crate::secret::without_credentials;
 
-/// Identifies a module source in files that are shared, so it has no secrets (promise 5).
+/// Identifies a module source in files that are committed or shared, where a secret would leak
+/// (promise 5).
 ///
 /// It is the normal form without the login and the getters' credentials. Known selectors such as
 /// `ref` keep their values. Any other value may be a token or a version, and is `***`. If two
@@ -24,7 +25,7 @@ impl ModuleSourceId {
         &self.0
     }
 
-    /// Whether it lacks a value that may select the package.
+    /// Whether a query value is masked, so that sources with different packages may have this id.
     pub fn has_unknown_values(&self) -> bool {
         self.0.contains("***")
     }
@@ -37,7 +38,7 @@ impl fmt::Display for ModuleSourceId {
 }
 
 impl ModuleSource {
-    /// Its identity in the module lock.
+    /// The source without its secrets, which identifies it in the module lock.
     pub fn id(&self) -> ModuleSourceId {
         ModuleSourceId(match self {
             Self::Remote(module) => without_credentials(&module.to_string()),
@@ -45,7 +46,7 @@ impl ModuleSource {
         })
     }
 
-    /// Whether its [id](Self::id) leaves out a login or a value.
+    /// Whether the [id](Self::id) of this source leaves out credentials or masks a query value.
     pub fn has_hidden_parts(&self) -> bool {
         self.id().0 != self.to_string()
     }

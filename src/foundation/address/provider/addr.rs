@@ -59,7 +59,7 @@ impl PartialOrd for ProviderAddr {
 
 impl Ord for ProviderAddr {
     fn cmp(&self, other: &Self) -> Ordering {
-        // Thousands of packages share one address.
+        // Compare the pointers first, since thousands of packages share one address.
         if Arc::ptr_eq(&self.0, &other.0) { Ordering::Equal } else { self.0.cmp(&other.0) }
     }
 }
@@ -200,7 +200,7 @@ impl ProviderAddr {
         self.to_string()
     }
 
-    /// Whether it is an address that the tools assume for a provider without `source`.
+    /// Whether this is an address that the tools assume for a provider without `source`.
     pub fn is_implied(&self) -> bool {
         let is_default = |tool: &Tool| self.hostname().for_comparison() == tool.default_host();
         self.namespace() == "hashicorp" && Tool::ALL.iter().any(is_default)
@@ -230,7 +230,7 @@ impl FromStr for ProviderAddr {
     }
 }
 
-/// What a `source` string or an address on the command line refers to.
+/// A parsed provider `source` or command-line address, which need not name an installable provider.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum ProviderSource {
     /// A provider that has packages in a registry or mirror.

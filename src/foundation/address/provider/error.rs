@@ -14,7 +14,8 @@ pub enum ProviderAddrError {
     InvalidNamespace { text: String, namespace: String },
     #[error("provider address `{text}` has the invalid type `{ty}`")]
     InvalidType { text: String, ty: String },
-    /// Such prefixes belong to the names of repositories, not of providers.
+    /// The type begins with a prefix such as `terraform-`, which belongs in the name of the
+    /// provider's repository.
     #[error("provider address `{text}` has a type that begins with `{prefix}`")]
     ReservedTypePrefix {
         text: String,
@@ -50,7 +51,8 @@ impl Classify for ProviderAddrError {
     }
 }
 
-/// The hint does not repeat the address, since a URL can contain a password.
+/// Suggests removing the scheme from an address that is written as a URL. Does not repeat the
+/// address, which may contain a password.
 fn malformed_hint(text: &str) -> Option<String> {
     let (scheme, _) = text.split_once("://")?;
     matches!(scheme, "http" | "https").then(|| format!("leave out `{scheme}://`"))
@@ -73,7 +75,7 @@ fn prefix_hint(text: &str, ty: &str) -> Option<String> {
     Some(format!("use the name of the provider, not of its repository: `{rest}/{short}`"))
 }
 
-/// Most legacy addresses refer to a provider in the default namespace.
+/// Suggests the `hashicorp` namespace, to which most legacy addresses refer.
 fn legacy_hint(address: &str) -> Option<String> {
     let (_, ty) = address.rsplit_once('/')?;
     Some(format!("add the provider's namespace; most are `hashicorp/{ty}`"))

@@ -42,7 +42,8 @@ pub(crate) fn normalize_type(part: &str) -> Option<String> {
     normalize_part(part, Idn::map)
 }
 
-/// Looks for dots before and after mapping, because the mapping can produce new ones.
+/// Normalises a namespace or type with `map`; `None` if it is invalid. Checks for dots before and
+/// after mapping, because the mapping can produce new dots.
 fn normalize_part(part: &str, map: fn(&str) -> Option<Idn>) -> Option<String> {
     if part.is_empty() || part.contains('.') || part.contains("--") {
         return None;

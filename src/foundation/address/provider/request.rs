@@ -11,7 +11,7 @@ use crate::version::VersionConstraints;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderRequest {
     pub addr: ProviderAddr,
-    /// Empty means any version.
+    /// The requested versions. Empty constraints allow any version.
     pub constraints: VersionConstraints,
 }
 

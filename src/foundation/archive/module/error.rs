@@ -35,7 +35,7 @@ pub enum ModuleArchiveError {
     AmbiguousHeader,
     #[error("the package has more than {limit} bytes")]
     TooLarge { limit: u64 },
-    /// Also counts the parent directories of the entries.
+    /// The number of entries, including their parent directories, exceeds the limit.
     #[error("the package has more than {limit} files and directories")]
     TooManyEntries { limit: usize },
 }

@@ -21,8 +21,8 @@ pub struct FileChanges {
     pub added: Vec<String>,
 }
 
-/// Whether a directory may be a copy for a second use, which lacks the hidden files of its package
-/// (facts/modules 3.3).
+/// Whether an installed module must have the hidden files of its package. The tools omit them when
+/// they copy a package for a second module call (facts/modules 3.3).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HiddenFiles {
     Required,
@@ -35,10 +35,10 @@ impl FileList {
         Ok(Self::from_lines(read_lines(dir, None)?, identity))
     }
 
-    /// Like [`Self::read`], for the entries that `filter` accepts. It gets a relative path, and
-    /// whether that is a directory.
+    /// Like [`Self::read`], for the entries that `filter` accepts. The filter gets a relative path,
+    /// and whether that path is a directory.
     ///
-    /// Fails if one of them cannot be hashed.
+    /// Fails if an accepted file cannot be hashed.
     pub fn read_matching(
         dir: &Path,
         identity: &PackageIdentity,
@@ -47,7 +47,8 @@ impl FileList {
         Ok(Self::from_lines(read_lines(dir, Some(filter))?, identity))
     }
 
-    /// The files in the directory `dir` of the package, relative to it. All files if `dir` is empty.
+    /// The files in the directory `dir` of the package, relative to it. All files if `dir` is
+    /// empty.
     #[must_use]
     pub fn below(&self, dir: &str) -> Self {
         let prefix = if dir.is_empty() { String::new() } else { format!("{dir}/") };
@@ -95,7 +96,8 @@ impl FileList {
 
     /// How the directory `dir` differs from these files. Blocks.
     ///
-    /// Added files are not read. Plans write output of any size, and files that cannot be hashed.
+    /// Added files are listed but not read, because `plan` may write files there that are huge or
+    /// cannot be hashed.
     pub fn compare(
         &self,
         dir: &Path,

@@ -19,7 +19,8 @@ use crate::archive::module::pack::FileFilter;
 use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs::{DiskError, WalkLimits, walk};
 
-/// Git's own files. They are not part of the module, and differ between equal clones.
+/// The directory with git's own files, which are not part of the module and differ between equal
+/// clones.
 pub(super) const GIT_DIR_NAME: &str = ".git";
 
 /// Why the files of a module cannot be used.
@@ -64,7 +65,8 @@ pub(super) struct ModuleFiles {
     repository: Option<PathBuf>,
 }
 
-/// Checks the package in `dir` against the default limits (promise 8). Blocks.
+/// Checks the package in `dir` against the default size limits, so that copying or hashing it
+/// cannot exhaust disk space or time (promise 8). Blocks.
 ///
 /// Fails if it has too many files or bytes, or cannot be listed.
 pub fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
@@ -73,8 +75,8 @@ pub fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
 
 /// Checks that the package in `dir` is safe to install. Blocks.
 ///
-/// Fails if [`check_size`] would, or git would take a part of the package for a repository (promise
-/// 1).
+/// Fails if [`check_size`] would, or git would take a part of the package for a repository, whose
+/// settings could run commands (promise 1).
 pub fn check_installable(dir: &Path) -> Result<(), ModuleFilesError> {
     ModuleFiles::list(dir, ModuleLimits::default())?.reject_repository(dir)
 }

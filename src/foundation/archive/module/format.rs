@@ -60,7 +60,7 @@ const EXTENSIONS: [(&str, UrlFormat); 11] = [
     ("xz", UrlFormat::SingleFile),
 ];
 
-/// OpenTofu's table lacks only `tbz2`.
+/// The only archive extension that Terraform knows and OpenTofu does not.
 const TERRAFORM_ONLY_EXTENSION: &str = "tbz2";
 
 impl UrlFormat {

@@ -78,7 +78,7 @@ impl ModuleHashes {
     }
 }
 
-/// A file of a package.
+/// The name and digests of one file, which form one line of the text that `h1:` hashes.
 pub(super) struct HashLine {
     pub(super) name: Vec<u8>,
     is_hidden: bool,
@@ -101,8 +101,8 @@ pub fn hash_installable(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
     Ok(combine_lines(&read_listed_lines(&root, listing, None)?))
 }
 
-/// Checks a package whose only evidence will be its hash. The hash leaves out `.git`, modes, and
-/// the files behind links that it does not follow. Blocks.
+/// Checks that the hash covers everything in a package, for when nothing else verifies it. The hash
+/// leaves out `.git`, modes, and the files behind links that it does not follow. Blocks.
 ///
 /// Fails if the package has a git repository, such a link, or an executable file that is not a
 /// script, or if it cannot be read within the limits.

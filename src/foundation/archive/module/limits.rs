@@ -1,4 +1,5 @@
-//! The size limits of a module package (promise 8).
+//! The size limits of a module package, which keep an archive bomb from filling the disk
+//! (promise 8).
 
 use crate::fs::SafePath;
 
@@ -7,7 +8,7 @@ use crate::fs::SafePath;
 pub struct ModuleLimits {
     /// The total size of all files, and of a decompressed stream.
     pub bytes: u64,
-    /// Files and directories.
+    /// The maximum number of files and directories.
     pub entries: usize,
 }
 

@@ -8,7 +8,7 @@ use crate::hash::{Sha256Digest, Sha256Hasher};
 #[derive(Default)]
 pub(super) struct TextHasher {
     exact: Sha256Hasher,
-    /// `None` as long as both digests are equal.
+    /// Hashes the content with CRLF replaced by LF; `None` as long as that makes no difference.
     with_lf: Option<Sha256Hasher>,
     /// Whether the last byte was a CR, which `with_lf` has not received yet.
     ends_with_cr: bool,

@@ -21,8 +21,9 @@ use crate::archive::module::limits::ModuleLimits;
 use crate::diagnostic::{Diagnostic, ErrorKind};
 use crate::fs::{ConfinedPath, DiskError, SafePath, open_file};
 
-/// Starts the file that replaces a link. It is part of locked hashes, and keeps a link from having
-/// the hash of an ordinary file whose text is the link's target (promise 4).
+/// The start of the placeholder text that replaces a symlink that is not followed. It is part of
+/// locked hashes, and keeps a link from having the hash of an ordinary file whose text is the
+/// link's target (promise 4).
 const PLACEHOLDER_PREFIX: &str = "provender: unresolved symbolic link to ";
 
 /// Packs the files below `dir` into `out`. Returns the names of links that could not be
@@ -207,7 +208,7 @@ struct FileCollector<'f> {
     bytes: u64,
     /// The number of visited entries. An entry counts again for each link that leads to it.
     entries: usize,
-    /// By name in the archive, separated by `/`.
+    /// The collected files, by their `/`-separated names in the archive.
     files: BTreeMap<String, PackedFile>,
     /// The directories from below `root` down to the current directory, with links resolved.
     ancestors: Vec<PathBuf>,
@@ -303,7 +304,8 @@ impl<'f> FileCollector<'f> {
     }
 
     /// The real path of a link's target, unless any step leaves the package. A link that leaves and
-    /// comes back would lead elsewhere once the package is moved (promise 4).
+    /// comes back would lead elsewhere once the package is moved, to content that the locked hash
+    /// does not cover (promise 4).
     fn resolve_link(&self, link: &Path) -> Option<PathBuf> {
         let mut real = crate::fs::canonicalize(link.parent()?).ok()?;
         for component in link.read_link().ok()?.components() {

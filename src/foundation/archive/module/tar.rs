@@ -54,7 +54,8 @@ struct ExtendedHeader {
 }
 
 impl ExtendedHeader {
-    /// Readers disagree about which of two names counts, and about empty ones.
+    /// Sets the name of the next entry. Refuses a second name and an empty name, which tar readers
+    /// treat in different ways.
     fn set_name(&mut self, name: Vec<u8>) -> Result<(), ModuleArchiveError> {
         if name.is_empty() || name.contains(&0) {
             return Err(ModuleArchiveError::AmbiguousHeader);
@@ -214,7 +215,7 @@ fn take_pax_record<'a>(bytes: &mut &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
 /// Whether all readers put the same directory before the name in a header. The tar formats use the
 /// bytes of the `prefix` field in different ways, and readers guess the format.
 fn has_unambiguous_prefix(header: &Header) -> bool {
-    /// The `star` format has times after this many bytes.
+    /// The length of the `prefix` field in the `star` format, which stores timestamps after it.
     const STAR_PREFIX_LEN: usize = 131;
 
     let is_time = |field: &[u8]| {

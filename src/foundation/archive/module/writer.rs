@@ -173,7 +173,8 @@ pub(super) fn invalid_name(name: &[u8], problem: impl Display) -> ModuleArchiveE
     ModuleArchiveError::InvalidName { entry: display_name(name), problem: problem.to_string() }
 }
 
-/// Only this process writes here, so any conflicting file comes from the archive itself.
+/// Converts an error from creating the entry `name`. Only this process writes to the directory, so
+/// a conflicting file is a fault of the archive.
 fn create_error(name: &[u8], path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
     use io::ErrorKind::{AlreadyExists, InvalidFilename, IsADirectory, NotADirectory};
 

@@ -23,8 +23,8 @@ pub(super) fn unpack(path: &Path, writer: &mut ModuleWriter<'_>) -> Result<(), M
             writer.create_dir(&entry.name)?;
             None
         } else {
-            // Created now and opened again later, since a hundred thousand files cannot be open at
-            // once.
+            // Create the file now and reopen it for extraction, since 100,000 files cannot be open
+            // at once.
             writer.create_file(&entry.name, entry.mode)?.map(|(path, _)| path)
         });
     }

@@ -42,7 +42,8 @@ pub fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
 /// were moved before stay in `dir`.
 pub fn fill_dir(staged: &TempDir, from: &ConfinedPath, dir: &Path) -> Result<(), DiskError> {
     if !staged.path().unchecked().starts_with(dir) {
-        // Unlike `move_into_place`, this never replaces what somebody has created in the meantime.
+        // Unlike `move_into_place`, this never replaces files that another process has created in
+        // the meantime.
         rename(from.checked()?, dir).map_err(DiskError::wrap("move to", dir))?;
         return sync_dir(parent_or_current_dir(dir));
     }

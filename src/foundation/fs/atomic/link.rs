@@ -7,7 +7,7 @@ use crate::fs::error::DiskError;
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::tree::directory::TempDir;
 
-/// Creates the symbolic link `link` to the directory `target`, and replaces what is there.
+/// Creates the symbolic link `link` to the directory `target`, and replaces any existing entry.
 /// Creates missing parents of `link`.
 ///
 /// Fails if a parent below the root is a symlink, or the link cannot be created or moved into

@@ -15,10 +15,12 @@ use crate::fs::tree::directory::{TempDir, remove_all};
 /// Whether a write has to survive a power failure. Every write survives a killed process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Durability {
-    /// For what cannot be made again, or is trusted without a check: lock files, edited
-    /// configuration, credentials, signing keys, mirrors, exports and cached archives.
+    /// The write is flushed to disk. For data that cannot be recreated, or is trusted without a
+    /// check: lock files, edited configuration, credentials, signing keys, mirrors, exports and
+    /// cached archives.
     Synced,
-    /// For scratch files, and for records that are ignored when they are damaged.
+    /// The write is not flushed to disk. For scratch files, and for records that are ignored when
+    /// they are damaged.
     Unsynced,
 }
 
@@ -38,7 +40,7 @@ pub fn move_into_place(
     to: &ConfinedPath,
     durability: Durability,
 ) -> Result<(), DiskError> {
-    // The path of a root may contain symlinks.
+    // Skip the check if `from` is the trusted root itself, whose path may contain symlinks.
     if from.parent_dir().is_some() {
         from.check_no_symlink_parents()?;
     }
@@ -81,7 +83,8 @@ pub fn move_entries(from: &ConfinedPath, to: &ConfinedPath) -> Result<(), DiskEr
     Ok(())
 }
 
-/// Writes `file` to the disk. Succeeds if its file system cannot do that, as on some network shares.
+/// Writes `file` to the disk. Succeeds if its file system cannot do that, as on some network
+/// shares.
 ///
 /// Fails if the system reports a write error, such as a full disk.
 pub fn sync_file(file: &File) -> io::Result<()> {
@@ -120,7 +123,8 @@ fn remove_and_rename(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
     rename(&new, to).map_err(DiskError::wrap("replace", to))
 }
 
-/// Whether a run was killed while it removed `dir` in order to replace it (promise 10).
+/// Whether a run was killed while it removed `dir` in order to replace it. Such a directory lacks
+/// files, and must not be taken for a complete package (promise 10).
 pub fn is_incomplete(dir: &Path) -> bool {
     dir.join(INCOMPLETE_MARKER).exists()
 }
@@ -142,7 +146,7 @@ fn rename_if_absent(from: &Path, to: &Path) -> Result<bool, DiskError> {
     }
 
     let renamed = retry_while_blocked(|| match fs::rename(from, to) {
-        // Another process was faster.
+        // Another process has created `to` in the meantime.
         Err(_) if !is_absent() => Ok(false),
         renamed => renamed.map(|()| true),
     });

@@ -77,9 +77,9 @@ impl TempFile {
 enum LockOutcome {
     /// The file is locked by this process.
     Locked(File),
-    /// Another process has locked it.
+    /// Another process has locked the file.
     Busy,
-    /// It is not a regular file, or this user cannot write to it or lock it.
+    /// The path is not a regular file, or this user cannot write to it or lock it.
     Unusable,
 }
 
@@ -94,7 +94,7 @@ fn open_and_lock(path: &Path) -> io::Result<LockOutcome> {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => match reopen(path) {
             Ok(Some(file)) => file,
             Ok(None) => return Ok(LockOutcome::Unusable),
-            // Its writer has just moved it into place.
+            // Another process has just finished the download and renamed the file.
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(LockOutcome::Busy),
             Err(error) if system::is_sharing_violation(&error) => return Ok(LockOutcome::Busy),
             Err(error) => return Err(error),

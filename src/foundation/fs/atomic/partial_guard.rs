@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Smaller files are deleted, because downloading them again is just as fast.
+/// A partial download is only kept if the complete file has at least this size. Smaller files are
+/// quick to download again.
 pub(crate) const MIN_RESUMABLE_SIZE: u64 = 1 << 20;
 
 /// Decides what happens to a partial download that is dropped before it is moved into place.

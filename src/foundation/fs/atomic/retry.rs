@@ -13,7 +13,8 @@ use crate::fs::system;
 /// The pause before the first retry. It doubles up to [`MAX_PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 const MAX_PAUSE: Duration = Duration::from_millis(500);
-/// The sum of all pauses. Scanning a provider of 500 MiB takes seconds.
+/// The maximum total time to wait between retries. A virus scan of a 500 MiB provider takes
+/// seconds.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(crate) fn rename(from: &Path, to: &Path) -> io::Result<()> {

@@ -16,11 +16,12 @@ use crate::fs::tree::list::file_names;
 /// Partial downloads are kept for this long.
 const PARTIAL_MAX_AGE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
-/// Where locks do not work, older files count as leftovers.
+/// If a temporary file cannot be locked, it counts as abandoned after this time.
 const UNLOCKED_MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
 
 impl TempDir {
-    /// Like [`Self::create_private_in`], and removes what killed runs left in `dir`.
+    /// Like [`Self::create_private_in`], and removes the temporary files that killed runs left in
+    /// `dir`.
     ///
     /// Fails if `dir` or the new directory cannot be created. A failed cleanup is only logged.
     pub fn create_scratch_in(dir: &Path) -> Result<Self, DiskError> {
@@ -82,7 +83,8 @@ pub fn remove_stale_temps_below(dir: &ConfinedPath, levels: usize) -> Result<(),
     Ok(())
 }
 
-/// The minimum age at which an entry with one of our names is a leftover; `None` for other names.
+/// The age from which a temporary file or partial download may be removed; `None` if `entry` is
+/// neither.
 fn min_stale_age(entry: &DirEntry) -> Option<Duration> {
     let name = entry.file_name();
     let name = name.to_str()?.strip_prefix(TEMP_PREFIX)?;

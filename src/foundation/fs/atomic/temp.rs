@@ -66,7 +66,7 @@ impl TempFile {
     }
 
     fn create(dir: &Path, readable_by: ReadableBy) -> Result<Self, DiskError> {
-        // The library's own options would leave the file marked as temporary on Windows.
+        // The default options of `tempfile` would leave the file marked as temporary on Windows.
         let mut options = File::options();
         options.read(true).write(true).create_new(true);
         system::set_mode(&mut options, readable_by);
@@ -120,7 +120,7 @@ impl TempFile {
         spawn_blocking(move || File::open(path).and_then(|file| file.sync_data()));
     }
 
-    /// Moves the file to `target`, and replaces what is there.
+    /// Moves the file to `target`, and replaces any existing entry.
     ///
     /// Fails if the file cannot be synced or moved; the target is then unchanged. Syncing the
     /// directory can also fail, after the move.
@@ -164,7 +164,7 @@ impl TempFile {
         sync_file(self.file()).map_err(DiskError::wrap("write", target.unchecked()))
     }
 
-    /// Removes nothing when the file is closed, since it has been moved.
+    /// Closes the file without deleting it, after it has been renamed.
     fn keep(mut self) {
         self.inner.disable_cleanup(true);
         if let Some(partial_guard) = self.partial_guard {

@@ -14,8 +14,8 @@ use crate::fs::system;
 /// Replaces the file at `path` with one that contains `bytes`. An existing file keeps its mode, and
 /// its owner and group as far as this user may assign them. A new file has mode 0644.
 ///
-/// Writes a temporary file next to the target, then renames it. Readers therefore see either the old
-/// or the new bytes. A symbolic link at `path` is replaced, not followed.
+/// Writes a temporary file next to the target, then renames it. Readers therefore see either the
+/// old or the new bytes. A symbolic link at `path` is replaced, not followed.
 ///
 /// Fails if a parent below the root is a symlink, or the new file cannot be written or renamed; the
 /// old file is then unchanged. Syncing the directory can also fail, after the rename.

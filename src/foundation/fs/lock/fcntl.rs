@@ -24,7 +24,8 @@ static CLAIMED_PATHS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 /// removed.
 #[derive(Debug)]
 pub struct FcntlLock {
-    /// `None` if the file system does not support locks. Must be closed before the claim ends.
+    /// The locked file; `None` if the file system does not support locks. It must be dropped before
+    /// `_claim`, or closing it could release another thread's lock.
     _file: Option<File>,
     _claim: PathClaim,
 }

@@ -104,8 +104,8 @@ pub(crate) struct InUseMarker {
 }
 
 impl InUseMarker {
-    /// After this many lost races, the file is used without a lock. Otherwise, any user who can read
-    /// the directory could block this process forever by locking each new file first.
+    /// After this many lost races, the file is used without a lock. Otherwise, any user who can
+    /// read the directory could block this process forever by locking each new file first.
     pub(crate) const MAX_ATTEMPTS: usize = 10;
 
     /// Locks the file; `false` if another process is deleting it as stale. On file systems

@@ -20,6 +20,10 @@ use crate::fs::system;
 /// may be a link, which is itself replaced or deleted.
 ///
 /// It does not convert to a [`Path`] implicitly, so that no call skips the check by accident.
+///
+/// Commands create one with [`Self::new`] for each directory that they write to, and extend it with
+/// [`Self::join`]. Creating a value checks nothing. Each write checks the disk, so that a symlink
+/// in a repository or mirror cannot redirect it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConfinedPath {
     root: PathBuf,

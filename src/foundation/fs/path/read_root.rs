@@ -12,11 +12,16 @@ use crate::fs::path::resolved::ResolvedPath;
 use crate::fs::read::read;
 use crate::fs::system::canonicalize;
 
-/// A downloaded package or the user's repository: the directory whose files may enter requests and
-/// messages (promise 5).
+/// The directory that an untrusted configuration may read: its downloaded package, or the user's
+/// repository.
+///
+/// File contents can end up in module sources and error messages, so reading other files could leak
+/// secrets (promise 5). A root module gets its value from [`Self::for_checkout`], and a downloaded
+/// module from [`Self::for_package`]. Every path that [`Self::resolve`] returns is inside the
+/// directory, with all symlinks resolved.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ReadRoot {
-    /// With all links resolved.
+    /// The directory that reads are confined to, with all symlinks resolved.
     dir: PathBuf,
     /// Directories with internal data besides [`DENIED_DIRS`]: absolute paths, or relative names
     /// that match at any depth. They need not exist yet.
@@ -36,8 +41,8 @@ pub struct ReadRoot {
 #[derive(Debug)]
 pub struct LinkedFile {
     pub bytes: Vec<u8>,
-    /// Why the file is not part of the checkout. Its values must then enter no request and no
-    /// message.
+    /// Set if a symlink has led out of the checkout or to a denied file. The content may then be
+    /// secret, and must not appear in requests or messages.
     pub outside: Option<ReadRootError>,
 }
 
@@ -54,7 +59,7 @@ const CACHE_TAG: &str = "CACHEDIR.TAG";
 /// Lists the modules in a directory of installed modules, which can be anywhere (`TF_DATA_DIR`).
 const MANIFEST: &str = "modules.json";
 
-/// Far larger than any real manifest.
+/// The maximum size of a `modules.json` that is read, far above any real manifest.
 const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
 /// Why a [`ReadRoot`] does not read a path.
@@ -122,7 +127,8 @@ impl ReadRoot {
         Self { package: Some(plain.dir.clone()), ..plain }
     }
 
-    /// The same root, confined, for a module in the package of `other`. Unchanged for `None`.
+    /// This root for a module in the downloaded package of `other`, whose symlinks must not leave
+    /// that package. Unchanged for `None`.
     #[must_use]
     pub fn with_package_from(self, other: Option<&Self>) -> Self {
         match other {

@@ -28,7 +28,8 @@ pub enum UnsafePathReason {
     /// No system stores a NUL byte, and a line feed would forge lines of an `h1:` hash.
     #[error("contains a NUL byte or a line feed")]
     ControlCharacter,
-    /// Promise 8.
+    /// The name exceeds the limit on length or depth, which keeps an archive from exhausting memory
+    /// or inodes (promise 8).
     #[error("is too long or has too many parent directories")]
     TooLong,
     /// On Windows: the name of a device or a stream, for example.

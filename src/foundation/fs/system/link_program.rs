@@ -1,4 +1,4 @@
-//! A program under a second name.
+//! Makes a program available under a second name, as shims need.
 
 use std::io;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! What differs between operating systems: permissions, disks and system calls.
+//! The code that differs between operating systems: permissions, disks and system calls.
 //!
 //! `unix` and `windows` have the same functions. This module exports those of the one that is
 //! compiled.

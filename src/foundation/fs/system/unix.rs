@@ -61,7 +61,8 @@ pub(crate) fn inherit_access(model: &Path, path: &Path) -> io::Result<()> {
 
     let mut inherited = model.mode() & if current.is_dir() { 0o777 } else { 0o666 };
     if model.mode() & STICKY != 0 {
-        // The users of such a directory may not change each other's files.
+        // In a sticky directory, users may not change each other's files, so only the owner
+        // inherits write access.
         inherited &= 0o755;
     }
 
@@ -132,7 +133,7 @@ pub(crate) fn swap(one: &Path, other: &Path) -> io::Result<bool> {
     }
 }
 
-/// Not supported on this system.
+/// Always `false`: this system cannot swap two directory entries atomically.
 #[cfg(not(any(target_os = "linux", target_os = "macos")))]
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
 pub(crate) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
@@ -188,7 +189,7 @@ pub fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<usize>
     read.ok().filter(|len| *len > 0)
 }
 
-/// Other systems cannot promise that a read does not wait for the disk.
+/// Always `None`: only Linux can read from the page cache without waiting for the disk.
 #[cfg(not(target_os = "linux"))]
 pub fn read_cached(_: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
     None
@@ -201,7 +202,7 @@ pub(crate) fn share_blocks(from: &File, to: &File) -> bool {
     rustix::fs::ioctl_ficlone(to, from).is_ok()
 }
 
-/// Other systems clone only whole files by name, or none at all.
+/// Always `false`: only Linux can share blocks between two open files.
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn share_blocks(_from: &File, _to: &File) -> bool {
     false
@@ -232,7 +233,7 @@ pub(crate) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
     Ok(fclonefileat(&source, CWD, to, CloneFlags::empty()).is_ok())
 }
 
-/// This is not supported, or there is no safe function for it.
+/// Always `false`: this system has no safe call that clones a file.
 #[cfg(not(any(target_os = "linux", target_os = "macos")))]
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
 pub(crate) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
@@ -308,7 +309,7 @@ pub(crate) fn canonicalize_without_links(path: &Path) -> Option<PathBuf> {
     is_plain.then(|| crate::fs::normalize_path(path))
 }
 
-/// Only Linux has a call for this.
+/// Always `None`: only Linux can check a whole path for symlinks in one call.
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
     None
@@ -362,7 +363,7 @@ pub(crate) fn is_special_name(_name: &str) -> bool {
     false
 }
 
-/// A file name may have any bytes.
+/// Converts bytes to a file name. Never fails, since Unix names need not be text.
 #[expect(clippy::unnecessary_wraps, reason = "on Windows, a name has to be text")]
 pub(crate) fn name_from_bytes(bytes: &[u8]) -> Option<&OsStr> {
     Some(OsStr::from_bytes(bytes))
@@ -373,7 +374,7 @@ pub(crate) fn name_to_bytes(name: &OsStr) -> Option<&[u8]> {
     Some(name.as_bytes())
 }
 
-/// Long paths need no special form.
+/// Returns `path` unchanged. Only Windows needs a special form for long paths.
 pub(crate) fn extended_length(path: &Path) -> Cow<'_, Path> {
     Cow::Borrowed(path)
 }

@@ -46,7 +46,7 @@ pub(crate) fn copy_mode(_original: &Metadata, _file: &File) {}
 
 pub(crate) fn copy_owner(_original: &Metadata, _file: &File) {}
 
-/// New files inherit the access rules of their directory.
+/// Does nothing: on Windows, new files inherit the access rules of their directory.
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
 pub(crate) fn inherit_access(_model: &Path, _path: &Path) -> io::Result<()> {
     Ok(())
@@ -83,7 +83,7 @@ pub(crate) fn create_dir_like(_original: &Metadata, path: &Path) -> io::Result<(
     fs::create_dir(path)
 }
 
-/// Directories cannot be opened for syncing. The file system journals renames.
+/// Does nothing: Windows cannot open a directory for syncing, and its file system journals renames.
 pub(crate) fn sync_dir(_dir: &Path) -> io::Result<()> {
     Ok(())
 }
@@ -95,7 +95,8 @@ pub(crate) fn sync(file: &File) -> io::Result<()> {
     })
 }
 
-/// A directory is not empty as long as a deleted file in it is open.
+/// Whether a rename or deletion may have failed because another process has a file open. That
+/// includes "directory not empty", since a deleted file stays while it is open.
 pub(crate) fn may_be_blocked(error: &io::Error) -> bool {
     matches!(
         error.raw_os_error(),
@@ -135,7 +136,7 @@ pub(crate) fn identity(metadata: &Metadata) -> FileIdentity {
     FileIdentity { inode: metadata.creation_time(), mode: 0, changed_ns: 0 }
 }
 
-/// The standard library has no stable link count.
+/// Always `false`: the standard library has no stable link count on Windows.
 pub(crate) fn has_hard_links(_metadata: &Metadata) -> bool {
     false
 }
@@ -170,7 +171,7 @@ pub(crate) fn is_sharing_violation(error: &io::Error) -> bool {
     error.raw_os_error() == Some(ERROR_SHARING_VIOLATION)
 }
 
-/// There is only one kind of lock.
+/// Tries to take an ordinary file lock, since Windows has no separate `fcntl` locks.
 pub(crate) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
     file.try_lock()
 }
@@ -207,7 +208,7 @@ pub(crate) fn is_special_name(name: &str) -> bool {
         || name.ends_with(['.', ' '])
 }
 
-/// A file name has to be text.
+/// Converts bytes to a file name; `None` unless they are UTF-8.
 pub(crate) fn name_from_bytes(bytes: &[u8]) -> Option<&OsStr> {
     str::from_utf8(bytes).ok().map(OsStr::new)
 }
@@ -232,7 +233,7 @@ pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     })
 }
 
-/// Only Linux has a call for this.
+/// Always `None`: only Linux can check a whole path for symlinks in one call.
 pub(crate) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
     None
 }

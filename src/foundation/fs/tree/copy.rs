@@ -123,7 +123,7 @@ pub fn copy_tree_hashed(from: &Path, to: &ConfinedPath) -> Result<TreeDigest, Di
 
 struct Copier<'a> {
     from: &'a Path,
-    /// Methods are removed when they fail.
+    /// The options, whose `methods` lose each copy method that has failed.
     options: CopyOptions,
     hasher: Option<&'a mut TreeHasher>,
 }

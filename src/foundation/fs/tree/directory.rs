@@ -20,7 +20,7 @@ pub fn create_dir_all(path: &ConfinedPath) -> Result<(), DiskError> {
     path.create_all()
 }
 
-/// Removes what is at `path`: a directory with its contents, a file, or a link (not its target).
+/// Removes the entry at `path`: a directory with its contents, a file, or a link (not its target).
 ///
 /// Succeeds if the path does not exist.
 ///
@@ -30,7 +30,8 @@ pub fn remove_dir_all(path: &ConfinedPath) -> Result<(), DiskError> {
     remove_all(path.unchecked())
 }
 
-/// Removes what is at a path that has already been checked for links.
+/// Removes the file, symlink or directory at `path`, whose parents were already checked for
+/// symlinks.
 pub(crate) fn remove_all(path: &Path) -> Result<(), DiskError> {
     match retry_while_blocked(|| remove(path)) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {

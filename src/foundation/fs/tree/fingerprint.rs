@@ -29,7 +29,7 @@ const CLOCK_TICK: Duration = Duration::from_millis(20);
 /// content. With `changed_ns`, this is true even if a program has set the other times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileFingerprint {
-    /// In bytes.
+    /// The size of the file in bytes.
     pub size: u64,
     /// When the content last changed, in nanoseconds since 1970.
     pub mtime_ns: i64,
@@ -47,7 +47,7 @@ pub struct FileFingerprint {
 /// only suits trusted files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PortableFingerprint {
-    /// In bytes.
+    /// The size of the file in bytes.
     pub size: u64,
     /// When the content last changed, in whole seconds since 1970.
     pub mtime: u64,
@@ -56,7 +56,7 @@ pub struct PortableFingerprint {
 }
 
 impl FileFingerprint {
-    /// What remains of the fingerprint after the file was archived and restored.
+    /// The part of the fingerprint that survives archiving and restoring the file.
     pub fn portable(&self) -> PortableFingerprint {
         let mtime = Duration::from_nanos(self.mtime_ns.unsigned_abs()).as_secs();
         PortableFingerprint { size: self.size, mtime, mode: self.mode }
@@ -89,7 +89,7 @@ impl FileFingerprint {
         Self::from_entry_metadata(metadata)
     }
 
-    /// Also accepts a directory or a symlink.
+    /// The fingerprint of any directory entry, including a directory or a symlink.
     fn from_entry_metadata(metadata: &Metadata) -> io::Result<Self> {
         let age = metadata.modified()?.duration_since(UNIX_EPOCH);
         let nanos = age.map_or(0, |age| age.as_nanos());
@@ -246,8 +246,8 @@ pub fn restore_fingerprints(
     Ok(())
 }
 
-/// Sets the modification time of the empty file at `path` to now. Creates the file if it is missing.
-/// A failure is only logged: the file may be read-only.
+/// Sets the modification time of the empty file at `path` to now. Creates the file if it is
+/// missing. A failure is only logged: the file may be read-only.
 pub fn touch(path: &ConfinedPath) {
     let touch = |path: &Path| {
         let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;

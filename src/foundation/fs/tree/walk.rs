@@ -45,7 +45,7 @@ pub fn walk_unsorted(root: &Path, limits: WalkLimits) -> DirWalk {
 #[derive(Debug)]
 pub struct DirWalk {
     root: PathBuf,
-    /// `None` after too many entries.
+    /// The underlying walk; `None` once the limit on entries was exceeded.
     entries: Option<walkdir::IntoIter>,
     limits: WalkLimits,
     count: usize,
@@ -71,7 +71,8 @@ impl DirWalk {
 
     fn read_error(&self, error: walkdir::Error) -> DiskError {
         let dir = error.path().filter(|path| *path != self.root).unwrap_or(&self.root).to_owned();
-        // Only a walk that follows links has other errors.
+        // `walkdir` only has errors other than I/O errors if it follows symlinks, which this walk
+        // does not.
         let source = error.into_io_error().unwrap_or_else(|| io::ErrorKind::Other.into());
         DiskError::wrap("read the directory", &dir)(source)
     }
@@ -84,7 +85,7 @@ impl Iterator for DirWalk {
         let limit_error =
             |dir, limit| DiskError::wrap("read the directory", dir)(io::Error::other(limit));
 
-        // Checked one step late, since the caller may have excluded the entry.
+        // Check the limit one step late, since the caller may have excluded the previous entry.
         if self.count > self.limits.entries && self.entries.take().is_some() {
             return Some(Err(limit_error(
                 &self.root,
