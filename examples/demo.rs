@@ -8,10 +8,6 @@
 #![expect(clippy::print_stdout, reason = "this program is a conversation with its user")]
 #![expect(clippy::disallowed_methods, reason = "this program starts itself again")]
 
-/// The registry that the tests use, too.
-#[path = "../tests/it/support/mod.rs"]
-pub mod support;
-
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
@@ -20,9 +16,10 @@ use std::{env, fs, io, thread};
 
 use provender_foundation::address::Platform;
 use provender_settings::Environment;
-use support::oauth::OAuthClient;
-use support::serve::MirrorServer;
-use support::{InteractiveProcess, OAuthServer, ProviderSpec, TestRegistry};
+use provender_test_support::oauth::{self, OAuthClient};
+use provender_test_support::registry::paths;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{InteractiveProcess, OAuthServer, ProviderSpec, TestRegistry, tree};
 
 /// Set when this program should act as `provender`.
 const AS_PROVENDER: &str = "PROVENDER_DEMO_COMMAND";
@@ -146,7 +143,7 @@ fn log_in(demo: &Demo) -> Outcome {
     let login = InteractiveProcess::start(demo.command(&env::current_exe()?, &arguments));
     let service = oauth.login_service();
     let page = service["authz"].as_str().ok_or("the registry has no login page")?;
-    support::oauth::browse(&login.wait_for_url().replace(LOGIN_PAGE, page));
+    oauth::browse(&login.wait_for_url().replace(LOGIN_PAGE, page));
 
     let outcome = login.wait();
     print!("{}{}", outcome.stderr, outcome.stdout);
@@ -168,9 +165,9 @@ fn private_host_block(registry: &TestRegistry, oauth: &OAuthServer) -> String {
   }}
 }}
 "#,
-        providers = registry.url(support::registry::paths::PROVIDERS),
+        providers = registry.url(paths::PROVIDERS),
         client = login["client"],
-        token = registry.url(support::oauth::TOKEN_PATH),
+        token = registry.url(oauth::TOKEN_PATH),
         scopes = login["scopes"],
     )
 }
@@ -188,7 +185,7 @@ fn verify(demo: &Demo) -> Outcome {
 
 /// Changes the last byte of the plugin in the directory `package`.
 fn change_one_byte(package: &Path) -> Outcome {
-    let mut names = support::tree::names(package).into_iter();
+    let mut names = tree::names(package).into_iter();
     let name = names.find(|name| name.starts_with("terraform-provider-"));
     let plugin = package.join(name.ok_or("the package has no plugin")?);
 

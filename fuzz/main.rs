@@ -4,21 +4,12 @@
 #![cfg_attr(feature = "link", no_main)]
 #![expect(clippy::disallowed_methods, reason = "libFuzzer owns the command line")]
 
-#[path = "../tests/it/support"]
-#[allow(dead_code, reason = "the targets need only a part")]
-mod support {
-    pub mod signing;
-}
-#[path = "../tests/it/hostile_input/targets/mod.rs"]
-mod targets;
-
 use std::path::Path;
 use std::sync::LazyLock;
 use std::{env, fs};
 
 use libfuzzer_sys::fuzz_target;
-
-use targets::{TARGETS, Target};
+use provender_test_support::fuzz_targets::{TARGETS, Target};
 
 static TARGET: LazyLock<&Target> = LazyLock::new(|| {
     let name = env::var("PROVENDER_FUZZ_TARGET").unwrap_or_default();

@@ -38,7 +38,7 @@
 //!
 //! Rules for values are tested next to the code. The other tests are one binary, `tests/it`:
 //!
-//! - `commands` runs the built binary against a registry in the test process (`support`). It has a
+//! - `commands` runs the built binary against a registry from `tests/support`. It has a
 //!   folder per command, and `security` with a file per promise.
 //! - `conformance` compares results with those of the original tools.
 //! - `faults` runs the binary against a registry that misbehaves.

@@ -5,10 +5,8 @@
 #![expect(clippy::disallowed_methods, reason = "tests start programs and read their settings")]
 #![cfg_attr(
     windows,
-    expect(dead_code, unused_imports, reason = "some tests need Unix, and so do their fixtures")
+    allow(dead_code, unused_imports, reason = "some tests need Unix, and so do their helpers")
 )]
-
-pub mod support;
 
 #[cfg(test)]
 mod commands;

@@ -4,9 +4,9 @@
 
 use std::env;
 
-use crate::support::context::TestContext;
-use crate::support::programs;
-use crate::support::tree::tree_with_digests;
+use provender_test_support::fixtures::names::MODULE_LOCK;
+use provender_test_support::tree::tree_with_digests;
+use provender_test_support::{TestContext, programs};
 
 /// A small provider and a small module that both registries have.
 const CONFIGURATION: &str = r#"
@@ -34,7 +34,6 @@ const NETWORK_VARIABLES: [&str; 7] = [
 ];
 
 const PROVIDER_LOCK: &str = ".terraform.lock.hcl";
-const MODULE_LOCK: &str = ".provender.lock.hcl";
 
 #[test]
 #[ignore = "needs the internet"]
@@ -120,7 +119,7 @@ fn assert_same_lock(tool: &str, ours: &str, theirs: &str) {
 
 /// The root module, with an empty home and cache, and the network settings of this machine.
 fn new_checkout(tool: &str) -> TestContext {
-    let mut context = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut context = TestContext::new();
     context.write("main.tf", CONFIGURATION);
     context.env("PROVENDER_TOOL", tool);
     context.env_remove("PROVENDER_RETRY_DELAY");

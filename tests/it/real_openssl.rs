@@ -6,17 +6,16 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use provender_protocols::http::{Client, ClientOptions, DocumentRequest};
+use provender_test_support::programs;
 use tempfile::TempDir;
 
-use crate::support::programs;
-
 /// An authority, and a certificate that it has issued for 127.0.0.1.
-struct Fixture {
+struct OpensslFixture {
     program: PathBuf,
     dir: TempDir,
 }
 
-impl Fixture {
+impl OpensslFixture {
     /// `key` is the value of `-newkey` for both keys, and `signature` has the options for signing.
     fn new(key: &str, signature: &str) -> Option<Self> {
         let program = programs::find("openssl")?;
@@ -116,7 +115,7 @@ async fn ecdsa_accepts_only_valid_signatures() {
         ("P-521", "SHA384", "-tls1_3"),
         ("P-521", "SHA512", "-tls1_3"),
     ] {
-        let Some(fixture) = Fixture::ecdsa(curve, hash) else { return };
+        let Some(fixture) = OpensslFixture::ecdsa(curve, hash) else { return };
         fixture.assert_accepted(options).await;
 
         fixture.corrupt_signature();
@@ -126,6 +125,6 @@ async fn ecdsa_accepts_only_valid_signatures() {
 
 #[tokio::test]
 async fn rsa_key_below_2048_bits_is_refused() {
-    let Some(fixture) = Fixture::new("rsa:1024", "-SHA256") else { return };
+    let Some(fixture) = OpensslFixture::new("rsa:1024", "-SHA256") else { return };
     fixture.assert_bad_signature().await;
 }

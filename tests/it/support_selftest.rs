@@ -2,20 +2,18 @@
 
 use std::time::Duration;
 
-use provender_foundation::address::Platform;
-
-use crate::support::registry::paths;
-use crate::support::server::Transport;
-use crate::support::{
-    Dialect, Fault, ProviderSpec, Reply, Signing, TestContext, TestRegistry, TestServer, UrlStyle,
-    When, archive, tree, vectors,
-};
 use pgp::composed::{Deserializable, DetachedSignature, SignedPublicKey};
+use provender_foundation::address::Platform;
+use provender_test_support::fixtures::names::{LINUX, NET_ADDRESS};
+use provender_test_support::registry::paths;
+use provender_test_support::server::Transport;
+use provender_test_support::vectors::{self, case_name, route_reply, serve_routes};
+use provender_test_support::{
+    Dialect, Fault, ProviderSpec, Reply, Signing, TestContext, TestRegistry, TestServer, UrlStyle,
+    When, archive, signing, tree,
+};
 use reqwest::{Certificate, Client, Response, StatusCode};
 use serde_json::Value;
-
-const NET: &str = "acme/net";
-const LINUX: &str = "linux_amd64";
 
 /// A client that trusts only what `SSL_CERT_FILE` would make it trust.
 fn client(server: &TestServer) -> Client {
@@ -34,7 +32,7 @@ async fn get(server: &TestServer, path: &str) -> Response {
     client(server).get(server.url(path)).send().await.expect("the server answers")
 }
 
-async fn get_json(server: &TestServer, path: &str) -> Value {
+async fn fetch_json(server: &TestServer, path: &str) -> Value {
     serde_json::from_slice(&get(server, path).await.bytes().await.expect("the body is whole"))
         .expect("the body is JSON")
 }
@@ -58,23 +56,24 @@ fn with_file() -> (TestServer, Vec<u8>) {
 
 #[tokio::test]
 async fn registry_follows_the_protocol() {
-    let registry =
-        TestRegistry::new([ProviderSpec::new(NET).version("1.0.0").version("1.1.0-Beta1+b1")]);
-    assert_eq!(get_json(&registry, paths::DISCOVERY).await["providers.v1"], "/v1/providers/");
+    let registry = TestRegistry::new([ProviderSpec::new(NET_ADDRESS)
+        .version("1.0.0")
+        .version("1.1.0-Beta1+b1")]);
+    assert_eq!(fetch_json(&registry, paths::DISCOVERY).await["providers.v1"], "/v1/providers/");
 
-    let versions = get_json(&registry, &paths::versions(NET)).await;
+    let versions = fetch_json(&registry, &paths::versions(NET_ADDRESS)).await;
     assert_eq!(versions["versions"][1]["version"], "1.1.0-Beta1+b1");
     assert_eq!(versions["versions"][0]["platforms"][1]["arch"], "arm64");
 
-    let metadata = get_json(&registry, &paths::download(NET, "1.0.0", LINUX)).await;
+    let metadata = fetch_json(&registry, &paths::download(NET_ADDRESS, "1.0.0", LINUX)).await;
     let archive =
         get(&registry, metadata["download_url"].as_str().unwrap()).await.bytes().await.unwrap();
-    assert_eq!(archive, registry.archive_bytes(NET, "1.0.0", LINUX));
+    assert_eq!(archive, registry.archive_bytes(NET_ADDRESS, "1.0.0", LINUX));
     assert_eq!(format!("zh:{}", metadata["shasum"].as_str().unwrap()), archive::zh(&archive));
 
-    let strange = paths::archive(NET, "1.1.0-Beta1+b1", LINUX).replace('+', "%2B");
+    let strange = paths::archive(NET_ADDRESS, "1.1.0-Beta1+b1", LINUX).replace('+', "%2B");
     assert_eq!(get(&registry, &strange).await.status(), StatusCode::OK);
-    assert_eq!(registry.requests_for(&paths::versions(NET)).len(), 1);
+    assert_eq!(registry.requests_for(&paths::versions(NET_ADDRESS)).len(), 1);
     assert_eq!(registry.request_lines()[0], "GET /.well-known/terraform.json");
 }
 
@@ -88,14 +87,14 @@ async fn only_the_publishers_signature_verifies() {
         (Signing::Garbage, false),
     ] {
         let registry =
-            TestRegistry::new([ProviderSpec::new(NET).signing(signing).version("1.0.0")]);
+            TestRegistry::new([ProviderSpec::new(NET_ADDRESS).signing(signing).version("1.0.0")]);
 
-        let metadata = get_json(&registry, &paths::download(NET, "1.0.0", LINUX)).await;
+        let metadata = fetch_json(&registry, &paths::download(NET_ADDRESS, "1.0.0", LINUX)).await;
         let armor = metadata["signing_keys"]["gpg_public_keys"][0]["ascii_armor"].as_str().unwrap();
         let (key, _headers) = SignedPublicKey::from_string(armor).unwrap();
-        let sums = get(&registry, &paths::sums(NET, "1.0.0")).await.bytes().await.unwrap();
+        let sums = get(&registry, &paths::sums(NET_ADDRESS, "1.0.0")).await.bytes().await.unwrap();
         let signature =
-            get(&registry, &paths::signature(NET, "1.0.0")).await.bytes().await.unwrap();
+            get(&registry, &paths::signature(NET_ADDRESS, "1.0.0")).await.bytes().await.unwrap();
 
         let verified =
             DetachedSignature::from_bytes(&*signature).and_then(|sig| sig.verify(&key, &sums));
@@ -107,7 +106,7 @@ async fn only_the_publishers_signature_verifies() {
 async fn defective_releases_have_only_the_specified_defect() {
     let registry = TestRegistry::builder()
         .provider(
-            ProviderSpec::new(NET)
+            ProviderSpec::new(NET_ADDRESS)
                 .warning("moved")
                 .only_listed("not a version")
                 .version("1.0.0")
@@ -125,43 +124,47 @@ async fn defective_releases_have_only_the_specified_defect() {
         .urls(UrlStyle::Absolute)
         .start();
 
-    let versions = get_json(&registry, &paths::versions(NET)).await;
+    let versions = fetch_json(&registry, &paths::versions(NET_ADDRESS)).await;
     assert_eq!(versions["warnings"][0], "moved");
     assert_eq!(versions["versions"].as_array().unwrap().len(), 6);
 
     let tampered =
-        get(&registry, &paths::archive(NET, "1.0.0", LINUX)).await.bytes().await.unwrap();
-    assert_ne!(archive::zh(&tampered), registry.zh(NET, "1.0.0", LINUX));
-    let metadata = get_json(&registry, &paths::download(NET, "1.0.0", LINUX)).await;
-    assert_eq!(metadata["packages"][LINUX]["hashes"][0], registry.zh(NET, "1.0.0", LINUX));
-    assert_eq!(metadata["packages"][LINUX]["hashes"][1], registry.h1(NET, "1.0.0", LINUX));
+        get(&registry, &paths::archive(NET_ADDRESS, "1.0.0", LINUX)).await.bytes().await.unwrap();
+    assert_ne!(archive::zh(&tampered), registry.zh(NET_ADDRESS, "1.0.0", LINUX));
+    let metadata = fetch_json(&registry, &paths::download(NET_ADDRESS, "1.0.0", LINUX)).await;
+    assert_eq!(metadata["packages"][LINUX]["hashes"][0], registry.zh(NET_ADDRESS, "1.0.0", LINUX));
+    assert_eq!(metadata["packages"][LINUX]["hashes"][1], registry.h1(NET_ADDRESS, "1.0.0", LINUX));
     assert_eq!(metadata["packages"][LINUX]["package_size"], tampered.len());
     assert!(metadata["download_url"].as_str().unwrap().starts_with(&registry.base_url()));
 
-    let metadata = get_json(&registry, &paths::download(NET, "1.1.0", LINUX)).await;
+    let metadata = fetch_json(&registry, &paths::download(NET_ADDRESS, "1.1.0", LINUX)).await;
     assert_eq!(metadata["shasum"], "0".repeat(64));
 
-    let missing = get(&registry, &paths::download(NET, "1.2.0", "darwin_arm64")).await;
+    let missing = get(&registry, &paths::download(NET_ADDRESS, "1.2.0", "darwin_arm64")).await;
     assert_eq!(missing.status(), StatusCode::NOT_FOUND);
 
-    let hostile = get(&registry, &paths::archive(NET, "1.3.0", LINUX)).await.bytes().await.unwrap();
+    let hostile =
+        get(&registry, &paths::archive(NET_ADDRESS, "1.3.0", LINUX)).await.bytes().await.unwrap();
     assert_eq!(hostile, &b"no zip"[..]);
 
-    let unsigned = get_json(&registry, &paths::download(NET, "1.4.0", LINUX)).await;
+    let unsigned = fetch_json(&registry, &paths::download(NET_ADDRESS, "1.4.0", LINUX)).await;
     assert_eq!(unsigned["signing_keys"]["gpg_public_keys"].as_array().unwrap().len(), 0);
 }
 
 #[tokio::test]
 async fn token_guards_the_api_but_not_the_files() {
     let registry = TestRegistry::builder()
-        .provider(ProviderSpec::new(NET).version("1.0.0"))
+        .provider(ProviderSpec::new(NET_ADDRESS).version("1.0.0"))
         .bearer_token("secret")
         .separate_download_host()
         .start();
-    assert_eq!(get(&registry, &paths::versions(NET)).await.status(), StatusCode::UNAUTHORIZED);
+    assert_eq!(
+        get(&registry, &paths::versions(NET_ADDRESS)).await.status(),
+        StatusCode::UNAUTHORIZED
+    );
 
     let request = client(&registry)
-        .get(registry.url(&paths::download(NET, "1.0.0", LINUX)))
+        .get(registry.url(&paths::download(NET_ADDRESS, "1.0.0", LINUX)))
         .bearer_auth("secret");
     let metadata: Value =
         serde_json::from_slice(&request.send().await.unwrap().bytes().await.unwrap()).unwrap();
@@ -169,7 +172,7 @@ async fn token_guards_the_api_but_not_the_files() {
     assert!(url.starts_with(&registry.downloads().numeric_url()));
 
     let archive = client(&registry).get(url).send().await.unwrap().bytes().await.unwrap();
-    assert_eq!(archive, registry.archive_bytes(NET, "1.0.0", LINUX));
+    assert_eq!(archive, registry.archive_bytes(NET_ADDRESS, "1.0.0", LINUX));
 }
 
 #[tokio::test]
@@ -357,7 +360,7 @@ async fn every_route_of_the_vectors_can_be_served() {
     for file in ["discovery.json", "registry-responses.json", "network-mirror.json"] {
         for case in vectors::cases(file) {
             for (key, described) in case["routes"].as_object().into_iter().flatten() {
-                let _reply = vectors::reply(key, described);
+                let _reply = route_reply(key, described);
                 routes += 1;
             }
         }
@@ -365,8 +368,8 @@ async fn every_route_of_the_vectors_can_be_served() {
     assert!(routes > 1000, "{routes}");
 
     let cases = vectors::cases("discovery.json");
-    let case = cases.iter().find(|case| vectors::name(case) == "disc_exact1m").unwrap();
-    let server = vectors::serve(case).unwrap();
+    let case = cases.iter().find(|case| case_name(case) == "disc_exact1m").unwrap();
+    let server = serve_routes(case).unwrap();
     let document = get(&server, paths::DISCOVERY).await;
     assert_eq!(document.headers()["content-type"], "application/json");
     assert_eq!(document.bytes().await.unwrap().len(), 1 << 20);
@@ -375,7 +378,7 @@ async fn every_route_of_the_vectors_can_be_served() {
 
 #[test]
 fn outcomes_are_the_same_in_every_run() {
-    let mut context = TestContext::new("sh");
+    let mut context = TestContext::with_program("sh");
     context.filter("secret", "[SECRET]");
     context.env("WORD", "secret");
 
@@ -388,7 +391,7 @@ fn outcomes_are_the_same_in_every_run() {
 
 #[test]
 fn programs_can_be_interrupted_and_killed() {
-    let context = TestContext::new("sleep");
+    let context = TestContext::with_program("sleep");
     let interrupted = context.spawn(["60"]);
     // A shell's background job ignores SIGINT, and `sleep` would inherit that.
     interrupted.send_signal("TERM");
@@ -402,10 +405,10 @@ fn programs_can_be_interrupted_and_killed() {
 #[test]
 fn the_real_terraform_installs_from_this_registry() {
     let current = Platform::current().to_string();
-    let registry = TestRegistry::new([ProviderSpec::new(NET)
+    let registry = TestRegistry::new([ProviderSpec::new(NET_ADDRESS)
         .platforms([&current, "plan9_arm"])
         .version("1.2.3")]);
-    let mut context = TestContext::new("true");
+    let mut context = TestContext::with_program("true");
     context.config(&registry.host_block("registry.example.test"));
     let source = "registry.example.test/acme/net";
     context.write(
@@ -418,12 +421,15 @@ fn the_real_terraform_installs_from_this_registry() {
     };
     let outcome = outcome.expect_code(0);
 
-    let key = crate::support::signing::Signer::publisher().key_id();
+    let key = signing::Signer::publisher().key_id();
     let line = format!("Installed {source} v1.2.3 (self-signed, key ID {key})");
     assert!(outcome.stdout.contains(&line), "{outcome}");
 
     let lock = context.read(".terraform.lock.hcl");
-    for hash in [registry.h1(NET, "1.2.3", &current), registry.zh(NET, "1.2.3", "plan9_arm")] {
+    for hash in [
+        registry.h1(NET_ADDRESS, "1.2.3", &current),
+        registry.zh(NET_ADDRESS, "1.2.3", "plan9_arm"),
+    ] {
         assert!(lock.contains(&hash), "{lock}");
     }
 }

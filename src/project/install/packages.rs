@@ -141,7 +141,11 @@ impl InstallRun<'_> {
 
         let result = match ProviderPlan::new(provider.observe().await?) {
             plan @ (ProviderPlan::FromCache | ProviderPlan::Download) => return Ok(Some(plan)),
-            plan if root.request.write_mode == WriteMode::DryRun => provider.preview(&plan).await?,
+            plan @ (ProviderPlan::Keep | ProviderPlan::Link(_))
+                if root.request.write_mode == WriteMode::DryRun =>
+            {
+                provider.preview(&plan).await?
+            }
             ProviderPlan::Keep => provider.keep().await?,
             ProviderPlan::Link(entry) => provider.link(entry).await?,
         };

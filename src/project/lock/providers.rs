@@ -406,7 +406,7 @@ impl<'a> LockRun<'a, '_> {
                 hash,
             );
 
-            match check_coverage(coverage.await, owners, state, &id) {
+            match check_coverage(coverage.await, owners, &id) {
                 Ok(()) => self.record_hashes(state, &id, &hashed, &hashed.published),
                 Err(error) => {
                     state.record_failure(&id, package_error(state.options.verb(), &id, error));
@@ -475,7 +475,6 @@ fn record_skipped(state: &LockingState<'_>, id: &PackageId) {
 fn check_coverage(
     coverage: LockCoverage,
     owners: &HashOwners,
-    state: &LockingState<'_>,
     id: &PackageId,
 ) -> Result<(), Diagnostic> {
     match (coverage, owners.source_failure()) {

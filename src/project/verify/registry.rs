@@ -143,7 +143,7 @@ async fn fetch_locked_releases<'l>(
             }
             Ok(None) => record_unlisted(results, &id, &locks),
             Err(error) if error.is_unpublished(&id.platform) => {
-                unpublished.push((id, locks, error))
+                unpublished.push((id, locks, error));
             }
             Err(error) => record_source_error(results, id, &locks, error),
         }

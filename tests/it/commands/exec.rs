@@ -1,22 +1,15 @@
 //! `provender exec` and its shims, with a script in place of the real tool.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 
-use super::fixture::{Fixture, HOST, module};
-use super::module_fixture::ModuleFixture;
-use crate::support::module::call;
-use crate::support::{Outcome, ProviderSpec};
+use provender_test_support::fixtures::basic::{Fixture, required_providers, write_program};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, ProviderSpec};
 
 const PRINT_ARGS: &str = "echo \"$@\"";
-
-pub(super) fn write_program(fixture: &Fixture, path: &str, script: &str) {
-    let path = fixture.cx.path(path);
-    fs::create_dir_all(path.parent().unwrap()).unwrap();
-    fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
-}
 
 /// Has `acme/net` 1.0.0 and 2.0.0 for this platform, and a `terraform` that prints its arguments.
 fn fixture() -> Fixture {
@@ -127,7 +120,7 @@ fn from_module_is_copied_first_so_that_the_policy_applies() {
 #[test]
 fn from_module_takes_a_directory_of_a_git_repository() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let repository = modules.repository("net");
     write_program(fixture, "bin/terraform", PRINT_ARGS);
     repository.commit([("main.tf", "# top"), ("sub/main.tf", "# sub")], "v1");
@@ -168,7 +161,7 @@ fn unreadable_configuration_is_left_to_the_tool_but_a_denied_version_is_not() {
         assert_eq!(outcome.stdout, "init\n");
     }
 
-    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]));
+    fixture.cx.write("main.tf", required_providers([("acme/net", "1.0.0")]));
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
     assert_eq!(exec(&fixture, "terraform init").expect_code(1).stdout, "");
 }
@@ -176,7 +169,7 @@ fn unreadable_configuration_is_left_to_the_tool_but_a_denied_version_is_not() {
 #[test]
 fn module_lock_of_the_unit_applies_in_its_working_directory() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let repository = modules.repository("net");
     write_program(fixture, "bin/terraform", PRINT_ARGS);
     repository.commit([("main.tf", "# locked")], "v1");
@@ -202,7 +195,7 @@ fn module_lock_of_the_unit_applies_in_its_working_directory() {
 #[test]
 fn variables_of_the_call_select_the_source() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let repository = modules.repository("net");
     write_program(fixture, "bin/tofu", PRINT_ARGS);
     repository.commit([("main.tf", "# one")], "it's");
@@ -282,7 +275,7 @@ fn command_in_tf_cli_args_is_recognized() {
 #[test]
 fn module_lock_holds_for_all_options() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let repository = modules.repository("net");
     write_program(fixture, "bin/terraform", PRINT_ARGS);
     repository.commit([("main.tf", "# locked")], "v1");
@@ -410,14 +403,14 @@ fn command_gets_each_signal_once() {
 #[test]
 fn init_gets_the_locked_commit_of_a_branch_that_has_moved() {
     let modules = ModuleFixture::new();
-    write_program(&modules.fixture, "bin/terraform", PRINT_ARGS);
+    write_program(&modules.base, "bin/terraform", PRINT_ARGS);
     let net = modules.repository("net");
     net.commit([("main.tf", "# one")], "v1");
     modules.root("a", [("x", &net.url)]);
-    modules.fixture.run(["-C", "a", "lock", "--no-cache"]).expect_code(0);
+    modules.base.run(["-C", "a", "lock", "--no-cache"]).expect_code(0);
 
     net.commit([("main.tf", "# two")], "v2");
-    exec(&modules.fixture, "terraform -chdir=a init -upgrade").expect_code(0);
+    exec(&modules.base, "terraform -chdir=a init -upgrade").expect_code(0);
 
     assert_eq!(modules.content("a", "x/main.tf"), "# one");
 }

@@ -2,17 +2,17 @@
 
 use std::fs;
 
-use super::exec::write_program;
-use super::module_fixture::ModuleFixture;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::repository::Repository;
-use crate::support::{Outcome, tree};
+use provender_test_support::archive::zip;
+use provender_test_support::fixtures::basic::write_program;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::module::call;
+use provender_test_support::repository::Repository;
+use provender_test_support::{Outcome, tree};
 
 /// The root module `a`, with the locked and installed call `x` of a branch.
 fn installed() -> (ModuleFixture, Repository) {
     let modules = ModuleFixture::new();
-    write_program(&modules.fixture, "bin/terraform", "echo started");
+    write_program(&modules.base, "bin/terraform", "echo started");
     let net = modules.repository("net");
     net.commit([("main.tf", &call("sub", "./sub")), ("sub/main.tf", ""), ("env.txt", "one")], "v1");
 
@@ -24,12 +24,12 @@ fn installed() -> (ModuleFixture, Repository) {
 }
 
 fn lock(modules: &ModuleFixture) {
-    modules.fixture.run(["-C", "a", "lock", "--upgrade"]).expect_code(0);
+    modules.base.run(["-C", "a", "lock", "--upgrade"]).expect_code(0);
 }
 
 fn tool(modules: &ModuleFixture, arguments: &str) -> Outcome {
     let line = format!("exec --no-cache -- terraform -chdir=a {arguments}");
-    modules.fixture.cx.run(line.split(' '))
+    modules.base.cx.run(line.split(' '))
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn newer_lock_stops_every_command_that_may_evaluate_the_configuration() {
         assert_eq!(outcome.stdout, "");
     }
 
-    let outcome = modules.fixture.run(["exec", "--no-cache", "-C", "a", "--", "terraform", "plan"]);
+    let outcome = modules.base.run(["exec", "--no-cache", "-C", "a", "--", "terraform", "plan"]);
     assert!(outcome.stderr.contains("run `provender install --chdir a`"), "{outcome}");
 
     for command in ["force-unlock 1", "state list", "output", "fmt"] {
@@ -54,7 +54,7 @@ fn newer_lock_stops_every_command_that_may_evaluate_the_configuration() {
     }
     assert_eq!(tree::tree_with_digests(&modules.installed("a", "")), before);
 
-    modules.fixture.run(["install", "--root", "a"]).expect_code(0);
+    modules.base.run(["install", "--root", "a"]).expect_code(0);
     assert_eq!(tool(&modules, "plan").expect_code(0).stderr, "");
     assert_eq!(modules.requests(), [""; 0]);
 }
@@ -73,7 +73,7 @@ fn changed_data_is_named_and_changed_configuration_stops_the_tool() {
 #[test]
 fn manifest_cannot_redirect_a_module_in_a_locked_package() {
     let (modules, _) = installed();
-    modules.fixture.cx.write("a/other/main.tf", "");
+    modules.base.cx.write("a/other/main.tf", "");
     let manifest = modules.content("a", "modules.json");
 
     for dir in ["\".terraform/modules/x\"", "\".terraform/modules/x/sub\""] {
@@ -90,7 +90,7 @@ fn manifest_cannot_redirect_a_module_in_a_locked_package() {
 fn call_that_cannot_be_read_is_checked_by_the_manifest() {
     for configuration in ["module \"x\" { source = var.unknown }", "module {"] {
         let (modules, _) = installed();
-        modules.fixture.cx.write("a/main.tf", configuration);
+        modules.base.cx.write("a/main.tf", configuration);
         tool(&modules, "apply").expect_code(0);
 
         fs::write(modules.installed("a", "x/main.tf"), "# edited").unwrap();
@@ -102,9 +102,9 @@ fn call_that_cannot_be_read_is_checked_by_the_manifest() {
 fn unlocked_and_overridden_calls_pass() {
     let (modules, net) = installed();
     fs::write(modules.installed("a", "x/main.tf"), "# edited").unwrap();
-    modules.fixture.cx.write("a/more.tf", call("new", &net.url));
-    modules.fixture.cx.write("a/override.tf", call("x", "./copy"));
-    modules.fixture.cx.write("a/copy/main.tf", "");
+    modules.base.cx.write("a/more.tf", call("new", &net.url));
+    modules.base.cx.write("a/override.tf", call("x", "./copy"));
+    modules.base.cx.write("a/copy/main.tf", "");
 
     assert_eq!(tool(&modules, "plan").expect_code(0).stderr, "");
 }
@@ -114,8 +114,8 @@ fn unit_gets_the_locked_module_even_beside_an_unlocked_call() {
     let (modules, net) = installed();
     net.commit([("env.txt", "two")], "v2");
     lock(&modules);
-    modules.fixture.cx.write("a/more.tf", call("new", &net.url));
-    modules.fixture.cx.write("a/terragrunt.hcl", "");
+    modules.base.cx.write("a/more.tf", call("new", &net.url));
+    modules.base.cx.write("a/terragrunt.hcl", "");
 
     tool(&modules, "console").expect_code(0);
 
@@ -125,25 +125,25 @@ fn unit_gets_the_locked_module_even_beside_an_unlocked_call() {
 #[test]
 fn saved_plan_is_neither_read_nor_written() {
     let (modules, _) = installed();
-    let plan = modules.fixture.cx.write("made", zip(&[]));
-    write_program(&modules.fixture, "bin/terraform", "cp made a/saved");
+    let plan = modules.base.cx.write("made", zip(&[]));
+    write_program(&modules.base, "bin/terraform", "cp made a/saved");
 
     tool(&modules, "plan -out=saved").expect_code(0);
     assert_eq!(fs::read(plan.with_file_name("a/saved")).unwrap(), fs::read(plan).unwrap());
 
-    modules.fixture.cx.write("a/saved", "encrypted");
+    modules.base.cx.write("a/saved", "encrypted");
     assert_eq!(tool(&modules, "apply saved").expect_code(0).stderr, "");
 }
 
 #[test]
 fn saved_plan_is_not_applied_beside_another_commit() {
     let (modules, net) = installed();
-    modules.fixture.cx.write("a/saved", "");
+    modules.base.cx.write("a/saved", "");
     net.commit([("env.txt", "two")], "v2");
     lock(&modules);
 
     for written in ["a/elsewhere", "a/.terraform/modules/x/built.zip"] {
-        modules.fixture.cx.write(written, "");
+        modules.base.cx.write(written, "");
 
         let outcome = tool(&modules, "apply saved").expect_code(1);
         assert!(outcome.stderr.contains("then make the plan again"), "{outcome}");
@@ -153,8 +153,8 @@ fn saved_plan_is_not_applied_beside_another_commit() {
 #[test]
 fn only_a_saved_plan_is_applied_without_its_modules() {
     let (modules, _) = installed();
-    modules.fixture.cx.write("a/saved", "");
-    modules.fixture.uninstall_in("a");
+    modules.base.cx.write("a/saved", "");
+    modules.base.uninstall_in("a");
 
     assert_eq!(tool(&modules, "apply -auto-approve saved").expect_code(0).stderr, "");
 
@@ -167,7 +167,7 @@ fn only_a_saved_plan_is_applied_without_its_modules() {
 #[test]
 fn saved_plan_is_applied_beside_a_module_that_needs_the_network_to_be_compared() {
     let (modules, _) = installed();
-    modules.fixture.cx.write("a/saved", "");
+    modules.base.cx.write("a/saved", "");
     fs::remove_dir_all(modules.installed("a", ".provender")).unwrap();
     fs::write(modules.installed("a", "x/built.zip"), "").unwrap();
 

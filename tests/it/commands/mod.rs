@@ -3,17 +3,6 @@
 //! Each test arranges with a builder, runs the binary, and compares exit code, stdout and stderr
 //! with an inline snapshot. Then it checks files and the registry's request log.
 
-mod fixture;
-mod git_fixture;
-mod login_fixture;
-mod module_fixture;
-#[cfg(unix)]
-mod private_server_fixture;
-#[cfg(unix)]
-mod publish_fixture;
-#[cfg(unix)]
-mod sign_in_fixture;
-
 mod cache;
 mod cli;
 #[cfg(unix)]

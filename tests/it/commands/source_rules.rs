@@ -1,10 +1,12 @@
 //! `deny` and `allow` blocks for hosts and paths.
 
-use super::fixture::{CONFIG, HOST, LINUX, module};
-use super::install::modules::{far, registry_with_modules};
-use super::module_fixture::ModuleFixture;
-
-use crate::support::module::call;
+use provender_test_support::fixtures::basic::{CONFIG, required_providers};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
 
 const DENY_ALL: &str = "deny \"**\" { reason = \"not approved\" }\n";
 
@@ -15,7 +17,7 @@ fn allow(pattern: &str) -> String {
 #[test]
 fn nested_call_of_a_denied_repository_gets_no_request() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let inner = modules.repository("inner");
     inner.commit([("main.tf", "")], "v1");
     let outer = modules.repository("outer");
@@ -38,19 +40,19 @@ fn module_that_is_locked_and_installed_is_denied_too() {
     let repository = modules.repository("vpc");
     repository.commit([("main.tf", "")], "v1");
     modules.root(".", [("vpc", &repository.source("?ref=v1"))]);
-    modules.fixture.run(["lock"]).expect_code(0);
+    modules.base.run(["lock"]).expect_code(0);
     modules.install(".", []).expect_code(0);
 
-    modules.fixture.cx.write("provender.hcl", DENY_ALL);
+    modules.base.cx.write("provender.hcl", DENY_ALL);
 
     modules.install(".", ["--locked"]).expect_code(12);
-    modules.fixture.run(["lock", "--check"]).expect_code(12);
+    modules.base.run(["lock", "--check"]).expect_code(12);
 }
 
 #[test]
 fn registry_module_and_provider_are_judged_by_their_addresses() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
     fixture.cx.write("provender.hcl", DENY_ALL.to_owned() + &allow(&format!("{HOST}/acme/**")));
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
@@ -58,14 +60,14 @@ fn registry_module_and_provider_are_judged_by_their_addresses() {
     fixture.cx.write("provender.hcl", rules);
     fixture.install(["--modules-only"]).expect_code(0);
 
-    fixture.cx.write("main.tf", module([("acme/net", "")]));
+    fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
     fixture.install([]).expect_code(12);
 }
 
 #[test]
 fn mirror_withholds_a_repository_that_it_has_stored() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let repository = modules.repository("vpc");
     repository.commit([("main.tf", "")], "v1");
     modules.root("app", [("vpc", &repository.source("?ref=v1"))]);
@@ -83,7 +85,7 @@ fn mirror_withholds_a_repository_that_it_has_stored() {
 fn ambiguous_url_does_not_get_around_a_rule() {
     let modules = ModuleFixture::new();
     let base = modules.server.base_url();
-    modules.fixture.cx.write("provender.hcl", format!("deny \"{base}/other/**\" {{}}\n"));
+    modules.base.cx.write("provender.hcl", format!("deny \"{base}/other/**\" {{}}\n"));
 
     for path in [r"other/a.zip?b=\\", "acme/..%2Fother/a.zip", "other%5Ca.zip"] {
         modules.root(".", [("a", &format!("{base}/{path}"))]);

@@ -9,14 +9,16 @@ use provender_foundation::address::Tool;
 use provender_packages::module::ModuleResolver;
 use provender_packages::report::Action;
 use provender_protocols::http::{Client, ClientOptions};
+use provender_test_support::archive::{ArchiveEntry, zip};
+use provender_test_support::server::Transport;
+use provender_test_support::vectors::cases;
+use provender_test_support::{Reply, TestServer};
 use serde_json::Value;
 
-use super::module_registries::{getter, install};
+use super::installation::{getter, install_module_calls};
 use super::registry_client::block_on;
-use super::support::{Report, cases, check_eq, flag, text};
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::server::Transport;
-use crate::support::{Reply, TestServer};
+use super::support::{Report, check_eq, flag, text_at};
+use super::tar_archives::{entry_mode, gz, tar, tar_gz};
 
 const MAIN: &str = "output \"v\" {\n value = 1\n}\n";
 
@@ -24,8 +26,8 @@ const MAIN: &str = "output \"v\" {\n value = 1\n}\n";
 fn archives_are_unpacked_as_by_the_tools() {
     let mut report = Report::new("archive-url.json");
     for case in cases("archive-url.json") {
-        let id = text(&case, "id");
-        let has_digest = text(&case, "url").contains("checksum=") && case["ok"] == true;
+        let id = text_at(&case, "id");
+        let has_digest = text_at(&case, "url").contains("checksum=") && case["ok"] == true;
         if has_digest {
             report.skip(id, "the archive of that digest is not in the cases; kinds of checksums are tested in `package`");
             continue;
@@ -44,7 +46,7 @@ fn archive(case: &Value) -> Result<(), String> {
     serve(case, &server, &with_port);
 
     let root = tempfile::tempdir().unwrap();
-    let call = format!("module \"m\" {{\n  source = \"{}\"\n}}\n", with_port(text(case, "url")));
+    let call = format!("module \"m\" {{\n  source = \"{}\"\n}}\n", with_port(text_at(case, "url")));
     std::fs::write(root.path().join("main.tf"), call).unwrap();
 
     let http = Client::new(ClientOptions::default()).unwrap();
@@ -53,7 +55,7 @@ fn archive(case: &Value) -> Result<(), String> {
         ..ModuleResolver::offline(Tool::Terraform)
     };
 
-    let summary = block_on(install(root.path(), &origins, &http, Tool::Terraform))?;
+    let summary = block_on(install_module_calls(root.path(), &origins, &http, Tool::Terraform))?;
     let module = summary.modules.first().ok_or("no module")?;
 
     if !flag(case, "ok") {
@@ -68,10 +70,10 @@ fn archive(case: &Value) -> Result<(), String> {
 
     let manifest =
         std::fs::read_to_string(root.path().join(".terraform/modules/modules.json")).unwrap();
-    let dir = format!("\"Dir\":\"{}\"", text(case, "dir"));
+    let dir = format!("\"Dir\":\"{}\"", text_at(case, "dir"));
     check_eq(&manifest.contains(&dir), &true)
         .map_err(|mismatch| format!("{mismatch}: {manifest}"))?;
-    tree(&root.path().join(".terraform/modules/m"), case)
+    compare_tree(&root.path().join(".terraform/modules/m"), case)
 }
 
 fn requests(case: &Value, server: &TestServer) -> Result<(), String> {
@@ -82,7 +84,7 @@ fn requests(case: &Value, server: &TestServer) -> Result<(), String> {
 }
 
 #[cfg(unix)]
-fn tree(dir: &std::path::Path, case: &Value) -> Result<(), String> {
+fn compare_tree(dir: &std::path::Path, case: &Value) -> Result<(), String> {
     use std::os::unix::fs::MetadataExt as _;
 
     // The kind of file, and whether anybody may execute it.
@@ -105,21 +107,21 @@ fn tree(dir: &std::path::Path, case: &Value) -> Result<(), String> {
     got.sort();
 
     let expected = case["tree"].as_array().unwrap().iter().map(|entry| {
-        let mode = u32::from_str_radix(text(entry, "mode"), 8).unwrap();
-        (text(entry, "path").to_owned(), kind(mode), entry["size"].as_u64())
+        let mode = u32::from_str_radix(text_at(entry, "mode"), 8).unwrap();
+        (text_at(entry, "path").to_owned(), kind(mode), entry["size"].as_u64())
     });
     check_eq(&got, &expected.collect())
 }
 
 #[cfg(not(unix))]
 #[expect(clippy::unnecessary_wraps, reason = "it has the signature of the function for Unix")]
-fn tree(_: &std::path::Path, _: &Value) -> Result<(), String> {
+fn compare_tree(_: &std::path::Path, _: &Value) -> Result<(), String> {
     Ok(())
 }
 
 fn serve(case: &Value, server: &TestServer, with_port: &dyn Fn(&str) -> String) {
     let archive = &case["served"];
-    let url = with_port(text(case, "url"));
+    let url = with_port(text_at(case, "url"));
     let path = url.split_once("://").unwrap().1.split_once('/').unwrap().1;
     let path = format!("/{}", path.split(['?']).next().unwrap().split("//").next().unwrap());
 
@@ -129,7 +131,7 @@ fn serve(case: &Value, server: &TestServer, with_port: &dyn Fn(&str) -> String) 
     server.route("/t.tar.gz", Reply::body(tar_gz(&members)));
 
     let entries = archive["entries"].as_array().cloned().unwrap_or_default();
-    match text(archive, "format") {
+    match text_at(archive, "format") {
         "raw" => server.route(&path, Reply::body("raw")),
         format => {
             let is_given = archive.get("entries").is_some();
@@ -156,8 +158,8 @@ fn serve(case: &Value, server: &TestServer, with_port: &dyn Fn(&str) -> String) 
 fn packed(format: &str, entries: &[Value]) -> Vec<u8> {
     if format == "zip" {
         let member = |entry: &Value| ArchiveEntry {
-            name: text(entry, "name").to_owned(),
-            mode: mode(entry),
+            name: text_at(entry, "name").to_owned(),
+            mode: entry_mode(entry),
             content: entry["content"].as_str().unwrap_or_default().as_bytes().to_vec(),
         };
         let members: Vec<ArchiveEntry> = entries.iter().map(member).collect();
@@ -183,54 +185,4 @@ fn xz(bytes: &[u8]) -> Vec<u8> {
     let mut writer = lzma_rust2::XzWriter::new(Vec::new(), options).unwrap();
     writer.write_all(bytes).unwrap();
     writer.finish().unwrap()
-}
-
-fn mode(entry: &Value) -> u32 {
-    u32::from_str_radix(entry["mode"].as_str().unwrap_or("644"), 8).unwrap()
-}
-
-/// A tar.gz of these files.
-pub(super) fn tar_gz(files: &[(&str, &str)]) -> Vec<u8> {
-    let entry =
-        |(name, content): &(&str, &str)| serde_json::json!({"name": name, "content": content});
-    gz(&tar(&files.iter().map(entry).collect::<Vec<_>>()))
-}
-
-fn gz(bytes: &[u8]) -> Vec<u8> {
-    let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-    encoder.write_all(bytes).unwrap();
-    encoder.finish().unwrap()
-}
-
-/// Builds a tar archive by hand, because libraries refuse the hostile names of the cases.
-fn tar(entries: &[Value]) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    for entry in entries {
-        let name = text(entry, "name");
-        let content = entry["content"].as_str().unwrap_or_default();
-
-        let mut header = tar::Header::new_ustar();
-        header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
-        let (kind, default_mode) = match entry["type"].as_str() {
-            None => (tar::EntryType::Regular, 0o644),
-            Some("dir") => (tar::EntryType::Directory, 0o755),
-            Some("symlink") => (tar::EntryType::Symlink, 0o644),
-            Some("hardlink") => (tar::EntryType::Link, 0o644),
-            Some(other) => panic!("unknown type `{other}`"),
-        };
-        header.set_entry_type(kind);
-        if let Some(target) = entry["target"].as_str() {
-            header.as_old_mut().linkname[..target.len()].copy_from_slice(target.as_bytes());
-        }
-        header.set_mode(if entry["mode"].is_null() { default_mode } else { mode(entry) });
-        header.set_size(content.len() as u64);
-        header.set_cksum();
-
-        bytes.extend_from_slice(header.as_bytes());
-        bytes.extend_from_slice(content.as_bytes());
-        bytes.resize(bytes.len().next_multiple_of(512), 0);
-    }
-
-    bytes.resize(bytes.len() + 1024, 0);
-    bytes
 }

@@ -9,9 +9,10 @@ use provender_settings::{
     CliConfig, CliConfigProblem, CliConfigWarning, Environment, InstallationMethod,
     InstallationMethodKind, InstallationProblem, ProviderInstallation, ServiceValue,
 };
+use provender_test_support::vectors::cases;
 use serde_json::{Value, json};
 
-use super::support::{Report, cases, check_eq, document, text};
+use super::support::{Report, check_eq, text_at, vector_file};
 
 /// A home directory with the files of a case.
 struct Home {
@@ -49,7 +50,7 @@ impl Home {
 fn single_files_are_read_as_the_tools_do() {
     let mut report = Report::new("cli-config.json");
     for case in cases("cli-config.json") {
-        let name = text(&case, "name");
+        let name = text_at(&case, "name");
         let kinds = strings(&case["error_kinds"]);
         let home = Home::new();
         home.write(".terraformrc", &content(&case["text"]));
@@ -94,7 +95,7 @@ fn error_kind(warning: &CliConfigWarning) -> &'static str {
     }
 }
 
-pub(super) fn installation_kind_of(problem: &InstallationProblem) -> &'static str {
+fn installation_kind_of(problem: &InstallationProblem) -> &'static str {
     match problem {
         InstallationProblem::NotABlock(_) => "pi_attribute",
         InstallationProblem::UnexpectedLabel(_) => "pi_label",
@@ -235,8 +236,8 @@ fn expected_credentials(parsed: &Value) -> BTreeMap<String, Option<String>> {
 #[test]
 fn several_files_are_merged_as_the_tools_do() {
     let mut report = Report::new("cli-config.json, multi");
-    for case in document("cli-config.json")["multi"].as_array().unwrap() {
-        let name = text(case, "name");
+    for case in vector_file("cli-config.json")["multi"].as_array().unwrap() {
+        let name = text_at(case, "name");
         if case["expect"].is_string() {
             report.skip(name, "the tools' outcome is random; here the last spelling wins");
             continue;
@@ -305,8 +306,8 @@ fn compare_merged(expect: &Value, home: &Home) -> Result<(), String> {
 #[test]
 fn unusual_files_are_reported_as_the_tools_do() {
     let mut report = Report::new("cli-config.json, file_states and environment");
-    for case in document("cli-config.json")["file_states"].as_array().unwrap() {
-        let situation = text(case, "situation");
+    for case in vector_file("cli-config.json")["file_states"].as_array().unwrap() {
+        let situation = text_at(case, "situation");
         let mut home = Home::new();
         let path = home.directory.path().join(".terraformrc");
         match situation {
@@ -335,7 +336,7 @@ fn unusual_files_are_reported_as_the_tools_do() {
         );
     }
 
-    for case in document("cli-config.json")["environment"].as_array().unwrap() {
+    for case in vector_file("cli-config.json")["environment"].as_array().unwrap() {
         let mut home = Home::new();
         for (variable, value) in case["env"].as_object().unwrap() {
             home.variables.insert(variable.clone(), value.as_str().unwrap().to_owned());
@@ -361,12 +362,12 @@ fn unusual_files_are_reported_as_the_tools_do() {
 #[test]
 fn the_credentials_file_is_read_as_the_tools_do() {
     let mut report = Report::new("credentials-file.json, reads");
-    for case in document("credentials-file.json")["reads"].as_array().unwrap() {
+    for case in vector_file("credentials-file.json")["reads"].as_array().unwrap() {
         let home = Home::new();
-        home.write(".terraform.d/credentials.tfrc.json", text(case, "text").as_bytes());
+        home.write(".terraform.d/credentials.tfrc.json", text_at(case, "text").as_bytes());
 
         let config = home.load();
-        let host: Hostname = text(case, "host").parse().unwrap();
+        let host: Hostname = text_at(case, "host").parse().unwrap();
         let found = Credentials::new(&home.environment(), &config).configured_token(&host);
         let token = found.as_ref().map(|found| found.token.expose());
         let dropped =
@@ -375,13 +376,13 @@ fn the_credentials_file_is_read_as_the_tools_do() {
         // An empty token counts as no token, so that no empty header is sent.
         let expected = case["token"].as_str().filter(|token| !token.is_empty());
         let outcome = check_eq(&token, &expected)
-            .and_then(|()| check_eq(&dropped, &(text(case, "result") != "ok")))
+            .and_then(|()| check_eq(&dropped, &(text_at(case, "result") != "ok")))
             .and_then(|()| {
                 let warned =
                     config.warnings.iter().any(|warning| error_kind(warning) == "invalid_hostname");
                 check_eq(&warned, &case["warning"].is_string())
             });
-        report.case(text(case, "name"), outcome);
+        report.case(text_at(case, "name"), outcome);
     }
 
     report.finish();

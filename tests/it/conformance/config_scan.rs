@@ -13,9 +13,10 @@ use provender_foundation::address::Tool;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::version::VersionConstraints;
 use provender_settings::Environment;
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, text};
+use super::support::{Report, check_eq, text_at};
 
 /// The errors that the tools report for a source that they cannot evaluate.
 const NOT_CONSTANT: [&str; 4] = [
@@ -40,7 +41,7 @@ struct Tree {
 fn configurations_are_scanned_as_the_tools_do() {
     let mut report = Report::new("config-scan.json");
     for case in cases("config-scan.json") {
-        let id = text(&case, "id");
+        let id = text_at(&case, "id");
         if let Some(reason) = skip_reason(&case) {
             report.skip(id, reason);
             continue;
@@ -59,7 +60,7 @@ fn configurations_are_scanned_as_the_tools_do() {
 const COMPUTED: [&str; 3] = ["json-interpolated-source", "function-in-source", "version-null"];
 
 fn skip_reason(case: &Value) -> Option<&'static str> {
-    if COMPUTED.contains(&text(case, "id")) {
+    if COMPUTED.contains(&text_at(case, "id")) {
         return Some("Terraform computes this from 1.15 on");
     }
 

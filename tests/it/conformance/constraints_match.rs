@@ -1,15 +1,16 @@
 //! `constraints-match.json`: which versions a constraint allows, and which one is selected.
 
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, text, texts};
+use super::support::{Report, check_eq, text_at, texts};
 
 #[test]
 fn constraints_select_what_the_tools_select() {
     let mut report = Report::new("constraints-match.json");
     for case in cases("constraints-match.json") {
-        report.case(&format!("{:?}", text(&case, "constraint")), select(&case));
+        report.case(&format!("{:?}", text_at(&case, "constraint")), select(&case));
     }
 
     report.finish();
@@ -17,7 +18,7 @@ fn constraints_select_what_the_tools_select() {
 
 fn select(case: &Value) -> Result<(), String> {
     let constraints: VersionConstraints =
-        text(case, "constraint").parse().map_err(|error| format!("refused: {error}"))?;
+        text_at(case, "constraint").parse().map_err(|error| format!("refused: {error}"))?;
     let available: Vec<Version> =
         texts(case, "available").iter().map(|version| version.parse().unwrap()).collect();
 

@@ -1,26 +1,27 @@
 //! `constraints-parse.json`: the constraint language, its terms and their canonical text.
 
 use provender_foundation::version::{Constraint, ConstraintOp, VersionConstraints};
+use provender_test_support::vectors::cases;
 use serde_json::{Value, json};
 
-use super::support::{Report, cases, check_eq, flag, text};
+use super::support::{Report, check_eq, flag, text_at};
 
 #[test]
 fn constraints_are_read_as_the_tools_read_them() {
     let mut report = Report::new("constraints-parse.json");
     for case in cases("constraints-parse.json") {
-        report.case(&format!("{:?}", text(&case, "input")), parse(&case));
+        report.case(&format!("{:?}", text_at(&case, "input")), parse(&case));
     }
 
     report.finish();
 }
 
 fn parse(case: &Value) -> Result<(), String> {
-    match text(case, "input").parse::<VersionConstraints>() {
+    match text_at(case, "input").parse::<VersionConstraints>() {
         Ok(constraints) if flag(case, "ok") => {
             let terms: Vec<Value> = constraints.terms().iter().map(as_json).collect();
             check_eq(&Value::Array(terms), &case["terms"])?;
-            check_eq(&constraints.to_string().as_str(), &text(case, "canonical"))
+            check_eq(&constraints.to_string().as_str(), &text_at(case, "canonical"))
         }
         Ok(constraints) => Err(format!("got `{constraints}`, expected a refusal")),
         Err(error) if flag(case, "ok") => Err(format!("refused: {error}")),

@@ -4,14 +4,14 @@ use provender_foundation::secret::Secret;
 use provender_protocols::credentials::{CredentialsFile, CredentialsFileError};
 use serde_json::Value;
 
-use super::support::{Report, check_eq, document, text};
+use super::support::{Report, check_eq, text_at, vector_file};
 
 #[test]
 fn edits_give_the_bytes_that_terraform_writes() {
-    let document = document("credentials-file.json");
+    let document = vector_file("credentials-file.json");
     let mut report = Report::new("credentials-file.json operations");
     for case in document["operations"].as_array().unwrap() {
-        report.case(text(case, "name"), operation(case));
+        report.case(text_at(case, "name"), operation(case));
     }
 
     report.finish();
@@ -20,7 +20,7 @@ fn edits_give_the_bytes_that_terraform_writes() {
 fn operation(case: &Value) -> Result<(), String> {
     let before = case["before"].as_str();
     let operation = &case["operation"];
-    let host = text(operation, "host").parse().unwrap();
+    let host = text_at(operation, "host").parse().unwrap();
 
     let mut file = match CredentialsFile::parse(before.unwrap_or_default().as_bytes()) {
         Ok(file) => file,
@@ -30,8 +30,8 @@ fn operation(case: &Value) -> Result<(), String> {
         return Err(format!("no error, expected {kind}"));
     }
 
-    if text(operation, "op") == "store" {
-        file.insert(&host, &Secret::new(text(operation, "token")));
+    if text_at(operation, "op") == "store" {
+        file.insert(&host, &Secret::new(text_at(operation, "token")));
     } else if !file.remove(&host) {
         return check_eq(&Some(true), &case["nothing_stored"].as_bool());
     }

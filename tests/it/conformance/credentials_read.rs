@@ -10,11 +10,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use super::registry_client::block_on;
-use super::support::{Report, check_eq, document, text};
-
-fn list(document: &Value, key: &str) -> Vec<Value> {
-    document[key].as_array().expect("a list of cases").clone()
-}
+use super::support::{Report, cases_at, check_eq, text_at, vector_file};
 
 fn variables(case: &Value, home: &Path) -> Environment {
     let given = case.as_object().into_iter().flatten();
@@ -25,27 +21,27 @@ fn variables(case: &Value, home: &Path) -> Environment {
 
 #[test]
 fn credentials_are_found_and_read_as_the_tools_do() {
-    let document = document("credentials-file.json");
+    let document = vector_file("credentials-file.json");
     let mut report = Report::new("credentials-file.json reading");
 
-    for case in list(&document, "locations") {
+    for case in cases_at(&document, "locations") {
         let name = case.to_string();
-        if text(&case, "os") == "windows" {
+        if text_at(&case, "os") == "windows" {
             report.skip(&name, "another system");
         } else {
             report.case(&name, location(&case));
         }
     }
 
-    for case in list(&document, "reads") {
-        report.case(text(&case, "name"), read(&case));
+    for case in cases_at(&document, "reads") {
+        report.case(text_at(&case, "name"), read(&case));
     }
 
-    for case in list(&document, "precedence") {
-        report.case(text(&case, "name"), precedence(&case));
+    for case in cases_at(&document, "precedence") {
+        report.case(text_at(&case, "name"), precedence(&case));
     }
 
-    for case in list(&document, "helper") {
+    for case in cases_at(&document, "helper") {
         report.skip(
             &case["name"].to_string(),
             "is run beside the code, in `auth::helper` and its search",
@@ -67,7 +63,7 @@ fn location(case: &Value) -> Result<(), String> {
     let environment: Environment = variables
         .map(|(name, value)| (name.clone(), below(value).to_str().unwrap().to_owned()))
         .collect();
-    let tool: Tool = text(case, "program").parse().map_err(|error| format!("{error}"))?;
+    let tool: Tool = text_at(case, "program").parse().map_err(|error| format!("{error}"))?;
 
     let found = credentials_file(tool, &environment, None);
     check_eq(&found, &Some(below(&case["path"])))
@@ -82,15 +78,15 @@ fn write(path: &Path, text: &str) {
 fn read(case: &Value) -> Result<(), String> {
     let home = TempDir::new().unwrap();
     let file = home.path().join(".terraform.d/credentials.tfrc.json");
-    write(&file, text(case, "text"));
+    write(&file, text_at(case, "text"));
 
     let environment = variables(&Value::Null, home.path());
     let config = CliConfig::load(Tool::Terraform, &environment, None, home.path());
-    let host: Hostname = text(case, "host").parse().unwrap();
+    let host: Hostname = text_at(case, "host").parse().unwrap();
     let found = Credentials::new(&environment, &config).configured_token(&host);
     let token = found.as_ref().map(|found| found.token.expose());
 
-    let is_refused = matches!(text(case, "result"), "file_rejected" | "peer_crash");
+    let is_refused = matches!(text_at(case, "result"), "file_rejected" | "peer_crash");
     let expected = case["token"].as_str().filter(|token| !token.is_empty() && !is_refused);
     check_eq(&token, &expected)?;
 
@@ -119,7 +115,7 @@ fn precedence(case: &Value) -> Result<(), String> {
         write(&home.path().join(path.trim_start_matches("~/")), content);
     }
 
-    if text(case, "name").contains("TF_CLI_CONFIG_FILE") {
+    if text_at(case, "name").contains("TF_CLI_CONFIG_FILE") {
         let named = home.path().join("TF_CLI_CONFIG_FILE");
         if !named.exists() {
             write(&named, "");

@@ -6,34 +6,34 @@ use std::path::Path;
 use provender_foundation::archive::{ArchiveError, hash_directory, hash_zip, inspect, unpack};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
+use provender_test_support::vectors::{self, cases};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::support::{Report, cases, check_eq, text};
-use crate::support::vectors;
+use super::support::{Report, check_eq, text_at};
 
 #[test]
 fn package_hashes_are_as_the_tools_compute_them() {
     let mut report = Report::new("dirhash.json");
     for case in cases("dirhash.json") {
-        match text(&case, "kind") {
-            "zip" => report.case(text(&case, "name"), zip(&case)),
-            "dir" => report.case(text(&case, "name"), tree(&case)),
-            "files" => report.case(text(&case, "name"), files(&case)),
-            _ => report.case(text(&case, "input"), parse(&case)),
+        match text_at(&case, "kind") {
+            "zip" => report.case(text_at(&case, "name"), check_zip(&case)),
+            "dir" => report.case(text_at(&case, "name"), check_tree(&case)),
+            "files" => report.case(text_at(&case, "name"), files(&case)),
+            _ => report.case(text_at(&case, "input"), parse(&case)),
         }
     }
 
     report.finish();
 }
 
-fn zip(case: &Value) -> Result<(), String> {
-    let path = vectors::path(text(case, "file"));
+fn check_zip(case: &Value) -> Result<(), String> {
+    let path = vectors::path(text_at(case, "file"));
     let digest = Sha256Digest(Sha256::digest(fs::read(&path).unwrap()).into());
-    check_eq(&PackageHash::zh(digest).as_str(), &text(case, "zh"))?;
+    check_eq(&PackageHash::zh(digest).as_str(), &text_at(case, "zh"))?;
 
     // The tools hash an archive with `..` in a name, but never install it.
-    let h1 = if text(case, "name") == "dotdot-name" { &Value::Null } else { &case["h1_of_zip"] };
+    let h1 = if text_at(case, "name") == "dotdot-name" { &Value::Null } else { &case["h1_of_zip"] };
     hash_is(hash_zip(&path), h1)?;
 
     let directory = tempfile::tempdir().unwrap();
@@ -50,7 +50,7 @@ fn zip(case: &Value) -> Result<(), String> {
 
     match unpacked {
         Ok(contents) => {
-            check_eq(&contents.h1_zip.as_str(), &text(case, "h1_of_zip"))?;
+            check_eq(&contents.h1_zip.as_str(), &text_at(case, "h1_of_zip"))?;
             check_eq(&hash_directory(directory.path()).unwrap(), &contents.h1_directory)?;
             hash_is(Ok::<_, ArchiveError>(contents.h1_directory), &case["h1_after_unpack"])
         }
@@ -72,7 +72,7 @@ fn hash_is<E: std::fmt::Display>(
 }
 
 #[cfg(unix)]
-fn tree(case: &Value) -> Result<(), String> {
+fn check_tree(case: &Value) -> Result<(), String> {
     let directory = tempfile::tempdir().unwrap();
     let mut package = directory.path().join("package");
     fs::create_dir(&package).unwrap();
@@ -98,7 +98,7 @@ fn tree(case: &Value) -> Result<(), String> {
 
 #[cfg(not(unix))]
 #[expect(clippy::unnecessary_wraps, reason = "it has the signature of the function for Unix")]
-fn tree(_: &Value) -> Result<(), String> {
+fn check_tree(_: &Value) -> Result<(), String> {
     println!("skipped: names and links that only Unix has");
     Ok(())
 }
@@ -124,7 +124,7 @@ fn files(case: &Value) -> Result<(), String> {
 }
 
 fn parse(case: &Value) -> Result<(), String> {
-    let parsed = text(case, "input").parse::<PackageHash>();
+    let parsed = text_at(case, "input").parse::<PackageHash>();
     check_eq(&parsed.is_err(), &case["error"].as_bool().unwrap())?;
     let Ok(hash) = parsed else { return Ok(()) };
 

@@ -4,18 +4,19 @@ use std::collections::BTreeMap;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::registry::{ServiceId, Services};
+use provender_test_support::registry::paths;
+use provender_test_support::vectors::{self, cases};
+use provender_test_support::{Reply, TestServer};
 use serde_json::Value;
 
 use super::registry_client::{Clients, block_on, hostname};
-use super::support::{Report, cases, check_eq, text};
-use crate::support::registry::paths;
-use crate::support::{Reply, TestServer, vectors};
+use super::support::{Report, check_eq, text_at};
 
 #[test]
 fn services_and_their_urls_are_found_as_by_the_tools() {
     let mut report = Report::new("discovery.json");
     for case in cases("discovery.json") {
-        let name = text(&case, "name");
+        let name = text_at(&case, "name");
         if name.starts_with("service_url") {
             report.case(name, service_url(&case));
         } else if case.get("response").is_some() {
@@ -33,9 +34,9 @@ fn services_and_their_urls_are_found_as_by_the_tools() {
 }
 
 fn service_url(case: &Value) -> Result<(), String> {
-    let id = text(case, "service_id");
-    let values = BTreeMap::from([(id.to_owned(), Some(text(case, "value").to_owned()))]);
-    let base = text(case, "discovery_url").parse().expect("a URL");
+    let id = text_at(case, "service_id");
+    let values = BTreeMap::from([(id.to_owned(), Some(text_at(case, "value").to_owned()))]);
+    let base = text_at(case, "discovery_url").parse().expect("a URL");
     let host = "example.com".parse().expect("a host name");
 
     let outcome = Services::new(host, base, values).url(service_id(id));

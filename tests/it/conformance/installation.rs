@@ -8,22 +8,24 @@ use std::time::Duration;
 use provender_configuration::lockfile::Locks;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::module::{ChangedFiles, ModuleResolver};
+use provender_packages::module::{ChangedFiles, ModuleDownloader, ModuleResolver};
 use provender_packages::provider::{
-    LockMode, PackageSizes, PackageSource, ProviderDownloader, SignaturePolicy,
+    LockMode, OfflineSource, PackageSizes, PackageSource, ProviderDownloader, SignaturePolicy,
 };
 use provender_packages::report::{SilentReporter, Summary, WriteMode};
 use provender_project::{
     ConfiguredRoot, DependencyScope, InstallRequest, LockUpdate, UnusedEntries, install_roots,
 };
+use provender_protocols::git::GitClient;
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use provender_settings::Environment;
+use provender_test_support::TestServer;
 
 use super::registry_client::block_on;
 use super::support::check_eq;
-use crate::support::TestServer;
 
 /// The provider requirement to install.
 pub(super) struct InstallSpec<'w> {
@@ -34,14 +36,14 @@ pub(super) struct InstallSpec<'w> {
 }
 
 /// The root module after an installation, and the result.
-pub(super) struct Installed {
+pub(super) struct InstalledProvider {
     root: tempfile::TempDir,
     provider: ProviderAddr,
     pub(super) result: Result<Summary, Diagnostic>,
 }
 
 /// A client that trusts `server`, if there is one.
-pub(super) fn client(server: Option<&TestServer>) -> Client {
+pub(super) fn trusting_client(server: Option<&TestServer>) -> Client {
     let client = Client::new(ClientOptions {
         ca_files: server.map(|server| server.ca_file().to_owned()).into_iter().collect(),
         request_timeout: None,
@@ -51,7 +53,7 @@ pub(super) fn client(server: Option<&TestServer>) -> Client {
 }
 
 /// One retry after a negligible delay.
-pub(super) fn fast_retry() -> RetryPolicy {
+pub(super) fn one_fast_retry() -> RetryPolicy {
     RetryPolicy {
         retries: 1,
         base_delay: Duration::from_millis(1),
@@ -61,11 +63,11 @@ pub(super) fn fast_retry() -> RetryPolicy {
 }
 
 /// Installs for `linux_amd64`.
-pub(super) fn install(
+pub(super) fn install_provider(
     source: &dyn PackageSource,
     http: &Client,
     spec: &InstallSpec<'_>,
-) -> Installed {
+) -> InstalledProvider {
     let root = tempfile::tempdir().expect("a temporary directory can be made");
     let version = spec.constraint.map(|constraint| format!("\n      version = \"{constraint}\""));
     let module = format!(
@@ -84,7 +86,7 @@ pub(super) fn install(
 
     let downloader = ProviderDownloader {
         http,
-        retry: fast_retry(),
+        retry: one_fast_retry(),
         signatures: SignaturePolicy::SourceDefault,
         expired_keys: ExpiredKeyPolicy::Accept,
         cache: None,
@@ -108,7 +110,7 @@ pub(super) fn install(
         DependencyScope::Providers,
     );
     let result = block_on(installing);
-    Installed { root, provider: spec.provider.clone(), result }
+    InstalledProvider { root, provider: spec.provider.clone(), result }
 }
 
 /// Installs what one root module requires.
@@ -152,7 +154,7 @@ pub(super) async fn install_root(
     install_roots(downloader, &request).await.remove(0)
 }
 
-impl Installed {
+impl InstalledProvider {
     /// Whether the installation succeeded.
     pub(super) fn is_ok(&self) -> bool {
         self.result.as_ref().is_ok_and(|summary| summary.error_kind().is_none())
@@ -192,4 +194,49 @@ impl Installed {
         assert!(Path::new(&install_dir).is_dir(), "it is installed");
         fs::read_link(install_dir).ok()
     }
+}
+
+/// A getter that tries once.
+pub(super) fn getter(http: &Client, tool: Tool) -> ModuleDownloader {
+    ModuleDownloader {
+        http: Some(http.clone()),
+        oci: None,
+        retry: RetryPolicy::none(),
+        tool,
+        limits: ModuleLimits::default(),
+        git: GitClient::default(),
+        environment: Environment::default(),
+    }
+}
+
+/// Installs the modules of the root module in `dir`.
+pub(super) async fn install_module_calls(
+    dir: &Path,
+    resolver: &ModuleResolver,
+    http: &Client,
+    tool: Tool,
+) -> Result<Summary, String> {
+    let downloader = ProviderDownloader {
+        http,
+        retry: RetryPolicy::none(),
+        signatures: SignaturePolicy::SourceDefault,
+        expired_keys: ExpiredKeyPolicy::Accept,
+        cache: None,
+        reporter: &SilentReporter,
+        sizes: PackageSizes::default(),
+        enforcement: GpgEnforcement::Lenient,
+    };
+    let module = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(tool));
+    let source = OfflineSource::for_origin(tool, GpgEnforcement::Lenient, None);
+
+    let summary = install_root(
+        module,
+        &source,
+        resolver,
+        &downloader,
+        "linux_amd64",
+        DependencyScope::Modules,
+    )
+    .await;
+    summary.map_err(|error| error.to_string())
 }

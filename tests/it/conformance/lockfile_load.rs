@@ -6,9 +6,10 @@ use std::sync::Arc;
 use provender_configuration::lockfile::{Locks, ProviderLock};
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::hcl::HclFileError;
+use provender_test_support::vectors::cases;
 use serde_json::{Value, json};
 
-use super::support::{Report, cases, check_eq, flag, text, texts};
+use super::support::{Report, check_eq, flag, text_at, texts};
 
 const ABOUT_FILES: &str = "is about a path that holds no file; reading here is from text";
 const ABOUT_OTHER_BLOCKS: &str =
@@ -18,7 +19,7 @@ const ABOUT_OTHER_BLOCKS: &str =
 fn lock_files_are_read_as_the_tools_read_them() {
     let mut report = Report::new("lockfile-load.json");
     for case in cases("lockfile-load.json") {
-        let name = text(&case, "name");
+        let name = text_at(&case, "name");
         match input(&case) {
             Some(_) if has_other_blocks(&case) => report.skip(name, ABOUT_OTHER_BLOCKS),
             Some(input) if case["after_migration"].is_object() => {
@@ -106,7 +107,7 @@ fn compare_problems(error: &HclFileError, case: &Value) -> Result<(), String> {
     if let Some(expected) = case["errors_by_line"].as_array() {
         let expected: Vec<(u64, &str)> = expected
             .iter()
-            .map(|error| (error["line"].as_u64().unwrap(), text(error, "summary")))
+            .map(|error| (error["line"].as_u64().unwrap(), text_at(error, "summary")))
             .collect();
         let got: Vec<(u64, &str)> = error
             .problems

@@ -1,21 +1,21 @@
 //! `login-discovery.json`, documents: finding `login.v1` in a whole discovery document.
 
 use provender_protocols::registry::LoginService;
+use provender_test_support::registry::paths;
+use provender_test_support::{Reply, TestServer};
 use serde_json::Value;
 
 use super::registry_client::{Clients, block_on, hostname};
-use super::support::{Report, check_eq, document, text};
-use crate::support::registry::paths;
-use crate::support::{Reply, TestServer};
+use super::support::{Report, check_eq, text_at, vector_file};
 
 const BODY: &str = r#"{"login.v1":{"client":"d","authz":"/a","token":"token"}}"#;
 
 #[test]
 fn login_is_found_in_documents_as_by_the_tools() {
-    let document = document("login-discovery.json");
+    let document = vector_file("login-discovery.json");
     let mut report = Report::new("login-discovery.json documents");
     for case in document["documents"].as_array().unwrap() {
-        report.case(text(case, "name"), discover(case));
+        report.case(text_at(case, "name"), discover(case));
     }
 
     for case in document["service_selection"].as_array().unwrap() {
@@ -72,7 +72,7 @@ fn discover(case: &Value) -> Result<(), String> {
     serve(&server, case);
 
     let found = block_on(Clients::new(&server).discovery().services(&hostname(&server)));
-    let expected = text(case, "expect");
+    let expected = text_at(case, "expect");
     if expected.starts_with("discovery_failed") {
         if expected.ends_with("4 requests") {
             check_eq(&server.requests().len(), &4)?;

@@ -4,17 +4,17 @@ use provender_protocols::registry::{LoginService, LoginServiceError, ServiceUrlE
 use serde_json::{Value, json};
 use url::Url;
 
-use super::support::{Report, check_eq, document, text};
+use super::support::{Report, check_eq, text_at, vector_file};
 
-const HOST: &str = "tfe.example.com";
+const LOGIN_HOST: &str = "tfe.example.com";
 
 fn parse(value: &Value) -> Result<LoginService, LoginServiceError> {
-    let text = value.to_string().replace("HOST", HOST);
+    let text = value.to_string().replace("HOST", LOGIN_HOST);
     let value = serde_json::from_str(&text).unwrap();
-    let base = format!("https://{HOST}/.well-known/terraform.json");
+    let base = format!("https://{LOGIN_HOST}/.well-known/terraform.json");
 
     let service = LoginService::parse(&value, &base.parse().unwrap())?;
-    service.grant(&HOST.parse().unwrap())?;
+    service.grant(&LOGIN_HOST.parse().unwrap())?;
     Ok(service)
 }
 
@@ -38,7 +38,7 @@ fn kind(error: &LoginServiceError) -> String {
 }
 
 fn as_json(service: &LoginService) -> Value {
-    let url = |url: &Option<Url>| url.as_ref().map(|url| url.as_str().replace(HOST, "HOST"));
+    let url = |url: &Option<Url>| url.as_ref().map(|url| url.as_str().replace(LOGIN_HOST, "HOST"));
     json!({
         "client": service.client,
         "authz": url(&service.authz),
@@ -51,11 +51,11 @@ fn as_json(service: &LoginService) -> Value {
 
 #[test]
 fn login_values_are_read_as_the_tools_do() {
-    let document = document("login-discovery.json");
+    let document = vector_file("login-discovery.json");
     let mut report = Report::new("login-discovery.json");
     for case in document["vectors"].as_array().unwrap() {
-        if text(case, "name") == "ports as whole floats" {
-            report.skip(text(case, "name"), "ports must be written as integers");
+        if text_at(case, "name") == "ports as whole floats" {
+            report.skip(text_at(case, "name"), "ports must be written as integers");
             continue;
         }
 
@@ -65,17 +65,17 @@ fn login_values_are_read_as_the_tools_do() {
                 check_eq(&Some(kind(&error).as_str()), &case["expect"]["error_kind"].as_str())
             }
         };
-        report.case(text(case, "name"), outcome);
+        report.case(text_at(case, "name"), outcome);
     }
 
     for case in document["real_world"].as_array().unwrap() {
-        let host = text(case, "host");
+        let host = text_at(case, "host");
         if case["login_v1"] == "absent" {
             report.skip(host, "no `login.v1`; see `login_services`");
             continue;
         }
 
-        let expected = text(case, "expect").split([';', ' ']).next().unwrap();
+        let expected = text_at(case, "expect").split([';', ' ']).next().unwrap();
         let got = parse(&case["login_v1"]).map_or_else(|error| kind(&error), |_| "ok".to_owned());
         report.case(host, check_eq(&got.as_str(), &expected));
     }

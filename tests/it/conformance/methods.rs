@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use provender_packages::provider::{
     AcceptedLayouts, ChainedSource, FilesystemMirrorSource, SourceChain, SourceFilter, SourceTrust,
 };
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::installation::{InstallSpec, client, install};
-use super::support::{Report, cases, check_eq, text, write_plugin};
+use super::installation::{InstallSpec, install_provider, trusting_client};
+use super::support::{Report, check_eq, text_at, write_plugin};
 
 #[test]
 fn versions_are_the_union_and_the_first_method_serves() {
@@ -19,7 +20,7 @@ fn versions_are_the_union_and_the_first_method_serves() {
             continue;
         }
 
-        let name = text(&case, "name");
+        let name = text_at(&case, "name");
         if case["methods"].is_array() {
             report.case(name, chosen(&case));
         } else {
@@ -68,12 +69,12 @@ fn chosen(case: &Value) -> Result<(), String> {
         constraint: case["constraint"].as_str(),
         prior_lock: None,
     };
-    let installed = install(&chain, &client(None), &spec);
+    let installed = install_provider(&chain, &trusting_client(None), &spec);
     installed.check_outcome(true)?;
 
     let expect = &case["expect"];
     let (version, _) = installed.lock();
-    check_eq(&version.as_str(), &text(expect, "version"))?;
+    check_eq(&version.as_str(), &text_at(expect, "version"))?;
 
     let from = usize::try_from(expect["from_method"].as_u64().expect("a number")).expect("small");
     let link = installed.link().expect("an unpacked package is linked to");

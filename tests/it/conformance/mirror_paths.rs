@@ -9,23 +9,24 @@ use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, PackageLocation, PackageSource,
 };
 use provender_settings::implied_mirror_dirs;
+use provender_test_support::vectors::cases;
+use provender_test_support::{archive, symlink};
 use serde_json::{Value, json};
 
-use super::installation::{InstallSpec, Installed, client, install};
+use super::installation::{InstallSpec, InstalledProvider, install_provider, trusting_client};
 use super::registry_client::block_on;
-use super::support::{Report, cases, check_eq, flag, text, texts, write_plugin};
-use crate::support::archive;
+use super::support::{Report, check_eq, flag, text_at, texts, write_plugin};
 
 #[test]
 fn mirrors_are_searched_as_the_tools_do() {
     let mut report = Report::new("mirror-paths.json");
     for case in cases("mirror-paths.json") {
         let name = case["name"].as_str().map_or_else(|| case.to_string(), str::to_owned);
-        match text(&case, "kind") {
+        match text_at(&case, "kind") {
             "search" => report.case(&name, searched(&case)),
             "implied-dir"
                 if cfg!(target_os = "macos")
-                    && !text(&case, "mirror_root").contains("terraform.d") =>
+                    && !text_at(&case, "mirror_root").contains("terraform.d") =>
             {
                 report.skip(&name, "macOS has no XDG directories");
             }
@@ -53,7 +54,7 @@ fn fill(root: &Path, files: &Value) {
         fs::create_dir_all(path.parent().expect("it lies below the root")).expect("it can be made");
         if let Some(target) = file[1][1].as_str() {
             let target = target.replace("FS", root.to_str().expect("text"));
-            crate::support::symlink(target, path).expect("a link can be made");
+            symlink(target, path).expect("a link can be made");
         } else if file[1] == "dir" {
             fs::create_dir_all(path).expect("it can be made");
         } else if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip")) {
@@ -70,13 +71,13 @@ fn fill(root: &Path, files: &Value) {
 }
 
 fn address(case: &Value) -> ProviderAddr {
-    match ProviderSource::parse(text(case, "provider"), Tool::Terraform) {
+    match ProviderSource::parse(text_at(case, "provider"), Tool::Terraform) {
         Ok(ProviderSource::Installable(addr)) => addr,
         other => panic!("{other:?}"),
     }
 }
 
-fn installed_from(case: &Value, root: &Path) -> Installed {
+fn installed_from(case: &Value, root: &Path) -> InstalledProvider {
     let source = FilesystemMirrorSource::new(root, AcceptedLayouts::Any);
     let provider = address(case);
     let spec = InstallSpec {
@@ -84,7 +85,7 @@ fn installed_from(case: &Value, root: &Path) -> Installed {
         constraint: case["constraint"].as_str(),
         prior_lock: case["prior_lock"].as_str(),
     };
-    install(&source, &client(None), &spec)
+    install_provider(&source, &trusting_client(None), &spec)
 }
 
 fn searched(case: &Value) -> Result<(), String> {
@@ -102,7 +103,7 @@ fn searched(case: &Value) -> Result<(), String> {
 
 fn check(
     case: &Value,
-    installed: &Installed,
+    installed: &InstalledProvider,
     placeholder: &str,
     base: &Path,
 ) -> Result<(), String> {
@@ -112,13 +113,13 @@ fn check(
     }
 
     let (version, hashes) = installed.lock();
-    check_eq(&version.as_str(), &text(case, "installed"))?;
+    check_eq(&version.as_str(), &text_at(case, "installed"))?;
     // This case does not record its plugin's content, so its hash cannot be reproduced.
     if case["name"] != "both same version" {
         check_eq(&hashes, &texts(case, "lock_hashes"))?;
     }
 
-    let link = text(case, "link");
+    let link = text_at(case, "link");
     let expected = link
         .strip_prefix(placeholder)
         .map(|below| PathBuf::from(format!("{}{below}", base.display())));
@@ -130,7 +131,7 @@ fn implied(case: &Value) -> Result<(), String> {
     let base = fs::canonicalize(temp_dir.path()).expect("it is there");
     let home = base.join("HOME");
     let cwd = base.join("CWD");
-    let mirror = base.join(text(case, "mirror_root"));
+    let mirror = base.join(text_at(case, "mirror_root"));
     for dir in [&home, &cwd, &mirror] {
         fs::create_dir_all(dir).expect("it can be made");
     }
@@ -147,23 +148,23 @@ fn implied(case: &Value) -> Result<(), String> {
         return Err(format!("found {dirs:?}"));
     };
 
-    let placeholder = text(case, "link").split('/').next().expect("a word").to_owned();
+    let placeholder = text_at(case, "link").split('/').next().expect("a word").to_owned();
     check(case, &installed_from(case, dir), &placeholder, &base.join(&placeholder))
 }
 
 fn paths(case: &Value) -> Result<(), String> {
     let id = PackageId {
-        addr: text(case, "provider").parse().expect("an address"),
-        version: text(case, "version").parse().expect("a version"),
-        platform: text(case, "platform").parse().expect("a platform"),
+        addr: text_at(case, "provider").parse().expect("an address"),
+        version: text_at(case, "version").parse().expect("a version"),
+        platform: text_at(case, "platform").parse().expect("a platform"),
     };
 
-    check_eq(&unpacked_provider(&id).as_str(), &text(case, "unpacked"))?;
-    check_eq(&provider_archive(&id).as_str(), &text(case, "packed"))
+    check_eq(&unpacked_provider(&id).as_str(), &text_at(case, "unpacked"))?;
+    check_eq(&provider_archive(&id).as_str(), &text_at(case, "packed"))
 }
 
 fn platform(case: &Value) -> Result<(), String> {
-    let parsed = text(case, "input").parse::<Platform>().ok();
+    let parsed = text_at(case, "input").parse::<Platform>().ok();
     let got = parsed.map_or(Value::Null, |found| json!([found.os(), found.arch()]));
     check_eq(&got, &case["os_arch"])
 }

@@ -43,5 +43,6 @@ mod registry_requests;
 mod reported_packages;
 mod shasums;
 mod signatures;
+mod tar_archives;
 mod token_env_hostnames;
 mod versions;

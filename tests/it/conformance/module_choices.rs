@@ -5,16 +5,17 @@ use std::path::Path;
 use provender_configuration::{ModuleWalk, RootModule, ToolChoice};
 use provender_foundation::address::Tool;
 use provender_settings::Environment;
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, document, text};
+use super::support::{Report, check_eq, text_at, vector_file};
 
 /// The only source that we accept and the tools refuse: they know that this null has type string.
 const NULL_OF_A_TYPE: &str = "./m/${merge(var.z, {x = \"c\"}).x}";
 
 #[test]
 fn sources_lead_to_the_module_that_the_tools_install() {
-    let given = document("module-choices.json");
+    let given = vector_file("module-choices.json");
     let directory = tempfile::tempdir().unwrap();
     for name in given["directories"].as_array().unwrap() {
         let path = directory.path().join("m").join(name.as_str().unwrap());
@@ -29,14 +30,14 @@ fn sources_lead_to_the_module_that_the_tools_install() {
 
     let mut report = Report::new("module-choices.json");
     for case in cases("module-choices.json") {
-        let source = text(&case, "source");
+        let source = text_at(&case, "source");
         if source == NULL_OF_A_TYPE {
             report.skip(source, "a null has no type here");
             continue;
         }
 
         let call = format!("module \"m\" {{\n  source = \"{source}\"\n}}\n");
-        let configuration = text(&given, "variables").to_owned() + &call;
+        let configuration = text_at(&given, "variables").to_owned() + &call;
         std::fs::write(directory.path().join("main.tf"), configuration).unwrap();
 
         for (tool, key) in [(Tool::Terraform, "terraform"), (Tool::Tofu, "tofu")] {

@@ -6,28 +6,22 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
-use provender_foundation::archive::ModuleLimits;
-use provender_packages::module::{ModuleDownloader, ModuleResolver};
-use provender_packages::provider::{
-    OfflineSource, PackageSizes, ProviderDownloader, SignaturePolicy,
-};
-use provender_packages::report::{Action, SilentReporter, Summary};
-use provender_project::DependencyScope;
-use provender_protocols::git::GitClient;
-use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
+use provender_packages::module::ModuleResolver;
+use provender_packages::report::{Action, Summary};
+use provender_protocols::http::{Client, ClientOptions};
 use provender_protocols::registry::{DiscoveryClient, ModuleRegistryClient};
-use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use provender_settings::Environment;
+use provender_test_support::archive::{ArchiveEntry, zip};
+use provender_test_support::server::Transport;
+use provender_test_support::vectors::cases;
+use provender_test_support::{Reply, TestServer};
 use serde_json::Value;
 
-use super::installation::install_root;
+use super::installation::{getter, install_module_calls};
 use super::registry_client::{block_on, fast_retry};
-use super::support::{Report, cases, check_eq, flag, text};
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::server::Transport;
-use crate::support::{Reply, TestServer};
+use super::support::{Report, check_eq, flag, text_at};
+use super::tar_archives::tar_gz;
 
 /// The errors of the cases for which we exit with the code for "not found".
 const NOT_FOUND: [&str; 5] = [
@@ -43,12 +37,12 @@ const NOT_FOUND: [&str; 5] = [
 fn modules_are_fetched_from_registries_as_by_the_tools() {
     let mut report = Report::new("module-registry.json (exchanges)");
     for case in cases("module-registry.json") {
-        let kind = text(&case, "type");
+        let kind = text_at(&case, "type");
         if kind == "version_selection" {
             continue;
         }
 
-        let id = text(&case, "id");
+        let id = text_at(&case, "id");
         if id == "location-file-url" {
             report.skip(id, "the tool obeys `file:` locations, which are refused here (facts/modules 6.4); tested in `registry`");
             continue;
@@ -92,7 +86,7 @@ fn direct(case: &Value) -> Result<(), String> {
     let mut case = case.clone();
     case["module_source"] = "example.com/x/y/z".into();
     case["service_url"] = "http://127.0.0.1:PORT/m/".into();
-    let body = text(&case["download_answer"], "body");
+    let body = text_at(&case["download_answer"], "body");
     let body = body.replace("https://example.com/", "http://127.0.0.1:PORT/");
     case["download_answer"]["body"] = body.into();
 
@@ -109,7 +103,7 @@ struct ExchangeResult {
 }
 
 fn exchange(case: &Value, tool: Tool) -> Result<ExchangeResult, String> {
-    let is_discovery = text(case, "type") == "discovery";
+    let is_discovery = text_at(case, "type") == "discovery";
     let transport = if is_discovery { Transport::Tls } else { Transport::Plain };
     let server = TestServer::builder().transport(transport).start();
     let port = server.port().to_string();
@@ -118,7 +112,7 @@ fn exchange(case: &Value, tool: Tool) -> Result<ExchangeResult, String> {
     let environment = credentials(case, &server);
 
     let root = tempfile::tempdir().unwrap();
-    let source = with_port(text(case, "module_source"));
+    let source = with_port(text_at(case, "module_source"));
     let call = format!("module \"m\" {{\n  source = \"{source}\"\n}}\n");
     std::fs::write(root.path().join("main.tf"), call).unwrap();
 
@@ -129,7 +123,7 @@ fn exchange(case: &Value, tool: Tool) -> Result<ExchangeResult, String> {
     let environment = with_config(environment, config.path(), &overrides);
     let resolver = resolver(&http, &environment, tool);
 
-    let summary = block_on(install(root.path(), &resolver, &http, tool));
+    let summary = block_on(install_module_calls(root.path(), &resolver, &http, tool));
 
     let manifest = std::fs::read_to_string(root.path().join(".terraform/modules/modules.json"));
     let requests = server.requests().into_iter().map(|request| {
@@ -156,7 +150,7 @@ fn with_config(mut pairs: Vec<(String, String)>, dir: &Path, blocks: &str) -> En
 }
 
 fn credentials(case: &Value, server: &TestServer) -> Vec<(String, String)> {
-    let has_some = case["credentials_configured"] == true || text(case, "id") == "credentials";
+    let has_some = case["credentials_configured"] == true || text_at(case, "id") == "credentials";
     if !has_some {
         return Vec::new();
     }
@@ -190,51 +184,6 @@ fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResol
         getter: getter(http, tool),
         ..ModuleResolver::offline(tool)
     }
-}
-
-/// A getter that tries once.
-pub(super) fn getter(http: &Client, tool: Tool) -> ModuleDownloader {
-    ModuleDownloader {
-        http: Some(http.clone()),
-        oci: None,
-        retry: RetryPolicy::none(),
-        tool,
-        limits: ModuleLimits::default(),
-        git: GitClient::default(),
-        environment: Environment::default(),
-    }
-}
-
-/// Installs the modules of the root module in `dir`.
-pub(super) async fn install(
-    dir: &Path,
-    resolver: &ModuleResolver,
-    http: &Client,
-    tool: Tool,
-) -> Result<Summary, String> {
-    let downloader = ProviderDownloader {
-        http,
-        retry: RetryPolicy::none(),
-        signatures: SignaturePolicy::SourceDefault,
-        expired_keys: ExpiredKeyPolicy::Accept,
-        cache: None,
-        reporter: &SilentReporter,
-        sizes: PackageSizes::default(),
-        enforcement: GpgEnforcement::Lenient,
-    };
-    let module = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(tool));
-    let source = OfflineSource::for_origin(tool, GpgEnforcement::Lenient, None);
-
-    let summary = install_root(
-        module,
-        &source,
-        resolver,
-        &downloader,
-        "linux_amd64",
-        DependencyScope::Modules,
-    )
-    .await;
-    summary.map_err(|error| error.to_string())
 }
 
 fn serve(case: &Value, server: &TestServer, with_port: &dyn Fn(&str) -> String) {
@@ -276,7 +225,7 @@ fn serve(case: &Value, server: &TestServer, with_port: &dyn Fn(&str) -> String) 
             server.route(path, Reply::body(zip(&module_files(""))));
         }
         if path == "/arch" {
-            let tar = super::archive_urls::tar_gz(&[("top/main.tf", ""), ("top/sub/main.tf", "")]);
+            let tar = tar_gz(&[("top/main.tf", ""), ("top/sub/main.tf", "")]);
             server.route(path, Reply::body(tar));
         }
     }
@@ -325,7 +274,7 @@ fn compare(got: &ExchangeResult, expected: &Value, with_requests: bool) -> Resul
         .filter(|request| request["method"] != "HEAD")
         .map(|request| {
             (
-                format!("{} {}", text(request, "method"), text(request, "path")),
+                format!("{} {}", text_at(request, "method"), text_at(request, "path")),
                 flag(request, "authorization"),
             )
         })

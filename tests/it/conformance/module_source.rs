@@ -4,15 +4,16 @@
 //! and so get the same result as Terraform.
 
 use provender_foundation::address::{ModuleSource, ModuleSourceError, Tool};
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, text};
+use super::support::{Report, check_eq, text_at};
 
 #[test]
 fn module_sources_parse_as_in_the_tools() {
     let mut report = Report::new("module-source.json");
     for case in cases("module-source.json") {
-        let name = format!("{} ({})", text(&case, "input"), text(&case, "mode"));
+        let name = format!("{} ({})", text_at(&case, "input"), text_at(&case, "mode"));
         let outcome = source(&case, Tool::Terraform, &case).and_then(|()| {
             let mut expected = case.clone();
             for (key, value) in case["opentofu"].as_object().into_iter().flatten() {
@@ -27,20 +28,20 @@ fn module_sources_parse_as_in_the_tools() {
 }
 
 fn source(case: &Value, tool: Tool, expected: &Value) -> Result<(), String> {
-    let input = text(case, "input");
-    let parsed = match text(case, "mode") {
+    let input = text_at(case, "input");
+    let parsed = match text_at(case, "mode") {
         "any" => ModuleSource::parse(input, tool),
         "registry_only" => ModuleSource::parse_versioned(input, tool),
         other => panic!("unknown mode `{other}`"),
     };
 
     match parsed {
-        Err(error) if text(expected, "kind") == "error" => {
-            check_eq(&error_kind(&error), &text(expected, "error"))
+        Err(error) if text_at(expected, "kind") == "error" => {
+            check_eq(&error_kind(&error), &text_at(expected, "error"))
         }
         Err(error) => Err(format!("refused: {error}")),
         Ok(source) => {
-            check_eq(&source.to_string().as_str(), &text(expected, "normalized"))?;
+            check_eq(&source.to_string().as_str(), &text_at(expected, "normalized"))?;
             parts(&source, tool, expected)
         }
     }
@@ -50,28 +51,28 @@ fn parts(source: &ModuleSource, tool: Tool, expected: &Value) -> Result<(), Stri
     let parts = &expected["parts"];
     match source {
         ModuleSource::Local(path) => {
-            check_eq(&"local", &text(expected, "kind"))?;
-            check_eq(&path.as_str(), &text(parts, "path"))
+            check_eq(&"local", &text_at(expected, "kind"))?;
+            check_eq(&path.as_str(), &text_at(parts, "path"))
         }
         ModuleSource::Registry(module) => {
-            check_eq(&"registry", &text(expected, "kind"))?;
-            let host = match text(parts, "host") {
+            check_eq(&"registry", &text_at(expected, "kind"))?;
+            let host = match text_at(parts, "host") {
                 "registry.terraform.io" => {
                     expected["normalized"].as_str().and_then(|address| address.split('/').next())
                 }
                 host => Some(host),
             };
             check_eq(&Some(module.addr.hostname().for_display()), &host)?;
-            check_eq(&module.addr.namespace(), &text(parts, "namespace"))?;
-            check_eq(&module.addr.name(), &text(parts, "name"))?;
-            check_eq(&module.addr.target_system(), &text(parts, "system"))?;
-            check_eq(&module.subdir.as_str(), &text(parts, "subdir"))
+            check_eq(&module.addr.namespace(), &text_at(parts, "namespace"))?;
+            check_eq(&module.addr.name(), &text_at(parts, "name"))?;
+            check_eq(&module.addr.target_system(), &text_at(parts, "system"))?;
+            check_eq(&module.subdir.as_str(), &text_at(parts, "subdir"))
         }
         ModuleSource::Remote(module) => {
-            check_eq(&"remote", &text(expected, "kind"))?;
-            check_eq(&module.package(), &text(parts, "package"))?;
-            check_eq(&module.subdir(), &text(parts, "subdir"))?;
-            check_eq(&module.getter().name(), &text(parts, "getter"))?;
+            check_eq(&"remote", &text_at(expected, "kind"))?;
+            check_eq(&module.package(), &text_at(parts, "package"))?;
+            check_eq(&module.subdir(), &text_at(parts, "subdir"))?;
+            check_eq(&module.getter().name(), &text_at(parts, "getter"))?;
 
             let supported = match tool {
                 Tool::Terraform => &parts["getter_supported_by_terraform"],

@@ -5,23 +5,24 @@ use provender_foundation::address::Tool;
 use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, PrereleaseSyntax, Version, VersionConstraints,
 };
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, text, texts};
+use super::support::{Report, check_eq, text_at, texts};
 
 #[test]
 fn module_versions_are_chosen_as_the_tools_do() {
     let mut report = Report::new("module-registry.json (version selection)");
     for case in cases("module-registry.json") {
-        if text(&case, "type") != "version_selection" {
+        if text_at(&case, "type") != "version_selection" {
             continue;
         }
 
-        let outcome = match text(&case, "applies_to") {
+        let outcome = match text_at(&case, "applies_to") {
             "module" => module(&case),
             _ => provider(&case),
         };
-        report.case(text(&case, "id"), outcome);
+        report.case(text_at(&case, "id"), outcome);
     }
 
     report.finish();
@@ -66,7 +67,8 @@ fn provider(case: &Value) -> Result<(), String> {
         .iter()
         .map(|version| version.parse().expect("a version"))
         .collect();
-    let constraints: VersionConstraints = text(case, "constraint").parse().expect("a constraint");
+    let constraints: VersionConstraints =
+        text_at(case, "constraint").parse().expect("a constraint");
 
     let selected = constraints.select(&available).map(ToString::to_string);
     check_eq(&selected.as_deref(), &case["selected"].as_str())

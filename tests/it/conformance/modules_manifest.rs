@@ -9,15 +9,16 @@ use provender_configuration::{ModuleInputs, ModuleWalk, RootModule, ToolChoice, 
 use provender_foundation::address::Tool;
 use provender_packages::module::{ModuleRecord, ModulesManifest, ModulesManifestError};
 use provender_settings::Environment;
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, flag, text, texts};
+use super::support::{Report, check_eq, flag, text_at, texts};
 
 #[test]
 fn manifests_are_read_and_written_as_by_terraform() {
     let mut report = Report::new("modules-manifest.json");
     for case in cases("modules-manifest.json") {
-        let id = text(&case, "id");
+        let id = text_at(&case, "id");
         match skip_reason(&case) {
             Some(reason) => report.skip(id, reason),
             None => report.case(id, manifest(&case)),
@@ -28,7 +29,7 @@ fn manifests_are_read_and_written_as_by_terraform() {
 }
 
 fn skip_reason(case: &Value) -> Option<&'static str> {
-    match text(case, "command") {
+    match text_at(case, "command") {
         "terraform init" | "terraform validate" => None,
         "terraform init -get=false" => {
             Some("no command of this program refuses to look for local modules")

@@ -8,14 +8,15 @@ use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_packages::provider::{HashTrust, NetworkMirrorSource, PackageSource, SourceError};
 use provender_protocols::credentials::Credentials;
 use provender_protocols::registry::NetworkMirrorClient;
+use provender_protocols::signature::Verdict;
 use provender_settings::{CliConfig, Environment};
+use provender_test_support::vectors::{cases, serve_routes};
+use provender_test_support::{Reply, TestServer};
 use serde_json::{Value, json};
 
-use super::installation::{InstallSpec, client, fast_retry, install};
+use super::installation::{InstallSpec, install_provider, one_fast_retry, trusting_client};
 use super::registry_client::block_on;
-use super::support::{Report, cases, check_eq, flag, text, texts};
-use crate::support::{Reply, TestServer, vectors};
-use provender_protocols::signature::Verdict;
+use super::support::{Report, check_eq, flag, text_at, texts};
 
 const INDEX: &str = "/registry.terraform.io/acme/demo/index.json";
 const VERSION: &str = "/registry.terraform.io/acme/demo/1.0.0.json";
@@ -24,8 +25,8 @@ const VERSION: &str = "/registry.terraform.io/acme/demo/1.0.0.json";
 fn mirrors_are_read_as_the_tools_do() {
     let mut report = Report::new("network-mirror.json");
     for case in cases("network-mirror.json") {
-        let name = text(&case, "name");
-        match (vectors::serve(&case), name) {
+        let name = text_at(&case, "name");
+        match (serve_routes(&case), name) {
             (Some(server), _) => report.case(name, installed(&case, &server)),
             (None, "peer: 0 archives for version") => report.case(name, no_archives(&case)),
             (None, "peer: versions list") => report.case(name, versions(&case)),
@@ -50,24 +51,29 @@ fn source(server: &TestServer, base: &str, environment: &Environment) -> Network
     let credentials = Arc::new(Credentials::new(environment, &config));
     let base = base.parse().expect("a URL");
 
-    let client = NetworkMirrorClient::new(client(Some(server)), base, credentials, fast_retry());
+    let client = NetworkMirrorClient::new(
+        trusting_client(Some(server)),
+        base,
+        credentials,
+        one_fast_retry(),
+    );
     NetworkMirrorSource::new(client, HashTrust::Matching)
 }
 
 fn installed(case: &Value, server: &TestServer) -> Result<(), String> {
-    let base = text(case, "mirror_base_url").replace("HOST", &server.host());
+    let base = text_at(case, "mirror_base_url").replace("HOST", &server.host());
     let has_token = case["credentials"].is_string();
     let variable = (format!("TF_TOKEN_{}", server.host()), "tokm".to_owned());
     let environment: Environment = has_token.then_some(variable).into_iter().collect();
 
-    let provider: ProviderAddr = text(case, "provider").parse().expect("an address");
+    let provider: ProviderAddr = text_at(case, "provider").parse().expect("an address");
     let spec = InstallSpec {
         provider: &provider,
         constraint: case["constraint"].as_str(),
         prior_lock: case["prior_lock"].as_str(),
     };
     let source = source(server, &base, &environment);
-    let installed = install(&source, &client(Some(server)), &spec);
+    let installed = install_provider(&source, &trusting_client(Some(server)), &spec);
 
     let expect = &case["expect"];
     installed.check_outcome(flag(expect, "ok"))?;
@@ -82,11 +88,11 @@ fn installed(case: &Value, server: &TestServer) -> Result<(), String> {
     }
 
     let (version, hashes) = installed.lock();
-    check_eq(&version.as_str(), &text(expect, "version"))?;
+    check_eq(&version.as_str(), &text_at(expect, "version"))?;
     check_eq(&hashes, &texts(expect, "lock_hashes"))?;
 
     let summary = installed.result.as_ref().map_err(ToString::to_string)?;
-    let verdict = match text(expect, "auth") {
+    let verdict = match text_at(expect, "auth") {
         "verified checksum" => Verdict::Checksum,
         "unauthenticated" => Verdict::Unauthenticated,
         other => panic!("unknown label `{other}`"),
@@ -114,7 +120,7 @@ fn no_archives(case: &Value) -> Result<(), String> {
 
 fn versions(case: &Value) -> Result<(), String> {
     let server = TestServer::empty();
-    let content_type = text(case, "content_type");
+    let content_type = text_at(case, "content_type");
     let reply = Reply::json(&case["response"]).header("Content-Type", content_type);
     server.route(INDEX, reply);
     let source = source(&server, &server.url("/"), &Environment::default());

@@ -7,48 +7,44 @@ use provender_protocols::login::{
 use serde_json::Value;
 use url::form_urlencoded::Serializer;
 
-use super::support::{Report, check_eq, document, text};
-
-fn list(document: &Value, key: &str) -> Vec<Value> {
-    document[key].as_array().expect("a list of cases").clone()
-}
+use super::support::{Report, cases_at, check_eq, text_at, vector_file};
 
 #[test]
 fn login_requests_match_those_of_the_tools() {
-    let document = document("pkce.json");
+    let document = vector_file("pkce.json");
     let mut report = Report::new("pkce.json");
 
-    for case in list(&document, "base64url") {
+    for case in cases_at(&document, "base64url") {
         let octets: Vec<u8> = serde_json::from_value(case["octets"].clone()).unwrap();
         match <[u8; 32]>::try_from(octets) {
             Ok(octets) => {
                 report.case(
                     "base64url",
-                    check_eq(&encode_random_bytes(octets).as_str(), &text(&case, "text")),
+                    check_eq(&encode_random_bytes(octets).as_str(), &text_at(&case, "text")),
                 );
             }
             Err(_) => report.skip("base64url", "only 32 octets are ever encoded here"),
         }
     }
 
-    for case in list(&document, "s256") {
-        let verifier = PkceVerifier::parse(text(&case, "verifier")).unwrap();
+    for case in cases_at(&document, "s256") {
+        let verifier = PkceVerifier::parse(text_at(&case, "verifier")).unwrap();
         let challenge = verifier.challenge();
-        report.case("s256", check_eq(&challenge.as_str(), &text(&case, "challenge")));
+        report.case("s256", check_eq(&challenge.as_str(), &text_at(&case, "challenge")));
         report.case("length", check_eq(&challenge.len(), &43));
     }
 
-    for case in list(&document, "verifier_validity") {
-        let is_valid = PkceVerifier::parse(text(&case, "verifier")).is_ok();
+    for case in cases_at(&document, "verifier_validity") {
+        let is_valid = PkceVerifier::parse(text_at(&case, "verifier")).is_ok();
         report.case("validity", check_eq(&Some(is_valid), &case["valid"].as_bool()));
     }
 
-    for case in list(&document, "requests") {
-        report.case(text(&case, "name"), request(&case));
+    for case in cases_at(&document, "requests") {
+        report.case(text_at(&case, "name"), request(&case));
     }
 
-    for case in list(&document, "token_responses") {
-        report.case(text(&case, "name"), token_response(&case));
+    for case in cases_at(&document, "token_responses") {
+        report.case(text_at(&case, "name"), token_response(&case));
     }
 
     report.finish();
@@ -59,17 +55,17 @@ fn request(case: &Value) -> Result<(), String> {
     if let Some(url) = case["url"].as_str() {
         let scopes: Vec<String> = serde_json::from_value(given["scopes"].clone()).unwrap();
         let request = AuthorizationRequest {
-            authz: &text(given, "authz").parse().unwrap(),
-            client_id: text(given, "client"),
+            authz: &text_at(given, "authz").parse().unwrap(),
+            client_id: text_at(given, "client"),
             scopes: &scopes,
             port: port(given),
-            state: text(given, "state"),
-            challenge: text(given, "challenge"),
+            state: text_at(given, "state"),
+            challenge: text_at(given, "challenge"),
         };
         return check_eq(&request.url().as_str(), &url);
     }
 
-    let body = text(case, "body");
+    let body = text_at(case, "body");
     if body.contains("grant_type=password") {
         let fields = password_form("cid", "user name&x", "PASSWORDTYPED", "s1 s2");
         return check_eq(&form(&fields).as_str(), &body);
@@ -86,10 +82,10 @@ fn request(case: &Value) -> Result<(), String> {
         );
     }
 
-    let verifier = PkceVerifier::parse(text(given, "verifier")).unwrap();
+    let verifier = PkceVerifier::parse(text_at(given, "verifier")).unwrap();
     let uri = redirect_uri(port(given));
     let fields =
-        authorization_code_form(text(given, "client"), text(given, "code"), &verifier, &uri);
+        authorization_code_form(text_at(given, "client"), text_at(given, "code"), &verifier, &uri);
     check_eq(&form(&fields).as_str(), &body)
 }
 
@@ -104,10 +100,10 @@ fn form(fields: &[(&str, &str)]) -> String {
 /// Where the tools follow a redirect, a redirect must be refused instead.
 fn token_response(case: &Value) -> Result<(), String> {
     let status = u16::try_from(case["status"].as_u64().unwrap()).unwrap();
-    let body = text(case, "body").as_bytes();
+    let body = text_at(case, "body").as_bytes();
     let parsed = TokenResponse::parse(status, case["content_type"].as_str(), None, body);
 
-    let expected = text(case, "result");
+    let expected = text_at(case, "result");
     if let Some(token) = expected.strip_prefix("token ") {
         let got = parsed.map_err(|error| error.to_string())?;
         return check_eq(&got.access_token.expose(), &token);

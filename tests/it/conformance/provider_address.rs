@@ -1,16 +1,17 @@
 //! `provider-address.json`: provider source addresses with the defaults of each tool.
 
 use provender_foundation::address::{ProviderAddr, ProviderAddrError, ProviderSource, Tool};
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, flag, text};
+use super::support::{Report, check_eq, flag, text_at};
 
 #[test]
 fn provider_addresses_parse_as_in_the_tools() {
     let mut report = Report::new("provider-address.json");
     for case in cases("provider-address.json") {
-        let input = text(&case, "input");
-        match text(&case, "kind") {
+        let input = text_at(&case, "input");
+        match text_at(&case, "kind") {
             "part" => report.case(&format!("part {input}"), part(input, &case)),
             _ if input == "a_b/c" => {
                 report.skip(input, "terraform allows `_` in namespaces from 1.16 on");
@@ -25,8 +26,8 @@ fn provider_addresses_parse_as_in_the_tools() {
 fn part(input: &str, case: &Value) -> Result<(), String> {
     match ProviderAddr::from_parts("example.com", input, input) {
         Ok(addr) if flag(case, "ok") => {
-            check_eq(&addr.namespace(), &text(case, "value"))?;
-            check_eq(&addr.ty(), &text(case, "value"))
+            check_eq(&addr.namespace(), &text_at(case, "value"))?;
+            check_eq(&addr.ty(), &text_at(case, "value"))
         }
         Ok(addr) => Err(format!("got {addr}, expected a refusal")),
         Err(error) if flag(case, "ok") => Err(format!("refused: {error}")),
@@ -53,17 +54,17 @@ fn source(input: &str, tool: Tool, expected: &Value) -> Result<(), String> {
 fn compare(found: &ProviderSource, tool: Tool, expected: &Value) -> Result<(), String> {
     let (kind, full) = match found {
         ProviderSource::Installable(addr) => {
-            check_eq(&addr.for_display(tool).as_str(), &text(expected, "display"))?;
-            check_eq(&addr.hostname().for_comparison(), &text(expected, "hostname"))?;
-            check_eq(&addr.namespace(), &text(expected, "namespace"))?;
-            check_eq(&addr.ty(), &text(expected, "type"))?;
+            check_eq(&addr.for_display(tool).as_str(), &text_at(expected, "display"))?;
+            check_eq(&addr.hostname().for_comparison(), &text_at(expected, "hostname"))?;
+            check_eq(&addr.namespace(), &text_at(expected, "namespace"))?;
+            check_eq(&addr.ty(), &text_at(expected, "type"))?;
             ((false, false), addr.to_string())
         }
         ProviderSource::BuiltIn(full) => ((true, false), full.clone()),
         ProviderSource::Legacy(full) => ((false, true), full.clone()),
     };
 
-    check_eq(&full.as_str(), &text(expected, "string"))?;
+    check_eq(&full.as_str(), &text_at(expected, "string"))?;
     check_eq(&kind, &(flag(expected, "builtin"), flag(expected, "legacy")))
 }
 

@@ -9,9 +9,10 @@ use provender_settings::{
     CliConfig, CliConfigProblem, Environment, InstallationMethod, InstallationMethodKind,
     InstallationProblem, SettingLocation,
 };
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, text};
+use super::support::{Report, check_eq, text_at};
 
 #[test]
 fn include_and_exclude_match_as_in_the_tools() {
@@ -22,7 +23,7 @@ fn include_and_exclude_match_as_in_the_tools() {
             str::to_owned,
         );
         match case["kind"].as_str() {
-            None if text(&case, "provider").starts_with("terraform.io/builtin/") => {
+            None if text_at(&case, "provider").starts_with("terraform.io/builtin/") => {
                 report.skip(&name, "built-in providers are no addresses to install from");
             }
             None => report.case(&name, served(&case)),
@@ -44,11 +45,11 @@ fn patterns(list: &Value, tool: Tool) -> Result<Vec<ProviderPattern>, String> {
 }
 
 fn served(case: &Value) -> Result<(), String> {
-    let tool = match text(case, "product") {
+    let tool = match text_at(case, "product") {
         "opentofu" => Tool::Tofu,
         _ => Tool::Terraform,
     };
-    let addr: ProviderAddr = text(case, "provider").parse().expect("an address");
+    let addr: ProviderAddr = text_at(case, "provider").parse().expect("an address");
 
     let include = patterns(&case["include"], tool);
     check_eq(&include.is_err(), &case["config_error"].is_string())?;
@@ -72,7 +73,7 @@ fn served(case: &Value) -> Result<(), String> {
 fn configured(case: &Value) -> Result<(), String> {
     let home = tempfile::tempdir().expect("a temporary directory can be made");
     let file = home.path().join(".terraformrc");
-    std::fs::write(file, text(case, "config")).expect("it can be written to");
+    std::fs::write(file, text_at(case, "config")).expect("it can be written to");
 
     let none = Environment::default();
     let config = CliConfig::load(Tool::Terraform, &none, Some(home.path()), Path::new("/"));
@@ -86,6 +87,6 @@ fn configured(case: &Value) -> Result<(), String> {
     };
     let reported = config.warnings.iter().map(|warning| &warning.problem);
     let has_error = reported.filter(|problem| !is_ignored(problem)).count() > 0;
-    let expects_error = text(case, "expect").starts_with("error");
+    let expects_error = text_at(case, "expect").starts_with("error");
     check_eq(&has_error, &expects_error)
 }

@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Tool;
 use provender_settings::{CliConfig, Environment, environment, hcl1};
-
-use crate::support::vectors::data_dir;
+use provender_test_support::vectors::data_dir;
 
 /// Files that the tools refuse as well, and why.
 const REFUSED: [(&str, &str); 5] = [

@@ -10,9 +10,8 @@ use std::time::{Duration, SystemTime};
 use provender_protocols::signature::{
     InvalidKeyReason, SignatureError, Signer, SigningKey, verify_detached,
 };
+use provender_test_support::vectors::data_dir;
 use serde_json::Value;
-
-use crate::support::vectors::data_dir;
 
 /// When the data was collected.
 fn collected_at() -> SystemTime {

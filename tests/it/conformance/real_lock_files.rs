@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::{Locks, parse_header_tool};
 use provender_foundation::address::Tool;
+use provender_test_support::vectors::data_dir;
 
 use super::support::{Report, check_eq};
-use crate::support::vectors::data_dir;
 
 #[test]
 #[ignore = "needs files of public repositories in PROVENDER_DATA"]

@@ -9,9 +9,9 @@ use provender_protocols::registry::{
     AvailableVersions, MirrorIndex, PackageResponse, VersionDocument,
 };
 use provender_protocols::signature::Shasums;
+use provender_test_support::vectors::data_dir;
 
 use super::support::Report;
-use crate::support::vectors::data_dir;
 
 /// Files that are refused: the end of the path, and a part of the reason.
 const REFUSED: &[(&str, &str)] = &[];

@@ -22,12 +22,13 @@ use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys, Verdict,
 };
 use provender_settings::Environment;
+use provender_test_support::vectors::{cases, serve_routes};
+use provender_test_support::{TestServer, tree};
 use serde_json::Value;
 
 use super::installation::install_root;
-use super::registry_client::{Clients, block_on, provider};
-use super::support::{Report, cases, check_eq, flag, text, texts};
-use crate::support::{TestServer, tree, vectors};
+use super::registry_client::{Clients, block_on, demo_provider};
+use super::support::{Report, check_eq, flag, text_at, texts};
 
 /// Cases in which we differ from the tools on purpose: name, selected version, and reason.
 const DEVIATIONS: [(&str, &str, &str); 2] = [
@@ -109,8 +110,8 @@ fn registry_cases_install_or_fail_as_with_terraform() {
 fn run_all(file: &'static str, skip_reason: impl Fn(&str) -> &'static str) {
     let mut report = Report::new(file);
     for case in cases(file) {
-        let name = text(&case, "name").to_owned();
-        match vectors::serve(&case) {
+        let name = text_at(&case, "name").to_owned();
+        match serve_routes(&case) {
             Some(server) => {
                 let installed = install(&case, &server);
                 report.case(&name, check(&name, &case, &server, &installed));
@@ -164,7 +165,7 @@ async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, D
         &source,
         &resolver,
         &downloader,
-        text(case, "platform"),
+        text_at(case, "platform"),
         DependencyScope::Providers,
     )
     .await
@@ -177,7 +178,7 @@ fn root_module(case: &Value, server: &TestServer) -> String {
         .unwrap_or_default();
     format!(
         "terraform {{\n  required_providers {{\n    demo = {{\n      source = \"{}\"{version}\n    }}\n  }}\n}}\n",
-        provider(server)
+        demo_provider(server)
     )
 }
 
@@ -206,10 +207,10 @@ fn version_of(installed: &Installed) -> Result<String, String> {
 }
 
 fn succeeded(expect: &Value, server: &TestServer, installed: &Installed) -> Result<(), String> {
-    check_eq(&version_of(installed)?.as_str(), &text(expect, "version"))?;
+    check_eq(&version_of(installed)?.as_str(), &text_at(expect, "version"))?;
 
     let summary = installed.summary.as_ref().expect("it has a version");
-    let signed = Verdict::Signed { key_id: text(expect, "key_id").to_owned(), expired: false };
+    let signed = Verdict::Signed { key_id: text_at(expect, "key_id").to_owned(), expired: false };
     let verdict = summary.packages[0].verdict.clone();
     let verdict = verdict.map(|verdict| match verdict {
         // Terraform silently accepts an expired key, so the cases do not record expiry.
@@ -220,12 +221,12 @@ fn succeeded(expect: &Value, server: &TestServer, installed: &Installed) -> Resu
 
     let lock_file = installed.lock_file.as_deref().ok_or("no lock file")?;
     let locks = Locks::parse(lock_file, Tool::Terraform).map_err(|error| error.to_string())?;
-    let lock = &locks.providers[&provider(server)];
-    check_eq(&lock.version.to_string().as_str(), &text(expect, "version"))?;
+    let lock = &locks.providers[&demo_provider(server)];
+    check_eq(&lock.version.to_string().as_str(), &text_at(expect, "version"))?;
     let hashes: Vec<String> = lock.hashes.iter().map(ToString::to_string).collect();
     check_eq(&hashes, &texts(expect, "lock_hashes"))?;
 
-    let package_dir = format!("{}/{}/linux_amd64/", provider(server), lock.version);
+    let package_dir = format!("{}/{}/linux_amd64/", demo_provider(server), lock.version);
     check_eq(&installed.providers.iter().all(|path| path.starts_with(&package_dir)), &true)
 }
 

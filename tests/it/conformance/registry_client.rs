@@ -9,10 +9,9 @@ use provender_protocols::credentials::Credentials;
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::registry::{DiscoveryClient, ProviderRegistryClient};
 use provender_settings::{CliConfig, Environment};
+use provender_test_support::TestServer;
 use serde_json::Value;
 use tokio::runtime::Runtime;
-
-use crate::support::TestServer;
 
 /// The tools' number of retries if `TF_REGISTRY_DISCOVERY_RETRY` is not set.
 const DEFAULT_RETRIES: u32 = 1;
@@ -89,7 +88,7 @@ pub(super) fn hostname(server: &TestServer) -> Hostname {
 }
 
 /// The provider that every case is about.
-pub(super) fn provider(server: &TestServer) -> ProviderAddr {
+pub(super) fn demo_provider(server: &TestServer) -> ProviderAddr {
     let text = format!("{}/acme/demo", server.host());
     ProviderAddr::parse_canonical(&text).expect("a valid address")
 }

@@ -7,12 +7,13 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Classify, with_causes};
 use provender_protocols::registry::ProviderRegistryError;
 use provender_settings::Environment;
+use provender_test_support::registry::paths;
+use provender_test_support::vectors::{self, cases};
+use provender_test_support::{ProviderSpec, Reply, TestRegistry, TestServer};
 use serde_json::{Value, json};
 
-use super::registry_client::{Clients, block_on, hostname, provider};
-use super::support::{Report, cases, check_eq, text};
-use crate::support::registry::paths;
-use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, vectors};
+use super::registry_client::{Clients, block_on, demo_provider, hostname};
+use super::support::{Report, check_eq, text_at};
 
 const ADDRESS: &str = "acme/demo";
 
@@ -20,7 +21,7 @@ const ADDRESS: &str = "acme/demo";
 fn requests_and_hints_match_those_of_the_tools() {
     let mut report = Report::new("registry-responses.json");
     for case in cases("registry-responses.json") {
-        let name = text(&case, "name");
+        let name = text_at(&case, "name");
         match name {
             "peer_versions_misordered" => report.case(name, versions(&case)),
             "peer_no_service" => report.case(name, no_service(&case)),
@@ -76,7 +77,7 @@ fn listed(
     clients: &Clients,
 ) -> Result<Vec<String>, Box<ProviderRegistryError>> {
     let registry = clients.registry();
-    let addr = provider(server);
+    let addr = demo_provider(server);
     let response = block_on(registry.available_versions(&addr))?;
     let versions = response.versions.iter();
     Ok(versions.map(|offer| offer.version.to_string()).collect())
@@ -112,13 +113,13 @@ fn connection_closed(case: &Value) -> Result<(), String> {
 /// If the metadata names no supported protocol, the hint suggests a version from the version list.
 fn closest_protocol(case: &Value) -> Result<(), String> {
     let server = serve_registry(&json!({ "versions": case["versions"] }));
-    let version = text(case, "requested");
+    let version = text_at(case, "requested");
     let metadata = json!({ "protocols": ["4.0"], "os": "linux", "arch": "amd64" });
     let path = paths::download(ADDRESS, version, "linux_amd64");
     server.route(&path, Reply::json(&metadata));
 
     let id = PackageId {
-        addr: provider(&server),
+        addr: demo_provider(&server),
         version: version.parse().expect("a version"),
         platform: "linux_amd64".parse().expect("a platform"),
     };
@@ -165,7 +166,7 @@ fn token_goes_to(case: &Value) -> Result<(), String> {
     let clients = Clients::with_environment(&registry, &environment);
     let client = clients.registry();
     let id = PackageId {
-        addr: provider(&registry),
+        addr: demo_provider(&registry),
         version: "1.0.0".parse().expect("a version"),
         platform: "linux_amd64".parse().expect("a platform"),
     };

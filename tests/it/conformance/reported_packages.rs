@@ -11,9 +11,10 @@ use provender_packages::provider::verify::{
     authenticate,
 };
 use provender_protocols::signature::{SigningPolicy, VerifiedChecksums};
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, flag, text, texts};
+use super::support::{Report, check_eq, flag, text_at, texts};
 
 #[test]
 fn reported_packages_are_compared_as_by_the_tool() {
@@ -29,8 +30,8 @@ fn reported_packages_are_compared_as_by_the_tool() {
 }
 
 fn compare(case: &Value) -> Result<(), String> {
-    let digest: Sha256Digest = text(case, "shasum").parse().unwrap();
-    let platform = text(case, "platform");
+    let digest: Sha256Digest = text_at(case, "shasum").parse().unwrap();
+    let platform = text_at(case, "platform");
     let package = UnverifiedPackage {
         id: PackageId {
             addr: ProviderAddr::parse_canonical("registry.example.com/acme/demo").unwrap(),

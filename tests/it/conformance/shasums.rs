@@ -6,16 +6,16 @@ use std::collections::BTreeSet;
 
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_protocols::signature::Shasums;
+use provender_test_support::vectors::{self, cases};
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, text, texts};
-use crate::support::vectors;
+use super::support::{Report, check_eq, text_at, texts};
 
 #[test]
 fn shasums_documents_are_accepted_as_by_the_tools() {
     let mut report = Report::new("shasums.json");
     for case in cases("shasums.json") {
-        report.case(text(&case, "name"), check(&case));
+        report.case(text_at(&case, "name"), check(&case));
     }
     report.finish();
 }
@@ -34,13 +34,13 @@ fn check(case: &Value) -> Result<(), String> {
 fn document(case: &Value) -> Vec<u8> {
     match case["document_file"].as_str() {
         Some(file) => std::fs::read(vectors::path(file)).unwrap(),
-        None => text(case, "document").as_bytes().to_vec(),
+        None => text_at(case, "document").as_bytes().to_vec(),
     }
 }
 
 fn check_package(shasums: &Shasums, case: &Value) -> Result<(), String> {
-    let digest: Sha256Digest = text(case, "shasum").parse().unwrap();
-    let found = shasums.file_digest(text(case, "filename"));
+    let digest: Sha256Digest = text_at(case, "shasum").parse().unwrap();
+    let found = shasums.file_digest(text_at(case, "filename"));
     let is_listed = found == Ok(digest);
     let tools_crash = case["match_ok"].is_null();
     check_eq(&is_listed, &case["match_ok"].as_bool().unwrap_or(true))?;
@@ -57,7 +57,7 @@ fn check_package(shasums: &Shasums, case: &Value) -> Result<(), String> {
 
 /// The hashes of every line that is not blank.
 fn every_line(case: &Value) -> BTreeSet<String> {
-    let lines = text(case, "document").lines();
+    let lines = text_at(case, "document").lines();
     set(lines.filter_map(|line| Some(format!("zh:{}", line.split_whitespace().next()?))))
 }
 

@@ -10,10 +10,10 @@ use std::time::{Duration, SystemTime};
 use provender_protocols::signature::{
     KeyExpiry, KeyParseError, SignatureError, Signer, SigningKey, verify_detached,
 };
+use provender_test_support::vectors::{self, cases};
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq};
-use crate::support::vectors;
+use super::support::{Report, check_eq};
 
 /// The expected key id, unless a case names another.
 const USUAL_SIGNER: &str = "2D92303B278BF177";

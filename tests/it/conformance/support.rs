@@ -2,9 +2,8 @@
 
 use std::fmt::Debug;
 
+use provender_test_support::vectors;
 use serde_json::Value;
-
-use crate::support::vectors;
 
 /// The cases in which `provender` differs from the tools on purpose: file, case and reason.
 const DELIBERATE: &[(&str, &str, &str)] = &[
@@ -85,21 +84,15 @@ pub(super) fn check_eq<T: PartialEq + Debug>(got: &T, expected: &T) -> Result<()
 }
 
 /// Reads a whole vector file.
-pub(super) fn document(file: &str) -> Value {
+pub(super) fn vector_file(file: &str) -> Value {
     let path = vectors::path(file);
     let text = std::fs::read_to_string(&path)
         .unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     serde_json::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// The cases of a vector file, under its key `vectors`.
-pub(super) fn cases(file: &str) -> Vec<Value> {
-    let cases = document(file)["vectors"].take();
-    serde_json::from_value(cases).unwrap_or_else(|error| panic!("{file}: `vectors`: {error}"))
-}
-
 /// The string at `key` of a case; the case is malformed without it.
-pub(super) fn text<'c>(case: &'c Value, key: &str) -> &'c str {
+pub(super) fn text_at<'c>(case: &'c Value, key: &str) -> &'c str {
     case[key].as_str().unwrap_or_else(|| panic!("no text `{key}` in {case}"))
 }
 
@@ -124,4 +117,9 @@ pub(super) fn write_plugin(path: &std::path::Path) {
     let path = provender_foundation::fs::ConfinedPath::new(path.parent().expect("it has a parent"))
         .join_descendant(path);
     provender_foundation::fs::make_executable(&path).expect("its mode can be set");
+}
+
+/// The list of cases at `key` of a vector file.
+pub(super) fn cases_at(document: &Value, key: &str) -> Vec<Value> {
+    document[key].as_array().expect("a list of cases").clone()
 }

@@ -3,18 +3,19 @@
 use std::cmp::Ordering;
 
 use provender_foundation::version::Version;
+use provender_test_support::vectors::cases;
 use serde_json::Value;
 
-use super::support::{Report, cases, check_eq, flag, text};
+use super::support::{Report, check_eq, flag, text_at};
 
 #[test]
 fn versions_parse_and_compare_as_in_the_tools() {
     let mut report = Report::new("versions.json");
     for case in cases("versions.json") {
-        if text(&case, "kind") == "parse" {
-            report.case(&format!("{:?}", text(&case, "input")), parse(&case));
+        if text_at(&case, "kind") == "parse" {
+            report.case(&format!("{:?}", text_at(&case, "input")), parse(&case));
         } else {
-            let name = format!("{} {}", text(&case, "a"), text(&case, "b"));
+            let name = format!("{} {}", text_at(&case, "a"), text_at(&case, "b"));
             report.case(&name, compare(&case));
         }
     }
@@ -23,9 +24,9 @@ fn versions_parse_and_compare_as_in_the_tools() {
 }
 
 fn parse(case: &Value) -> Result<(), String> {
-    match text(case, "input").parse::<Version>() {
+    match text_at(case, "input").parse::<Version>() {
         Ok(version) if flag(case, "ok") => {
-            check_eq(&version.to_string().as_str(), &text(case, "canonical"))?;
+            check_eq(&version.to_string().as_str(), &text_at(case, "canonical"))?;
             let numbers = [version.major(), version.minor(), version.patch()];
             check_eq(
                 &numbers,
@@ -33,7 +34,7 @@ fn parse(case: &Value) -> Result<(), String> {
             )?;
             check_eq(
                 &(version.pre().as_str(), version.meta().as_str()),
-                &(text(case, "pre"), text(case, "meta")),
+                &(text_at(case, "pre"), text_at(case, "meta")),
             )
         }
         Ok(version) => Err(format!("got {version}, expected a refusal")),
@@ -43,7 +44,7 @@ fn parse(case: &Value) -> Result<(), String> {
 }
 
 fn compare(case: &Value) -> Result<(), String> {
-    let version = |key| text(case, key).parse::<Version>().map_err(|error| error.to_string());
+    let version = |key| text_at(case, key).parse::<Version>().map_err(|error| error.to_string());
     let one = version("a")?;
     let other = version("b")?;
     let expected = match case["cmp"].as_i64() {

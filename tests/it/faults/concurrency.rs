@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::fixture::{ADDRESS, Fixture, HOST, args, net};
-use crate::support::process::RunningProcess;
-use crate::support::tree;
+use provender_test_support::fixtures::faults::{FaultFixture, net_with_payload};
+use provender_test_support::fixtures::names::{HOST, NET_ADDRESS};
+use provender_test_support::process::{RunningProcess, owned_arguments};
+use provender_test_support::tree;
 
 fn all_succeed(running: Vec<RunningProcess>) {
     for running in running {
@@ -15,9 +16,10 @@ fn all_succeed(running: Vec<RunningProcess>) {
 #[test]
 fn processes_that_install_into_one_directory_do_not_disturb_each_other() {
     for _ in 0..3 {
-        let fixture = Fixture::new(net().payload_size(2_000_000));
-        let address = format!("{HOST}/{ADDRESS}");
-        let arguments = args(["install", "--dir=plugins", "--platform=linux_amd64", &address]);
+        let fixture = FaultFixture::new(net_with_payload().payload_size(2_000_000));
+        let address = format!("{HOST}/{NET_ADDRESS}");
+        let arguments =
+            owned_arguments(["install", "--dir=plugins", "--platform=linux_amd64", &address]);
 
         all_succeed((0..8).map(|_| fixture.cx.spawn(&arguments)).collect());
 
@@ -29,7 +31,7 @@ fn processes_that_install_into_one_directory_do_not_disturb_each_other() {
             .collect();
         assert_eq!(
             directories,
-            BTreeSet::from([format!("{HOST}/{ADDRESS}/1.0.0/linux_amd64").as_str()])
+            BTreeSet::from([format!("{HOST}/{NET_ADDRESS}/1.0.0/linux_amd64").as_str()])
         );
         assert_eq!(names.len(), 3, "{names:?}");
     }

@@ -9,8 +9,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::fixture::{ADDRESS, Fixture, HOST, VERSION, args, net};
-use crate::support::tree;
+use provender_test_support::fixtures::faults::{
+    FaultFixture, NET_VERSION, Route, mirror_net_arguments, net_with_payload,
+};
+use provender_test_support::fixtures::names::{HOST, NET_ADDRESS};
+use provender_test_support::process::owned_arguments;
+use provender_test_support::{programs, tree};
 
 /// A mounted file system, unmounted when dropped.
 struct Mount(PathBuf);
@@ -24,7 +28,7 @@ impl Mount {
             return Some(Self(path.to_owned()));
         }
 
-        crate::support::programs::report_skipped("permission to mount a file system");
+        programs::report_skipped("permission to mount a file system");
         None
     }
 
@@ -47,12 +51,17 @@ fn mount(options: &[&str], path: &Path) -> bool {
 }
 
 fn install_arguments() -> Vec<String> {
-    args(["install", "--dir=plugins", "--platform=linux_amd64", &format!("{HOST}/{ADDRESS}")])
+    owned_arguments([
+        "install",
+        "--dir=plugins",
+        "--platform=linux_amd64",
+        &format!("{HOST}/{NET_ADDRESS}"),
+    ])
 }
 
 #[test]
 fn full_disk_is_reported_and_nothing_partial_stays_as_root() {
-    let fixture = Fixture::standard();
+    let fixture = FaultFixture::standard();
     let Some(mount) = Mount::new(&fixture.cx.work_dir().join("mirror"), "size=200k") else {
         return;
     };
@@ -69,13 +78,13 @@ fn full_disk_is_reported_and_nothing_partial_stays_as_root() {
 
 #[test]
 fn disk_that_is_full_when_unpacking_is_reported_too_as_root() {
-    let fixture = Fixture::standard();
+    let fixture = FaultFixture::standard();
     // The archive fits, but its unpacked files do not.
     let Some(mount) = Mount::new(&fixture.cx.work_dir().join("plugins"), "size=600k") else {
         return;
     };
 
-    let arguments = [install_arguments(), args(["--no-cache"])].concat();
+    let arguments = [install_arguments(), owned_arguments(["--no-cache"])].concat();
     let outcome = fixture.measure(&arguments).outcome.expect_code(1);
     assert!(outcome.stderr.contains("No space left on device"), "{outcome}");
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
@@ -90,14 +99,14 @@ fn disk_that_is_full_when_unpacking_is_reported_too_as_root() {
 fn full_disk_of_the_cache_is_skipped_as_root() {
     // The first disk is too small for the archive, and the second for the unpacked files.
     for size in ["size=200k", "size=600k"] {
-        let fixture = Fixture::standard();
+        let fixture = FaultFixture::standard();
         let cache = fixture.cx.path("small");
         let Some(_mount) = Mount::new(&cache, size) else {
             return;
         };
 
         let option = format!("--cache-dir={}", cache.display());
-        let arguments = [install_arguments(), args([&option])].concat();
+        let arguments = [install_arguments(), owned_arguments([&option])].concat();
         let outcome = fixture.measure(&arguments).outcome.expect_code(0);
         assert!(
             outcome.stderr.contains("continuing without the package cache"),
@@ -117,7 +126,7 @@ fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes_as
     // Every directory and file takes an inode, including the mirror's lock.
     let mut successes = 0;
     for files in 2..34 {
-        let fixture = Fixture::new(net().payload_size(100));
+        let fixture = FaultFixture::new(net_with_payload().payload_size(100));
         let options = format!("nr_inodes={files}");
         let Some(mount) = Mount::new(&fixture.cx.work_dir().join("mirror"), &options) else {
             return;
@@ -135,7 +144,7 @@ fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes_as
 
         mount.change("nr_inodes=1000");
         fixture.mirror().outcome.expect_code(0);
-        let fetched = fixture.request_count(super::fixture::Route::Archive);
+        let fetched = fixture.request_count(Route::Archive);
         assert!(fetched <= 1 && !(had_catalog && fetched > 0), "{files} files: fetched again");
         fixture.assert_has_package();
     }
@@ -145,10 +154,10 @@ fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes_as
 
 /// Asserts that each index has its version document, each document has its catalog and archive, and
 /// no temporary file is left.
-fn assert_mirror_is_consistent(fixture: &Fixture, files: usize) {
+fn assert_mirror_is_consistent(fixture: &FaultFixture, files: usize) {
     let names = fixture.mirrored();
     let has = |end: &str| names.iter().any(|name| name.ends_with(end));
-    let document = format!("/{VERSION}.json");
+    let document = format!("/{NET_VERSION}.json");
     assert!(!has("index.json") || has(&document), "{files} files: {names:?}");
     let has_catalog = names.iter().any(|name| name.starts_with("catalogs/"));
     assert!(!has(&document) || has_catalog, "{files} files: {names:?}");
@@ -158,9 +167,9 @@ fn assert_mirror_is_consistent(fixture: &Fixture, files: usize) {
 
 #[test]
 fn read_only_disk_is_reported_as_root() {
-    let fixture = Fixture::standard();
+    let fixture = FaultFixture::standard();
     for (directory, arguments) in
-        [("mirror", super::fixture::mirror_arguments()), ("plugins", install_arguments())]
+        [("mirror", mirror_net_arguments()), ("plugins", install_arguments())]
     {
         let Some(mount) = Mount::new(&fixture.cx.work_dir().join(directory), "size=10m") else {
             return;
@@ -177,16 +186,16 @@ fn read_only_disk_is_reported_as_root() {
 
 #[test]
 fn file_in_the_place_of_a_directory_is_reported_and_stays() {
-    let fixture = Fixture::standard();
+    let fixture = FaultFixture::standard();
     let module = format!(
-        "terraform {{\n  required_providers {{\n    net = {{\n      source = \"{HOST}/{ADDRESS}\"\n    }}\n  }}\n}}\n"
+        "terraform {{\n  required_providers {{\n    net = {{\n      source = \"{HOST}/{NET_ADDRESS}\"\n    }}\n  }}\n}}\n"
     );
     fixture.cx.write("main.tf", module);
 
     for (path, arguments) in [
-        ("mirror", super::fixture::mirror_arguments()),
+        ("mirror", mirror_net_arguments()),
         ("plugins", install_arguments()),
-        (".terraform", args(["install", "--platform=linux_amd64"])),
+        (".terraform", owned_arguments(["install", "--platform=linux_amd64"])),
     ] {
         let file = fixture.cx.write(path, "theirs");
         let outcome = fixture.measure(&arguments).outcome.expect_code(1);

@@ -4,17 +4,24 @@ use std::thread;
 use std::time::Duration;
 
 use bytes::Bytes;
+use provender_test_support::fixtures::faults::{
+    FaultFixture, REQUEST_TIMEOUT, Route, STALL_TIMEOUT, mirror_net_arguments,
+};
+use provender_test_support::{Fault, Reply, When};
 use serde_json::json;
 
-use super::fixture::{Fixture, REQUEST_TIMEOUT, Route, STALL_TIMEOUT};
-use super::matrix::{Case, Expected, case, run, run_in};
-use crate::support::{Fault, Reply, When};
+use super::matrix::{Expected, FaultCase, fault_case, run_cases, run_in};
 
 const ROUTES: [Route; 4] = [Route::Versions, Route::Metadata, Route::Sums, Route::Signature];
 
 /// One case with this fault for each route.
-fn for_all_routes(name: &'static str, when: When, fault: &Fault, expected: Expected) -> Vec<Case> {
-    ROUTES.into_iter().map(|route| case(name, route, when, fault.clone(), expected)).collect()
+fn for_all_routes(
+    name: &'static str,
+    when: When,
+    fault: &Fault,
+    expected: Expected,
+) -> Vec<FaultCase> {
+    ROUTES.into_iter().map(|route| fault_case(name, route, when, fault.clone(), expected)).collect()
 }
 
 #[test]
@@ -27,7 +34,7 @@ fn transient_faults_are_retried() {
         ("429 with a wait", Fault::retry_after(429, "0")),
     ];
     for (name, fault) in rows {
-        run(&for_all_routes(name, When::First(1), &fault, Expected::Success { requests: 2 }));
+        run_cases(&for_all_routes(name, When::First(1), &fault, Expected::Success { requests: 2 }));
     }
 }
 
@@ -46,7 +53,7 @@ fn permanent_faults_fail_and_are_reported() {
 
     let cases =
         rows.map(|(name, fault, expected)| for_all_routes(name, When::Always, &fault, expected));
-    run(&cases.into_iter().flatten().collect::<Vec<_>>());
+    run_cases(&cases.into_iter().flatten().collect::<Vec<_>>());
 }
 
 #[test]
@@ -63,7 +70,7 @@ fn stalled_responses_are_retried_and_then_reported() {
     cases.extend(for_all_routes("stalled always", When::Always, &stall, reported));
     cases.extend(for_all_routes("stalled once", When::First(1), &stall, retried));
 
-    run_in(&cases, &|| Fixture::with_timeout(STALL_TIMEOUT, 3));
+    run_in(&cases, &|| FaultFixture::with_timeout(STALL_TIMEOUT, 3));
 }
 
 #[test]
@@ -75,7 +82,7 @@ fn slow_responses_have_a_total_timeout() {
         hint: "TF_REGISTRY_CLIENT_TIMEOUT",
     };
     let cases = for_all_routes("slow", When::Always, &slow, expected);
-    run_in(&cases, &|| Fixture::with_timeout(REQUEST_TIMEOUT, 4));
+    run_in(&cases, &|| FaultFixture::with_timeout(REQUEST_TIMEOUT, 4));
 }
 
 #[test]
@@ -86,7 +93,7 @@ fn compressed_responses_end_at_the_size_limit() {
         message: "sends more than the allowed",
         hint: "the server is misconfigured",
     };
-    run(&for_all_routes("gzip", When::Always, &bomb, expected));
+    run_cases(&for_all_routes("gzip", When::Always, &bomb, expected));
 }
 
 #[test]
@@ -101,11 +108,23 @@ fn endless_responses_are_cut_off_at_the_size_limit() {
         then: Bytes::from("0123 file\n".repeat(1000)),
     };
 
-    run(&[
-        case("endless versions", Route::Versions, When::Always, Fault::endless_json(), expected),
-        case("endless metadata", Route::Metadata, When::Always, Fault::endless_json(), expected),
-        case("endless sums", Route::Sums, When::Always, text.clone(), expected),
-        case("endless signature", Route::Signature, When::Always, text, expected),
+    run_cases(&[
+        fault_case(
+            "endless versions",
+            Route::Versions,
+            When::Always,
+            Fault::endless_json(),
+            expected,
+        ),
+        fault_case(
+            "endless metadata",
+            Route::Metadata,
+            When::Always,
+            Fault::endless_json(),
+            expected,
+        ),
+        fault_case("endless sums", Route::Sums, When::Always, text.clone(), expected),
+        fault_case("endless signature", Route::Signature, When::Always, text, expected),
     ]);
 }
 
@@ -127,7 +146,7 @@ fn large_responses_below_the_limit_use_bounded_memory() {
     ];
 
     for (route, flood) in floods {
-        let fixture = Fixture::standard();
+        let fixture = FaultFixture::standard();
         let fault = Fault::Reply(Reply::body(flood).header("Content-Type", "application/json"));
         fixture.registry.fault(&route.path(), fault);
 
@@ -151,16 +170,16 @@ fn deep_nesting_is_refused() {
         Expected::Failure { code: 13, message: "is malformed", hint: "a bug in the registry" };
     let fault = Fault::Reply(Reply::body(nested).header("Content-Type", "application/json"));
 
-    run(&[
-        case("deep versions", Route::Versions, When::Always, fault.clone(), expected),
-        case("deep metadata", Route::Metadata, When::Always, fault, expected),
+    run_cases(&[
+        fault_case("deep versions", Route::Versions, When::Always, fault.clone(), expected),
+        fault_case("deep metadata", Route::Metadata, When::Always, fault, expected),
     ]);
 }
 
 #[test]
 fn faults_on_every_route_are_survived() {
     // The first request for each route fails, each with a different fault.
-    let fixture = Fixture::standard();
+    let fixture = FaultFixture::standard();
     let faults = [
         Fault::status(502),
         Fault::HangUp,
@@ -180,12 +199,11 @@ fn faults_on_every_route_are_survived() {
 #[test]
 fn number_of_requests_is_bounded() {
     // Each of the eight runs may send one request and one retry.
-    let fixture = Fixture::standard();
+    let fixture = FaultFixture::standard();
     fixture.registry.fault(&Route::Versions.path(), Fault::status(503));
 
     thread::scope(|scope| {
-        let runs =
-            [(); 8].map(|()| scope.spawn(|| fixture.cx.run(super::fixture::mirror_arguments())));
+        let runs = [(); 8].map(|()| scope.spawn(|| fixture.cx.run(mirror_net_arguments())));
         for run in runs {
             run.join().expect("no panic").expect_code(13);
         }
@@ -197,7 +215,7 @@ fn number_of_requests_is_bounded() {
 #[test]
 fn document_without_content_length_must_be_complete() {
     let whole = Fault::NoContentLength { after: usize::MAX };
-    run(&for_all_routes("whole", When::Always, &whole, Expected::Success { requests: 1 }));
+    run_cases(&for_all_routes("whole", When::Always, &whole, Expected::Success { requests: 1 }));
 
     let half = Fault::NoContentLength { after: 10 };
     let failure = |code, message| Expected::Failure { code, message, hint: "" };
@@ -207,6 +225,6 @@ fn document_without_content_length_must_be_complete() {
         (Route::Sums, failure(10, "is not authentic")),
         (Route::Signature, failure(10, "is not authentic")),
     ] {
-        run(&[case("half", route, When::Always, half.clone(), expected)]);
+        run_cases(&[fault_case("half", route, When::Always, half.clone(), expected)]);
     }
 }

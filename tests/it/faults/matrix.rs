@@ -3,8 +3,8 @@
 
 use std::thread;
 
-use super::fixture::{Fixture, Route};
-use crate::support::{Fault, When};
+use provender_test_support::fixtures::faults::{FaultFixture, Route};
+use provender_test_support::{Fault, When};
 
 /// How a run ends.
 #[derive(Clone, Copy, Debug)]
@@ -16,7 +16,7 @@ pub(super) enum Expected {
 }
 
 /// The faults of one route, and the expected result.
-pub(super) struct Case {
+pub(super) struct FaultCase {
     pub(super) name: &'static str,
     pub(super) route: Route,
     /// The first fault whose condition matches a request is applied.
@@ -25,27 +25,27 @@ pub(super) struct Case {
 }
 
 /// Creates a case with one fault.
-pub(super) fn case(
+pub(super) fn fault_case(
     name: &'static str,
     route: Route,
     when: When,
     fault: Fault,
     expected: Expected,
-) -> Case {
+) -> FaultCase {
     let faults = vec![(when, fault)];
-    Case { name, route, faults, expected }
+    FaultCase { name, route, faults, expected }
 }
 
 /// How many cases run at once. They spend most of their time waiting.
 const MAX_CONCURRENT_CASES: usize = 8;
 
 /// Runs each case in a new standard fixture.
-pub(super) fn run(cases: &[Case]) {
-    run_in(cases, &Fixture::standard);
+pub(super) fn run_cases(cases: &[FaultCase]) {
+    run_in(cases, &FaultFixture::standard);
 }
 
-/// Like [`run`], but calls `fixture` to create the fixture of each case.
-pub(super) fn run_in(cases: &[Case], fixture: &(dyn Fn() -> Fixture + Sync)) {
+/// Like [`run_cases`], but calls `fixture` to create the fixture of each case.
+pub(super) fn run_in(cases: &[FaultCase], fixture: &(dyn Fn() -> FaultFixture + Sync)) {
     let mut failed = Vec::new();
     for batch in cases.chunks(MAX_CONCURRENT_CASES) {
         thread::scope(|scope| {
@@ -62,7 +62,7 @@ pub(super) fn run_in(cases: &[Case], fixture: &(dyn Fn() -> Fixture + Sync)) {
     assert!(failed.is_empty(), "failed, see above: {failed:?}");
 }
 
-fn check(case: &Case, mut fixture: Fixture) {
+fn check(case: &FaultCase, mut fixture: FaultFixture) {
     let name = case.name;
     for (when, fault) in &case.faults {
         fixture.registry.fault_when(&case.route.path(), *when, fault.clone());

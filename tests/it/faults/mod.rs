@@ -3,7 +3,6 @@
 //! Each fault must give the right exit code and a hint, leave no partial file under a final name,
 //! and take bounded memory and time. The next run must complete once the fault is gone.
 
-mod fixture;
 mod matrix;
 
 mod concurrency;

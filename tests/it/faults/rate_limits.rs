@@ -2,34 +2,34 @@
 
 use std::time::Duration;
 
-use super::fixture::{Fixture, HOST, LINUX, VERSION, args};
-use crate::support::registry::paths;
-use crate::support::{Fault, ProviderSpec, Reply, TestRegistry, When};
-
-const OTHER: &str = "other.example.test";
+use provender_test_support::fixtures::faults::{FaultFixture, NET_VERSION};
+use provender_test_support::fixtures::names::{HOST, LINUX, OTHER_HOST};
+use provender_test_support::process::owned_arguments;
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, ProviderSpec, Reply, TestRegistry, When};
 
 fn provider(address: &str) -> ProviderSpec {
-    ProviderSpec::new(address).version(VERSION).payload_size(1000)
+    ProviderSpec::new(address).version(NET_VERSION).payload_size(1000)
 }
 
 #[test]
 fn limited_host_does_not_hold_up_another() {
     let other = TestRegistry::new([provider("acme/dns")]);
-    let mut fixture = Fixture::new(provider("acme/net"));
-    let blocks = [fixture.registry.host_block(HOST), other.host_block(OTHER)].concat();
+    let mut fixture = FaultFixture::new(provider("acme/net"));
+    let blocks = [fixture.registry.host_block(HOST), other.host_block(OTHER_HOST)].concat();
     fixture.cx.config(&blocks);
     let ca_file = format!("--ca-file={}", other.ca_file().display());
 
-    let archive = paths::archive("acme/net", VERSION, LINUX);
+    let archive = paths::archive("acme/net", NET_VERSION, LINUX);
     let limit = Fault::retry_after(429, "60");
     fixture.registry.fault_when(&archive, When::First(1), limit);
 
     // There is one permit for all packages. The rate-limited package gets it first, and must
     // release it while it waits.
     let net = format!("{HOST}/acme/net");
-    let dns = format!("{OTHER}/acme/dns");
+    let dns = format!("{OTHER_HOST}/acme/dns");
     let arguments = ["mirror", "--to=mirror", "--platform=linux_amd64", "--jobs=1", "-v"];
-    let arguments = [args(arguments), args([&ca_file, &net, &dns])].concat();
+    let arguments = [owned_arguments(arguments), owned_arguments([&ca_file, &net, &dns])].concat();
 
     let running = fixture.cx.spawn_interactive(&arguments);
     fixture.registry.wait_for(&archive, 1);
@@ -45,7 +45,7 @@ fn mirror_succeeds_with_a_host_that_allows_one_request_at_a_time() {
     for address in &addresses {
         builder = builder.provider(provider(address));
     }
-    let fixture = Fixture::from_builder(builder);
+    let fixture = FaultFixture::from_builder(builder);
 
     fixture.registry.intercept(|request| {
         (request.concurrent > 0).then(|| Reply::status(429).header("Retry-After", "1"))
@@ -54,11 +54,11 @@ fn mirror_succeeds_with_a_host_that_allows_one_request_at_a_time() {
     // Make the downloads slow enough to overlap.
     let slow = Fault::Slow { chunk: 200, pause: Duration::from_millis(20) };
     for address in &addresses {
-        let archive = paths::archive(address, VERSION, LINUX);
+        let archive = paths::archive(address, NET_VERSION, LINUX);
         fixture.registry.fault(&archive, slow.clone());
     }
 
-    let arguments = args(["mirror", "--to=mirror", "--platform=linux_amd64"]);
+    let arguments = owned_arguments(["mirror", "--to=mirror", "--platform=linux_amd64"]);
     let targets = addresses.iter().map(|address| format!("{HOST}/{address}"));
     let arguments: Vec<String> = arguments.into_iter().chain(targets).collect();
     fixture.measure(&arguments).outcome.expect_code(0);

@@ -1,9 +1,12 @@
 //! Redirect loops, redirects to other hosts, and redirects from HTTPS to HTTP.
 
-use super::fixture::{Fixture, Route, mirror_arguments, net};
-use super::matrix::{Expected, case, run};
-use crate::support::server::Transport;
-use crate::support::{Fault, Reply, TestRegistry, TestServer, When};
+use provender_test_support::fixtures::faults::{
+    FaultFixture, Route, mirror_net_arguments, net_with_payload,
+};
+use provender_test_support::server::Transport;
+use provender_test_support::{Fault, Reply, TestRegistry, TestServer, When};
+
+use super::matrix::{Expected, fault_case, run_cases};
 
 const ROUTES: [Route; 5] =
     [Route::Versions, Route::Metadata, Route::Sums, Route::Signature, Route::Archive];
@@ -12,9 +15,10 @@ const ROUTES: [Route; 5] =
 fn redirect_loops_end() {
     let expected =
         Expected::Failure { code: 13, message: "more than ", hint: "the server is misconfigured" };
-    let rows = ROUTES
-        .map(|route| case("loop", route, When::Always, Fault::Redirect(route.path()), expected));
-    run(&rows);
+    let rows = ROUTES.map(|route| {
+        fault_case("loop", route, When::Always, Fault::Redirect(route.path()), expected)
+    });
+    run_cases(&rows);
 }
 
 #[test]
@@ -27,17 +31,17 @@ fn redirect_to_plain_http_on_another_host_is_refused() {
     };
     let rows = ROUTES.map(|route| {
         let target = plain.numeric_url() + &route.path();
-        case("to http", route, When::Always, Fault::Redirect(target), expected)
+        fault_case("to http", route, When::Always, Fault::Redirect(target), expected)
     });
 
-    run(&rows);
+    run_cases(&rows);
     assert_eq!(plain.connections(), 0);
 }
 
 #[test]
 fn other_host_is_followed_without_the_token() {
-    let builder = TestRegistry::builder().provider(net());
-    let mut fixture = Fixture::from_builder(builder.bearer_token("the-token"));
+    let builder = TestRegistry::builder().provider(net_with_payload());
+    let mut fixture = FaultFixture::from_builder(builder.bearer_token("the-token"));
     fixture.cx.env("TF_TOKEN_registry_example_test", "the-token");
     let other = TestServer::empty();
 
@@ -50,7 +54,7 @@ fn other_host_is_followed_without_the_token() {
     let target = other.numeric_url() + &Route::Archive.path();
     fixture.registry.fault(&Route::Archive.path(), Fault::Redirect(target));
 
-    let mut arguments = mirror_arguments();
+    let mut arguments = mirror_net_arguments();
     arguments.push("--allow-host=127.0.0.1".to_owned());
     fixture.measure(&arguments).outcome.expect_code(0);
 

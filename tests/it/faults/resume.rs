@@ -3,29 +3,33 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::fixture::{ADDRESS, Fixture, HOST, LINUX, Route, VERSION, args, mirror_arguments, net};
-use crate::support::{Fault, When, tree};
+use provender_test_support::fixtures::faults::{
+    FaultFixture, NET_VERSION, Route, mirror_net_arguments, net_with_payload,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX, NET_ADDRESS};
+use provender_test_support::process::{self, owned_arguments};
+use provender_test_support::{Fault, Request, When, tree};
 
 /// How many bytes arrive before the fault.
 const PARTIAL_LEN: usize = 2_500_000;
 
 /// Commands that fetch the package, each to a different destination.
 fn fetch_commands() -> [Vec<String>; 4] {
-    let address = format!("{HOST}/{ADDRESS}");
+    let address = format!("{HOST}/{NET_ADDRESS}");
     let install = ["install", "--dir=plugins", "--platform=linux_amd64", &address];
     [
-        mirror_arguments(),
-        [args(install), args(["--cache-dir=cache"])].concat(),
-        [args(install), args(["--no-cache"])].concat(),
-        args(["install", "--recursive", "--no-cache", install[2]]),
+        mirror_net_arguments(),
+        [owned_arguments(install), owned_arguments(["--cache-dir=cache"])].concat(),
+        [owned_arguments(install), owned_arguments(["--no-cache"])].concat(),
+        owned_arguments(["install", "--recursive", "--no-cache", install[2]]),
     ]
 }
 
 /// A fixture with two root modules that require the package.
-fn fixture() -> Fixture {
-    let fixture = Fixture::new(net().payload_size(3_000_000));
+fn fixture() -> FaultFixture {
+    let fixture = FaultFixture::new(net_with_payload().payload_size(3_000_000));
     let module = format!(
-        "terraform {{\n  required_providers {{\n    net = {{ source = \"{HOST}/{ADDRESS}\" }}\n  }}\n}}\n"
+        "terraform {{\n  required_providers {{\n    net = {{ source = \"{HOST}/{NET_ADDRESS}\" }}\n  }}\n}}\n"
     );
     for dir in ["a", "b"] {
         fixture.cx.write(&format!("roots/{dir}/main.tf"), &module);
@@ -34,21 +38,21 @@ fn fixture() -> Fixture {
 }
 
 /// The partial downloads below the working directory.
-fn partial_downloads(fixture: &Fixture) -> Vec<PathBuf> {
+fn partial_downloads(fixture: &FaultFixture) -> Vec<PathBuf> {
     let names = tree::names(&fixture.cx.work_dir()).into_iter();
     let paths = names.map(|name| fixture.cx.work_dir().join(name));
     paths.filter(|path| path.extension() == Some("part".as_ref())).collect()
 }
 
 /// The `Range` headers of the requests for the archive since the last run began.
-fn ranges(fixture: &Fixture) -> Vec<Option<String>> {
+fn ranges(fixture: &FaultFixture) -> Vec<Option<String>> {
     let requests = fixture.registry.requests_for(&Route::Archive.path());
-    let range = |request: &crate::support::Request| request.header("range").map(str::to_owned);
+    let range = |request: &Request| request.header("range").map(str::to_owned);
     requests.iter().map(range).collect()
 }
 
 /// Truncates the download and fails all retries, so that the run leaves a partial download.
-fn fail_halfway(fixture: &Fixture, arguments: &[String]) {
+fn fail_halfway(fixture: &FaultFixture, arguments: &[String]) {
     let archive = Route::Archive.path();
     let cut = Fault::Truncate { after: PARTIAL_LEN };
     fixture.registry.fault_when(&archive, When::First(1), cut);
@@ -86,7 +90,7 @@ fn killed_run_is_resumed_where_it_ended() {
             part.is_some_and(|part| part.metadata().is_ok_and(|found| found.len() > 1 << 20))
         };
         while !has_partial_download() {
-            crate::support::process::pause_polling();
+            process::pause_polling();
         }
 
         running.kill();
@@ -110,13 +114,13 @@ fn interrupted_run_is_resumed_where_it_ended() {
     let archive = Route::Archive.path();
     fixture.registry.fault(&archive, Fault::Stall { after: PARTIAL_LEN });
 
-    let running = fixture.cx.spawn(mirror_arguments());
+    let running = fixture.cx.spawn(mirror_net_arguments());
     fixture.registry.wait_for(&archive, 1);
     while !partial_downloads(&fixture)
         .iter()
         .any(|part| part.metadata().is_ok_and(|metadata| metadata.len() > 1 << 20))
     {
-        crate::support::process::pause_polling();
+        process::pause_polling();
     }
 
     running.interrupt();
@@ -132,7 +136,7 @@ fn interrupted_run_is_resumed_where_it_ended() {
 #[test]
 fn damaged_partial_download_is_fetched_again() {
     let fixture = fixture();
-    fail_halfway(&fixture, &mirror_arguments());
+    fail_halfway(&fixture, &mirror_net_arguments());
 
     let part = partial_downloads(&fixture).remove(0);
     let mut bytes = fs::read(&part).unwrap();
@@ -147,8 +151,8 @@ fn damaged_partial_download_is_fetched_again() {
 #[test]
 fn complete_partial_download_needs_no_more_bytes() {
     let fixture = fixture();
-    fail_halfway(&fixture, &mirror_arguments());
-    let whole = fixture.registry.archive_bytes(ADDRESS, VERSION, LINUX);
+    fail_halfway(&fixture, &mirror_net_arguments());
+    let whole = fixture.registry.archive_bytes(NET_ADDRESS, NET_VERSION, LINUX);
     fs::write(partial_downloads(&fixture).remove(0), whole).unwrap();
 
     fixture.mirror().outcome.expect_code(0);
@@ -159,8 +163,8 @@ fn complete_partial_download_needs_no_more_bytes() {
 #[test]
 fn part_is_not_continued_for_other_bytes_of_the_same_version() {
     let fixture = fixture();
-    fail_halfway(&fixture, &mirror_arguments());
-    fixture.registry.publish(&net().payload_size(3_000_001));
+    fail_halfway(&fixture, &mirror_net_arguments());
+    fixture.registry.publish(&net_with_payload().payload_size(3_000_001));
 
     fixture.mirror().outcome.expect_code(0);
     assert_eq!(ranges(&fixture), [None]);

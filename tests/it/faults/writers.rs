@@ -7,12 +7,13 @@
 use std::collections::BTreeSet;
 use std::{env, fs};
 
-use super::fixture::{ADDRESS, Fixture, HOST, LINUX};
-use crate::support::external_store::ExternalStore;
-use crate::support::module_origins::{MODULE_PACKAGE, ModuleOrigins, package};
-use crate::support::process::RunningProcess;
-use crate::support::registry::paths;
-use crate::support::{Fault, Outcome, ProviderSpec, Reply, When};
+use provender_test_support::external_store::ExternalStore;
+use provender_test_support::fixtures::faults::FaultFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET_ADDRESS};
+use provender_test_support::module_origins::{MODULE_PACKAGE, ModuleOrigins, module_package};
+use provender_test_support::process::RunningProcess;
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, When};
 
 const PLATFORMS: [&str; 2] = [LINUX, "darwin_arm64"];
 
@@ -30,10 +31,11 @@ fn own_package(writer: usize) -> (String, &'static str) {
 
 /// Publishes the versions of all writers, and writes a root module to `root` that calls modules of
 /// all kinds.
-fn fixture() -> (Fixture, ModuleOrigins) {
-    let provider = ProviderSpec::new(ADDRESS).payload_size(20_000).version(SHARED);
+fn fixture() -> (FaultFixture, ModuleOrigins) {
+    let provider = ProviderSpec::new(NET_ADDRESS).payload_size(20_000).version(SHARED);
     let versions = (0..writers()).step_by(2).map(|writer| own_package(writer).0);
-    let mut fixture = Fixture::new(versions.fold(provider, |spec, version| spec.version(&version)));
+    let mut fixture =
+        FaultFixture::new(versions.fold(provider, |spec, version| spec.version(&version)));
 
     let origins = ModuleOrigins::publish(&fixture.registry, HOST);
     origins.configure(&mut fixture.cx);
@@ -41,9 +43,9 @@ fn fixture() -> (Fixture, ModuleOrigins) {
     (fixture, origins)
 }
 
-fn start_writer(fixture: &Fixture, mirror: &str, writer: usize) -> RunningProcess {
+fn start_writer(fixture: &FaultFixture, mirror: &str, writer: usize) -> RunningProcess {
     let (version, platform) = own_package(writer);
-    let [own, shared] = [&version, SHARED].map(|version| format!("{HOST}/{ADDRESS}@{version}"));
+    let [own, shared] = [&version, SHARED].map(|version| format!("{HOST}/{NET_ADDRESS}@{version}"));
     fixture.cx.spawn([
         "mirror",
         &own,
@@ -57,7 +59,7 @@ fn start_writer(fixture: &Fixture, mirror: &str, writer: usize) -> RunningProces
 }
 
 /// Runs all writers at once. Then the mirror must have everything that each of them added.
-fn fill(fixture: &Fixture, mirror: &str) {
+fn fill(fixture: &FaultFixture, mirror: &str) {
     let running: Vec<_> =
         (0..writers()).map(|writer| start_writer(fixture, mirror, writer)).collect();
     for running in running {
@@ -91,7 +93,7 @@ fn fill(fixture: &Fixture, mirror: &str) {
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
-fn absolute(fixture: &Fixture, mirror: &str) -> String {
+fn absolute(fixture: &FaultFixture, mirror: &str) -> String {
     if mirror.contains("://") {
         return mirror.to_owned();
     }
@@ -118,7 +120,7 @@ fn concurrent_runs_fill_one_bucket() {
 #[test]
 fn stalled_download_does_not_block_other_writers() {
     let (fixture, _origins) = fixture();
-    let archive = paths::archive(ADDRESS, &own_package(0).0, LINUX);
+    let archive = paths::archive(NET_ADDRESS, &own_package(0).0, LINUX);
     fixture.registry.fault(&archive, Fault::Stall { after: 10 });
     let mut stalled = start_writer(&fixture, "mirror", 0);
     fixture.registry.wait_for(&archive, 1);
@@ -141,7 +143,7 @@ fn slower_run_does_not_replace_the_module_of_a_faster_one() {
     let slower = fixture.cx.spawn(arguments);
     fixture.registry.wait_for(MODULE_PACKAGE, 1);
 
-    fixture.registry.route(MODULE_PACKAGE, Reply::body(package("# published again\n")));
+    fixture.registry.route(MODULE_PACKAGE, Reply::body(module_package("# published again\n")));
     fixture.cx.run(arguments).expect_code(0);
     let name = fixture.mirrored().into_iter().find(|name| name.ends_with("module.zip"));
     let path = fixture.cx.work_dir().join("mirror").join(name.expect("it was mirrored"));
@@ -155,7 +157,7 @@ fn slower_run_does_not_replace_the_module_of_a_faster_one() {
 
 /// Runs `verify` beside a simulated writer that has not yet stored the file `name`. The writer
 /// stores the file once `verify` waits for the lock.
-fn verify_beside_writer(fixture: &Fixture, name: &str, more: &[&str]) -> Outcome {
+fn verify_beside_writer(fixture: &FaultFixture, name: &str, more: &[&str]) -> Outcome {
     let mirror = fixture.cx.work_dir().join("mirror");
     let path = mirror.join(name);
     let aside = fixture.cx.path("aside");

@@ -1,13 +1,16 @@
 //! Archives that are small to download but huge when unpacked. Their checksums and signatures are
 //! valid.
 
-use super::fixture::{Fixture, HOST, LINUX, args, mirror_arguments, net};
-use crate::support::archive::{ArchiveEntry, release_entries};
-use crate::support::tree;
-
 use std::io::{Cursor, Write};
 use std::sync::LazyLock;
 
+use provender_test_support::archive::{ArchiveEntry, release_entries};
+use provender_test_support::fixtures::faults::{
+    FaultFixture, mirror_net_arguments, net_with_payload,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::process::owned_arguments;
+use provender_test_support::tree;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
@@ -57,11 +60,15 @@ fn with_declared_size(size: u32) -> Vec<u8> {
 
 #[test]
 fn bomb_that_declares_little_is_refused_at_once() {
-    let fixture = Fixture::new(net().archive(LINUX, with_declared_size(1000)));
-    let install =
-        args(["install", "--dir=plugins", "--platform=linux_amd64", &format!("{HOST}/acme/net")]);
+    let fixture = FaultFixture::new(net_with_payload().archive(LINUX, with_declared_size(1000)));
+    let install = owned_arguments([
+        "install",
+        "--dir=plugins",
+        "--platform=linux_amd64",
+        &format!("{HOST}/acme/net"),
+    ]);
 
-    for arguments in [mirror_arguments(), install] {
+    for arguments in [mirror_net_arguments(), install] {
         let measured = fixture.measure(&arguments);
         let outcome = measured.outcome.expect_code(10);
         assert!(
@@ -78,7 +85,7 @@ fn bomb_that_declares_little_is_refused_at_once() {
 
 #[test]
 fn bomb_with_its_true_size_is_hashed_without_buffering() {
-    let fixture = Fixture::new(net().archive(LINUX, BOMB.clone()));
+    let fixture = FaultFixture::new(net_with_payload().archive(LINUX, BOMB.clone()));
     let measured = fixture.mirror();
     measured.outcome.expect_code(0);
     assert!(measured.memory > 0 || !cfg!(target_os = "linux"), "memory is measured");

@@ -77,8 +77,9 @@ fn number(word: &str) -> Option<&str> {
 #[test]
 fn every_cited_fact_exists() {
     let facts = facts();
-    for (path, text) in
-        ["src", "tests/it", "examples", "benches", "docs"].into_iter().flat_map(files)
+    for (path, text) in ["src", "tests/it", "tests/support", "examples", "benches", "docs"]
+        .into_iter()
+        .flat_map(files)
     {
         let mut missing = citations(&text);
         missing.retain(|fact| !facts.contains(fact));

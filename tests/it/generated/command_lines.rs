@@ -12,11 +12,11 @@ use std::sync::LazyLock;
 use clap::error::ErrorKind;
 use clap::{Command, FromArgMatches as _};
 use provender_cli::{Cli, command_with_help, translate_args};
+use provender_test_support::tree::repository_root;
 use regex::Regex;
 use walkdir::WalkDir;
 
-use super::command;
-use super::docs::{package, pages};
+use super::inputs::{command, pages};
 
 /// Values for the placeholders whose syntax the parser checks. The others pass as paths.
 const PLACEHOLDERS: [(&str, &str); 7] = [
@@ -163,7 +163,7 @@ fn read_all(paths: impl IntoIterator<Item = PathBuf>) -> Vec<(String, String)> {
 }
 
 fn rust_files(dir: &str) -> Vec<(String, String)> {
-    let entries = WalkDir::new(package().join(dir)).into_iter();
+    let entries = WalkDir::new(repository_root().join(dir)).into_iter();
     let paths = entries.map(|entry| entry.unwrap().into_path());
     read_all(paths.filter(|path| path.extension().is_some_and(|extension| extension == "rs")))
 }
@@ -174,7 +174,7 @@ fn commands_in_the_documentation_parse() {
     for (name, text) in read_all(pages()) {
         commands.add_markdown(&name, &text);
     }
-    for (name, text) in read_all([package().join(".pre-commit-hooks.yaml")]) {
+    for (name, text) in read_all([repository_root().join(".pre-commit-hooks.yaml")]) {
         commands.add_code(&name, &text);
     }
 

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use clap::{Arg, Command};
+use provender_test_support::tree::{self, repository_root};
 
-use super::command;
-use crate::support::tree;
+use super::inputs::{command, pages};
 
 /// Options of other programs that the pages show.
-const FOREIGN: &[&str] = &[
+const FOREIGN_OPTIONS: &[&str] = &[
     "--armor",
     "--clean",
     "--error-unmatch",
@@ -48,25 +48,8 @@ const FOREIGN: &[&str] = &[
     "--test",
 ];
 
-pub(super) fn package() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-}
-
 fn read(page: &Path) -> String {
     fs::read_to_string(page).unwrap()
-}
-
-pub(super) fn pages() -> Vec<PathBuf> {
-    let mut pages = vec![package().join("README.md"), package().join("SECURITY.md")];
-    for dir in
-        ["docs", "docs/contributing", "docs/contributing/facts", "docs/reference", "docs/rules"]
-    {
-        let entries = fs::read_dir(package().join(dir)).unwrap().map(|entry| entry.unwrap().path());
-        pages.extend(
-            entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")),
-        );
-    }
-    pages
 }
 
 /// The long options that users see.
@@ -98,7 +81,7 @@ fn options_in(text: &str) -> BTreeSet<String> {
 #[test]
 fn pages_name_only_options_that_exist() {
     let mut known = visible_options(&command());
-    known.extend(FOREIGN.iter().copied().map(str::to_owned));
+    known.extend(FOREIGN_OPTIONS.iter().copied().map(str::to_owned));
 
     for page in pages() {
         let mentioned = options_in(&read(&page));
@@ -129,7 +112,7 @@ fn shape(line: &str) -> String {
 
 #[test]
 fn shown_output_comes_from_snapshots() {
-    let tests = package().join("tests/it");
+    let tests = repository_root().join("tests/it");
     let sources: Vec<String> =
         tree::names(&tests).iter().map(|name| read(&tests.join(name))).collect();
     let known: BTreeSet<String> = sources.iter().flat_map(|text| text.lines()).map(shape).collect();
@@ -147,7 +130,7 @@ fn shown_output_comes_from_snapshots() {
 
 #[test]
 fn readme_has_at_most_750_words() {
-    let words = read(&package().join("README.md")).split_whitespace().count();
+    let words = read(&repository_root().join("README.md")).split_whitespace().count();
     assert!(words <= 750, "{words} words");
 }
 
@@ -181,7 +164,7 @@ fn anchors(page: &Path) -> BTreeSet<String> {
 
 #[test]
 fn readme_shows_the_installation_and_then_the_demo_and_the_tests() {
-    let readme = read(&package().join("README.md"));
+    let readme = read(&repository_root().join("README.md"));
     let blocks: Vec<&str> = readme.split("```").skip(1).step_by(2).collect();
 
     assert_eq!(blocks[0], "sh\ncargo install --locked --path .\n");
@@ -190,7 +173,7 @@ fn readme_shows_the_installation_and_then_the_demo_and_the_tests() {
 
 #[test]
 fn the_recording_shows_commands_that_exist() {
-    let recording = read(&package().join("docs/demo.svg"));
+    let recording = read(&repository_root().join("docs/demo.svg"));
     let (_, rest) = recording.split_once("<desc>\n").unwrap();
     let (commands, _) = rest.split_once("\n</desc>").unwrap();
 

@@ -6,23 +6,18 @@
 mod citations;
 mod command_lines;
 mod committed;
+mod directory;
 mod docs;
+mod inputs;
 mod manual;
 mod pre_commit;
 mod reference;
 
-use clap::{Command, CommandFactory};
+use clap::CommandFactory;
 use clap_complete::Shell;
 use provender_cli::{Cli, completion_script, man_pages};
 
-use committed::Directory;
-
-/// The definition with everything that clap adds to it.
-fn command() -> Command {
-    let mut command = Cli::command();
-    command.build();
-    command
-}
+use directory::Directory;
 
 #[test]
 fn man_pages_are_current() {

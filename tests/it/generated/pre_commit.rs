@@ -2,9 +2,8 @@
 
 use std::fs;
 
+use provender_test_support::tree::repository_root;
 use regex::Regex;
-
-use super::docs::package;
 
 /// Files whose edit can make a lock file stale.
 const INPUTS: &[&str] = &[
@@ -33,7 +32,7 @@ const INPUTS: &[&str] = &[
 #[test]
 fn hooks_match_the_files_that_decide_the_locks() {
     for (file, count) in [(".pre-commit-hooks.yaml", 2), ("docs/ci.md", 1)] {
-        let text = fs::read_to_string(package().join(file)).unwrap();
+        let text = fs::read_to_string(repository_root().join(file)).unwrap();
         let patterns: Vec<_> =
             text.lines().filter_map(|line| line.trim().strip_prefix("files: ")).collect();
         assert_eq!(patterns.len(), count, "{file}");

@@ -3,8 +3,8 @@
 use clap::{Arg, Command};
 use provender_cli::{Section, sections, visible_subcommands as verbs};
 
-use super::command;
-use super::committed::Directory;
+use super::directory::Directory;
+use super::inputs::command;
 
 /// Each page, its heading, and the section of the manual that it shows.
 const PAGES: [(&str, &str, &str); 6] = [

@@ -1,16 +1,17 @@
 //! `docs/air-gap.md`, with one machine outside and others that cannot reach the registry.
 
-use crate::support::terraform::RealTool;
-use crate::support::{TestBucket, programs};
+use provender_test_support::fixtures::names::REAL_PROVIDERS;
+use provender_test_support::terraform::RealTool;
+use provender_test_support::{TestBucket, programs};
 
-use super::example::{self, NULL, NULL_RESOURCE, PROD, apply, both_tools, default_tool};
+use super::example::{self, NULL, NULL_RESOURCE, PROD, apply_prod, both_tools, default_tool};
 use super::machine::Machine;
-use super::network::{Network, REAL_PROVIDERS};
+use super::network::Network;
 use super::page::{AIR_GAP, INTRODUCTION, Page};
 use super::recipe::Recipe;
 
 /// Both sides, and the recipes that later sections refer to.
-struct Fixture<'a> {
+struct AirGapFixture<'a> {
     page: Page,
     outside: Machine<'a>,
     inside: Machine<'a>,
@@ -18,7 +19,7 @@ struct Fixture<'a> {
     update: [Recipe; 4],
 }
 
-impl<'a> Fixture<'a> {
+impl<'a> AirGapFixture<'a> {
     /// Follows the page up to the first import.
     fn new(network: &'a Network, tool: &RealTool) -> Self {
         let mut page = Page::read(AIR_GAP);
@@ -167,7 +168,7 @@ impl<'a> Fixture<'a> {
 fn commands_work_in_order() {
     for tool in both_tools() {
         let network = Network::start();
-        let mut fixture = Fixture::new(&network, &tool);
+        let mut fixture = AirGapFixture::new(&network, &tool);
 
         fixture.use_mirror();
         fixture.lock_inside();
@@ -186,7 +187,7 @@ fn init_works_before_and_after_the_apply_that_removes_a_provider() {
     let Some(tool) = default_tool() else { return };
 
     let network = Network::start();
-    let mut fixture = Fixture::new(&network, &tool);
+    let mut fixture = AirGapFixture::new(&network, &tool);
     let [install, init, exec, _serve] = fixture.page.steps("Use it");
     let initialize = || {
         fixture.client(&fixture.inside).follow(&exec);
@@ -196,12 +197,12 @@ fn init_works_before_and_after_the_apply_that_removes_a_provider() {
         client.follow(&init);
         client
     };
-    apply(&initialize(), "1 added");
+    apply_prod(&initialize(), "1 added");
 
     // As the page says, the requirement stays until the resource is gone.
     fixture.outside.edit("envs/prod/main.tf", NULL_RESOURCE, "");
     fixture.outside.commit();
-    apply(&initialize(), "1 destroyed");
+    apply_prod(&initialize(), "1 destroyed");
 
     fixture.outside.edit("envs/prod/main.tf", NULL, "");
     fixture.outside.commit();

@@ -1,12 +1,12 @@
 //! The repository in which the guides are followed.
 
-use crate::support::module::versioned_call;
-use crate::support::repository;
-use crate::support::serve::MirrorServer;
-use crate::support::terraform::{self, RealTool};
+use provender_test_support::module::versioned_call;
+use provender_test_support::repository::git_init;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::terraform::{self, RealTool, find_terraform};
 
 use super::machine::Machine;
-use super::network::{MODULE, Network};
+use super::network::{Network, VPC_MODULE};
 use super::page::{ADOPT, Page};
 
 /// A root module with a backend.
@@ -23,7 +23,7 @@ pub(super) const NULL_RESOURCE: &str = r#"resource "null_resource" "old" {}"#;
 
 /// The tool that the pages name, if it is installed.
 pub(super) fn default_tool() -> Option<RealTool> {
-    Some(RealTool { name: "terraform", program: terraform::find()? })
+    Some(RealTool { name: "terraform", program: find_terraform()? })
 }
 
 /// `terraform` and `tofu`, as far as they are installed.
@@ -35,7 +35,7 @@ pub(super) fn both_tools() -> impl Iterator<Item = RealTool> {
 pub(super) fn unlocked<'a>(network: &'a Network, tool: &RealTool) -> Machine<'a> {
     let laptop = Machine::new(network, tool);
     let context = &laptop.context;
-    repository::init(&context.work_dir());
+    git_init(&context.work_dir());
 
     for dir in [PROD, DEV, "modules/app"] {
         write_module(&laptop, dir);
@@ -65,7 +65,7 @@ pub(super) fn adopted<'a>(network: &'a Network, tool: &RealTool) -> Machine<'a> 
 /// Writes a configuration with two providers and a module from the registry.
 pub(super) fn write_module(machine: &Machine<'_>, dir: &str) {
     let requirements = format!("terraform {{\nrequired_providers {{\n{RANDOM}\n{NULL}\n}}\n}}");
-    let call = versioned_call("vpc", MODULE, "6.0.1");
+    let call = versioned_call("vpc", VPC_MODULE, "6.0.1");
 
     let text = format!("{requirements}\nprovider \"random\" {{}}\n{NULL_RESOURCE}\n{call}");
     machine.context.write(&format!("{dir}/main.tf"), text);
@@ -86,7 +86,7 @@ pub(super) fn drop_provider(machine: &Machine<'_>, dir: &str) {
 
 /// Applies [`PROD`], which must be initialized, and expects `summary` in the output.
 #[track_caller]
-pub(super) fn apply(machine: &Machine<'_>, summary: &str) {
+pub(super) fn apply_prod(machine: &Machine<'_>, summary: &str) {
     machine.cd(PROD);
     let output = machine.run("terraform apply -auto-approve -no-color");
     assert!(output.contains(summary), "{output}");

@@ -1,8 +1,7 @@
 //! Runs a recipe as CI does: on a new machine, in a fresh clone.
 
+use provender_test_support::Outcome;
 use pulldown_cmark::{Event, Parser};
-
-use crate::support::Outcome;
 
 use super::example::PROD;
 use super::machine::Machine;
@@ -14,12 +13,12 @@ pub(super) const TOP: &str = ".";
 
 /// A recipe that must accept current lock files and reject stale ones.
 #[derive(Debug)]
-pub(super) struct Job {
+pub(super) struct CiJob {
     recipe: Recipe,
     pub(super) dir: &'static str,
 }
 
-impl Job {
+impl CiJob {
     pub(super) fn new(page: &Page, section: &str, dir: &'static str) -> Self {
         Self { recipe: page.main_recipe(section), dir }
     }

@@ -5,15 +5,15 @@ use std::process::Command;
 use std::sync::LazyLock;
 
 use provender_foundation::address::Platform;
+use provender_test_support::filter::Filters;
+use provender_test_support::fixtures::names::REAL_PROVIDERS;
+use provender_test_support::process::RunningProcess;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::terraform::RealTool;
+use provender_test_support::{Outcome, TestContext, programs, repository, symlink};
 use regex::Regex;
 
-use crate::support::filter::Filters;
-use crate::support::process::RunningProcess;
-use crate::support::serve::MirrorServer;
-use crate::support::terraform::RealTool;
-use crate::support::{Outcome, TestContext, programs, repository, symlink};
-
-use super::network::{Network, REAL_PROVIDERS};
+use super::network::Network;
 use super::recipe::Recipe;
 
 /// Keeps the variables and the directory from one command to the next.
@@ -40,7 +40,7 @@ pub(super) struct Machine<'a> {
 impl<'a> Machine<'a> {
     /// A machine with `provender` and `tool`, in an empty directory.
     pub(super) fn new(network: &'a Network, tool: &RealTool) -> Self {
-        let mut context = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut context = TestContext::new();
         symlink(&context.binary, context.path("bin/provender")).unwrap();
         symlink(&tool.program, context.path("bin").join(tool.name)).unwrap();
         if let Some(terragrunt) = programs::find("terragrunt") {

@@ -18,4 +18,5 @@ mod changes;
 mod ci;
 mod first_steps;
 mod readme;
+mod recovery;
 mod spoilt;

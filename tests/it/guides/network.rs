@@ -6,17 +6,14 @@ use std::path::Path;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use provender_foundation::address::Platform;
+use provender_test_support::archive::{ArchiveEntry, zip};
+use provender_test_support::fixtures::names::REAL_PROVIDERS;
+use provender_test_support::server::Transport;
+use provender_test_support::{ProviderSpec, Reply, TestRegistry, TestServer, listing};
 use serde_json::json;
 
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::server::Transport;
-use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, listing};
-
-/// Names a directory with unpacked providers, which only `plan` and `apply` need.
-pub(super) const REAL_PROVIDERS: &str = "PROVENDER_REAL_PROVIDERS";
-
 /// The only module, with the versions 6.0.1 and 6.1.0.
-pub(super) const MODULE: &str = "acme/vpc/aws";
+pub(super) const VPC_MODULE: &str = "acme/vpc/aws";
 
 const REGISTRY_HOSTS: [&str; 3] =
     ["registry.terraform.io", "registry.opentofu.org", "tf.example.com"];
@@ -41,7 +38,7 @@ impl Network {
         network.publish_provider("null", &["3.2.0", "3.3.0"]);
         network.publish_module(&["6.0.1", "6.1.0"]);
         listing::list(&network.registry, "providers", &["hashicorp/null", "hashicorp/random"]);
-        listing::list(&network.registry, "modules", &[MODULE]);
+        listing::list(&network.registry, "modules", &[VPC_MODULE]);
         network
     }
 
@@ -73,7 +70,7 @@ impl Network {
 
     fn publish_module(&self, versions: &[&str]) {
         let registry = &self.registry;
-        let base = format!("/v1/modules/{MODULE}");
+        let base = format!("/v1/modules/{VPC_MODULE}");
 
         let listed: Vec<_> = versions.iter().map(|version| json!({"version": version})).collect();
         let document = json!({"modules": [{"versions": listed}]});

@@ -1,6 +1,6 @@
 //! `README.md`, first in one root module and then in a monorepo.
 
-use crate::support::repository;
+use provender_test_support::repository::git_init;
 
 use super::example::{self, both_tools};
 use super::machine::Machine;
@@ -13,7 +13,7 @@ fn commands_work_in_order() {
         let mut page = Page::read(README);
         let network = Network::start();
         let laptop = Machine::new(&network, &tool);
-        repository::init(&laptop.context.work_dir());
+        git_init(&laptop.context.work_dir());
         example::write_module(&laptop, ".");
         laptop.context.write(".gitignore", ".terraform/\n");
         laptop.commit();

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// A code span is a command if it has one of these programs and an argument.
-const TOOLS: [&str; 5] = ["provender", "terraform", "tofu", "terragrunt", "git"];
+const RECIPE_PROGRAMS: [&str; 5] = ["provender", "terraform", "tofu", "terragrunt", "git"];
 
 /// What else a code block may run. Other programs could change this machine or use its network.
 const UTILITIES: [&str; 4] = ["cat", "cd", "export", "split"];
@@ -45,7 +45,7 @@ impl Recipe {
 
     /// `None` if the span is not a command.
     pub(super) fn from_span(section: &str, span: &str) -> Option<Self> {
-        let is_command = span.contains(' ') && TOOLS.contains(&program(span));
+        let is_command = span.contains(' ') && RECIPE_PROGRAMS.contains(&program(span));
         is_command.then(|| Self {
             section: section.to_owned(),
             format: Format::Span,
@@ -56,7 +56,7 @@ impl Recipe {
 
 /// Whether the tests may run the program of `command`.
 pub(super) fn is_known(command: &str) -> bool {
-    TOOLS.contains(&program(command)) || UTILITIES.contains(&program(command))
+    RECIPE_PROGRAMS.contains(&program(command)) || UTILITIES.contains(&program(command))
 }
 
 /// The first word that does not set a variable.

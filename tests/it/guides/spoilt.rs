@@ -2,12 +2,12 @@
 
 use std::panic::{self, UnwindSafe};
 
-use crate::support::programs;
+use provender_test_support::fixtures::names::REAL_PROVIDERS;
+use provender_test_support::programs;
 
-use super::changes::{assert_ci_recovers, assert_ci_survives_the_apply, edit_module_version};
 use super::example::{PROD, default_tool};
-use super::network::REAL_PROVIDERS;
 use super::page::{CI, Page, README, read_text};
+use super::recovery::{assert_ci_recovers, assert_ci_survives_the_apply, edit_module_version};
 
 fn spoil(name: &'static str, old: &str, new: &str) -> Page {
     let text = read_text(name);

@@ -1,7 +1,8 @@
 //! A test for each target.
 
+use provender_test_support::fuzz_targets::{TARGETS, Target};
+
 use super::mutation::fuzz;
-use super::targets::{TARGETS, Target};
 
 macro_rules! fuzz_tests {
     ($($name:ident)*) => {

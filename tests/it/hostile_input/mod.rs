@@ -10,4 +10,3 @@
 
 mod fuzz_runs;
 mod mutation;
-mod targets;

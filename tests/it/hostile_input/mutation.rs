@@ -7,11 +7,10 @@ use std::hash::{BuildHasher, Hasher};
 use std::panic::catch_unwind;
 use std::time::{Duration, Instant};
 
+use provender_test_support::fuzz_targets::Target;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use rand::{Rng, SeedableRng};
-
-use super::targets::Target;
 
 /// Byte sequences with a special meaning in one of the formats.
 const DICTIONARY: [&[u8]; 28] = [

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use super::fixture::Fixture;
+use super::fixture::InterruptionFixture;
 use super::invariants::{Verdict, ensure, temporary_files};
-use super::random::{self, KillPoint};
+use super::random::{self, KillPoint, campaign_seed};
 
 /// The maximum number of kills in one round.
 const MAX_KILLS_PER_ROUND: usize = 3;
@@ -22,15 +22,15 @@ pub(super) const CAMPAIGNS: usize = 7;
 pub(super) struct Campaign<'c> {
     pub(super) arguments: Vec<String>,
     /// Writes the files that the command needs into an empty directory.
-    pub(super) prepare: &'c dyn Fn(&Fixture),
+    pub(super) prepare: &'c dyn Fn(&InterruptionFixture),
     /// Checks that all files with a final name are complete and correct.
-    pub(super) check: fn(&Fixture) -> Verdict,
+    pub(super) check: fn(&InterruptionFixture) -> Verdict,
     /// The archives that need not be fetched any more, as paths on the registry.
-    pub(super) complete: fn(&Fixture) -> Result<Vec<String>, String>,
+    pub(super) complete: fn(&InterruptionFixture) -> Result<Vec<String>, String>,
     /// How many archives an uninterrupted first run fetches.
     pub(super) archives: usize,
     /// Describes the final state, for comparison with an uninterrupted run.
-    pub(super) result: fn(&Fixture) -> Vec<String>,
+    pub(super) result: fn(&InterruptionFixture) -> Vec<String>,
 }
 
 /// Measurements of an uninterrupted run.
@@ -42,7 +42,7 @@ struct Baseline {
 
 impl Campaign<'_> {
     pub(super) fn run(&self) {
-        self.run_in(Fixture::new());
+        self.run_in(InterruptionFixture::new());
     }
 
     /// Runs all rounds.
@@ -50,8 +50,8 @@ impl Campaign<'_> {
         clippy::print_stdout,
         reason = "the full form is run to see how many kills were survived"
     )]
-    pub(super) fn run_in(&self, mut fixture: Fixture) {
-        let seed = random::seed();
+    pub(super) fn run_in(&self, mut fixture: InterruptionFixture) {
+        let seed = campaign_seed();
         let baseline = self.baseline(&mut fixture);
         let kills = random::kills().div_ceil(CAMPAIGNS);
 
@@ -76,7 +76,7 @@ impl Campaign<'_> {
         println!("{killed} kills in {round} rounds, seed {seed}");
     }
 
-    fn baseline(&self, fixture: &mut Fixture) -> Baseline {
+    fn baseline(&self, fixture: &mut InterruptionFixture) -> Baseline {
         // The first run of a program is slower than later ones.
         for _ in 0..2 {
             fixture.reset();
@@ -100,7 +100,7 @@ impl Campaign<'_> {
 
     fn round(
         &self,
-        fixture: &Fixture,
+        fixture: &InterruptionFixture,
         seed: u64,
         round: usize,
         baseline: &Baseline,
@@ -122,7 +122,12 @@ impl Campaign<'_> {
     }
 
     /// The next run completes, and the one after it has nothing to fetch.
-    fn finish(&self, fixture: &Fixture, complete: &[String], baseline: &Baseline) -> Verdict {
+    fn finish(
+        &self,
+        fixture: &InterruptionFixture,
+        complete: &[String],
+        baseline: &Baseline,
+    ) -> Verdict {
         let (outcome, _) = fixture.run(&self.arguments);
         ensure(outcome.code == 0, &format!("the next run failed\n{outcome}"))?;
         ensure_not_refetched(fixture, complete)?;
@@ -143,7 +148,7 @@ impl Campaign<'_> {
     }
 }
 
-fn ensure_not_refetched(fixture: &Fixture, complete: &[String]) -> Verdict {
+fn ensure_not_refetched(fixture: &InterruptionFixture, complete: &[String]) -> Verdict {
     let fetched = fixture.fetched();
     match fetched.iter().find(|path| complete.contains(path)) {
         Some(path) => Err(format!("`{path}` was complete and is fetched again")),

@@ -6,13 +6,13 @@ use std::rc::Rc;
 use std::thread;
 use std::time::{Duration, Instant as Clock};
 
-use super::random::KillPoint;
-use crate::support::module_origins::ModuleOrigins;
-use crate::support::registry::paths;
-use crate::support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::module_origins::ModuleOrigins;
+use provender_test_support::process::WAIT_TIMEOUT;
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry};
 
-/// The host of all providers.
-pub(super) const HOST: &str = "registry.example.test";
+use super::random::KillPoint;
 
 /// The address and version of each release. Mirrors also unpack a version with capital letters.
 pub(super) const RELEASES: [(&str, &str); 4] = [
@@ -23,19 +23,16 @@ pub(super) const RELEASES: [(&str, &str); 4] = [
 ];
 
 /// The platforms of every release.
-pub(super) const PLATFORMS: [&str; 2] = ["linux_amd64", "darwin_arm64"];
-
-/// Longer than any run here takes.
-const TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const RELEASE_PLATFORMS: [&str; 2] = ["linux_amd64", "darwin_arm64"];
 
 /// The origins of the packages, and an isolated environment for the binary.
-pub(super) struct Fixture {
+pub(super) struct InterruptionFixture {
     pub(super) cx: TestContext,
     pub(super) registry: Rc<TestRegistry>,
     pub(super) modules: Rc<ModuleOrigins>,
 }
 
-impl Fixture {
+impl InterruptionFixture {
     pub(super) fn new() -> Self {
         let provider = |address: &str| ProviderSpec::new(address).payload_size(150_000);
         let registry = TestRegistry::new([
@@ -84,7 +81,7 @@ impl Fixture {
             KillPoint::After(time) => time.saturating_sub(began.elapsed()),
             KillPoint::Request { count, delay } => {
                 while self.registry.requests().len() < count && !running.has_exited() {
-                    assert!(began.elapsed() < TIMEOUT, "the program hangs");
+                    assert!(began.elapsed() < WAIT_TIMEOUT, "the program hangs");
                     thread::sleep(Duration::from_millis(1));
                 }
                 delay
@@ -109,7 +106,7 @@ impl Fixture {
 fn slow_down(registry: &TestRegistry) {
     let pieces = |chunk, pause| Fault::Slow { chunk, pause: Duration::from_millis(pause) };
     for (address, version) in RELEASES {
-        for platform in PLATFORMS {
+        for platform in RELEASE_PLATFORMS {
             let archive = paths::archive(address, version, platform);
             registry.fault(&archive, pieces(20_000, 5));
             registry.fault(&paths::download(address, version, platform), pieces(1 << 20, 3));
@@ -121,7 +118,7 @@ fn slow_down(registry: &TestRegistry) {
 }
 
 fn isolated_context(modules: &ModuleOrigins) -> TestContext {
-    let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut cx = TestContext::new();
     modules.configure(&mut cx);
     cx
 }

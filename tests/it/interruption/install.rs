@@ -3,23 +3,22 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::campaign::Campaign;
-use super::fixture::{Fixture, HOST};
-use super::invariants::{Package, Verdict, check_directory, ensure, packages, permanent_files};
-use crate::support::registry::paths;
-use crate::support::{archive, tree};
+use provender_test_support::fixtures::names::{HOST, LOCK_FILE};
+use provender_test_support::process::owned_arguments;
+use provender_test_support::registry::paths;
+use provender_test_support::{archive, tree};
 
-const LOCK_FILE: &str = ".terraform.lock.hcl";
+use super::campaign::Campaign;
+use super::fixture::InterruptionFixture;
+use super::invariants::{
+    ProviderPackage, Verdict, check_directory, ensure, permanent_files, registry_packages,
+};
 
 /// Where a root module keeps its packages.
 const PROVIDERS: &str = ".terraform/providers";
 
-fn args<const N: usize>(args: [&str; N]) -> Vec<String> {
-    args.map(str::to_owned).to_vec()
-}
-
 /// Writes a root module that requires one version of each provider.
-fn require(fixture: &Fixture) {
+fn require(fixture: &InterruptionFixture) {
     let requirement = |(ty, version): (&str, &str)| {
         format!(
             "    {ty} = {{\n      source  = \"{HOST}/acme/{ty}\"\n      version = \"{version}\"\n    }}\n"
@@ -31,27 +30,27 @@ fn require(fixture: &Fixture) {
 }
 
 /// Like [`require`], but also leaves the lock file of an earlier run.
-fn require_and_lock(fixture: &Fixture) {
+fn require_and_lock(fixture: &InterruptionFixture) {
     require(fixture);
-    let arguments = args(["install", "--no-cache", "--platform=linux_amd64"]);
+    let arguments = owned_arguments(["install", "--no-cache", "--platform=linux_amd64"]);
     fixture.run(&arguments).0.expect_code(0);
     fs::remove_dir_all(fixture.path(".terraform")).expect("the packages are there");
 }
 
 /// The packages that are installed below `root`.
 fn installed_packages<'a>(
-    fixture: &'a Fixture,
+    fixture: &'a InterruptionFixture,
     root: &'a str,
-) -> impl Iterator<Item = Package> + 'a {
-    packages().filter(move |package| fixture.path(&directory(root, *package)).exists())
+) -> impl Iterator<Item = ProviderPackage> + 'a {
+    registry_packages().filter(move |package| fixture.path(&directory(root, *package)).exists())
 }
 
-fn directory(root: &str, (address, version, platform): Package) -> String {
+fn directory(root: &str, (address, version, platform): ProviderPackage) -> String {
     format!("{root}/{HOST}/{address}/{version}/{platform}")
 }
 
 /// Checks that `root` contains complete packages and nothing else.
-fn check(fixture: &Fixture, root: &str) -> Verdict {
+fn check(fixture: &InterruptionFixture, root: &str) -> Verdict {
     let mut files = permanent_files(&fixture.path(root));
     for package in installed_packages(fixture, root) {
         let directory = directory(root, package);
@@ -66,7 +65,7 @@ fn check(fixture: &Fixture, root: &str) -> Verdict {
 
 /// Like [`check`]. If there is a lock file, it must be complete, and all its providers must be
 /// installed.
-fn check_root(fixture: &Fixture) -> Verdict {
+fn check_root(fixture: &InterruptionFixture) -> Verdict {
     check(fixture, PROVIDERS)?;
     let Ok(lock) = fs::read_to_string(fixture.path(LOCK_FILE)) else {
         return Ok(());
@@ -77,13 +76,13 @@ fn check_root(fixture: &Fixture) -> Verdict {
     ensure(installed_packages(fixture, PROVIDERS).count() == 3, "a lock file before its packages")
 }
 
-fn archives(packages: impl Iterator<Item = Package>) -> Vec<String> {
+fn archives(packages: impl Iterator<Item = ProviderPackage>) -> Vec<String> {
     packages
         .map(|(address, version, platform)| paths::archive(address, version, platform))
         .collect()
 }
 
-fn result(fixture: &Fixture) -> Vec<String> {
+fn result(fixture: &InterruptionFixture) -> Vec<String> {
     let work: &Path = &fixture.cx.work_dir();
     let mut lines = tree::tree_with_digests(work);
     let names = permanent_files(work);
@@ -94,7 +93,7 @@ fn result(fixture: &Fixture) -> Vec<String> {
 #[test]
 fn killed_locked_install_leaves_only_complete_packages() {
     let campaign = Campaign {
-        arguments: args(["install", "--locked", "-j2", "--platform=linux_amd64"]),
+        arguments: owned_arguments(["install", "--locked", "-j2", "--platform=linux_amd64"]),
         prepare: &require_and_lock,
         check: |fixture| check(fixture, PROVIDERS),
         complete: |fixture| Ok(archives(cached(fixture).map(|(package, _)| package))),
@@ -107,7 +106,7 @@ fn killed_locked_install_leaves_only_complete_packages() {
 #[test]
 fn killed_install_into_a_directory_keeps_finished_packages() {
     let addresses = ["net@1.1.0", "dns@2.0.0", "odd@1.0.0-RC1"];
-    let mut arguments = args([
+    let mut arguments = owned_arguments([
         "install",
         "--dir=plugins",
         "-j3",
@@ -131,8 +130,8 @@ fn killed_install_into_a_directory_keeps_finished_packages() {
 const ARCHIVES: &str = "../cache/v1/archives";
 
 /// The packages whose archives are in the cache, with the path of each archive.
-fn cached(fixture: &Fixture) -> impl Iterator<Item = (Package, PathBuf)> + '_ {
-    packages().filter_map(|package| {
+fn cached(fixture: &InterruptionFixture) -> impl Iterator<Item = (ProviderPackage, PathBuf)> + '_ {
+    registry_packages().filter_map(|package| {
         let (address, version, platform) = package;
         let zh = fixture.registry.zh(address, version, platform);
         let name = format!("{}.zip", zh.trim_start_matches("zh:"));
@@ -142,7 +141,7 @@ fn cached(fixture: &Fixture) -> impl Iterator<Item = (Package, PathBuf)> + '_ {
 }
 
 /// Like [`check_root`]. In addition, every cached archive must match the digest in its name.
-fn check_root_and_cache(fixture: &Fixture) -> Verdict {
+fn check_root_and_cache(fixture: &InterruptionFixture) -> Verdict {
     check_root(fixture)?;
 
     let mut others = permanent_files(&fixture.path(ARCHIVES));
@@ -159,7 +158,12 @@ fn check_root_and_cache(fixture: &Fixture) -> Verdict {
 #[test]
 fn killed_installation_fetches_nothing_that_the_cache_holds() {
     let campaign = Campaign {
-        arguments: args(["install", "--cache-dir=../cache", "-j2", "--platform=linux_amd64"]),
+        arguments: owned_arguments([
+            "install",
+            "--cache-dir=../cache",
+            "-j2",
+            "--platform=linux_amd64",
+        ]),
         prepare: &require,
         check: check_root_and_cache,
         complete: |fixture| Ok(archives(cached(fixture).map(|(package, _)| package))),

@@ -8,23 +8,23 @@ use std::path::Path;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use provender_test_support::reply::hex;
+use provender_test_support::tree;
 use sha2::{Digest, Sha256};
 
-use super::fixture::{Fixture, PLATFORMS, RELEASES};
-use crate::support::reply::hex;
-use crate::support::tree;
+use super::fixture::{InterruptionFixture, RELEASE_PLATFORMS, RELEASES};
 
 /// The result of a check. An error describes the violated invariant.
 pub(super) type Verdict = Result<(), String>;
 
 /// A package as address, version, platform.
-pub(super) type Package = (&'static str, &'static str, &'static str);
+pub(super) type ProviderPackage = (&'static str, &'static str, &'static str);
 
 /// All packages of the registry.
-pub(super) fn packages() -> impl Iterator<Item = Package> {
-    RELEASES
-        .into_iter()
-        .flat_map(|(address, version)| PLATFORMS.map(|platform| (address, version, platform)))
+pub(super) fn registry_packages() -> impl Iterator<Item = ProviderPackage> {
+    RELEASES.into_iter().flat_map(|(address, version)| {
+        RELEASE_PLATFORMS.map(|platform| (address, version, platform))
+    })
 }
 
 /// The names of the files below `root`, except temporary files, which start with `.provender-`.
@@ -46,7 +46,11 @@ pub(super) fn temporary_files(root: &Path) -> Vec<String> {
 }
 
 /// Checks the `h1:` hash of an unpacked package.
-pub(super) fn check_directory(fixture: &Fixture, directory: &Path, package: Package) -> Verdict {
+pub(super) fn check_directory(
+    fixture: &InterruptionFixture,
+    directory: &Path,
+    package: ProviderPackage,
+) -> Verdict {
     let (address, version, platform) = package;
     let expected = fixture.registry.h1(address, version, platform);
     let got = h1_of_directory(directory);

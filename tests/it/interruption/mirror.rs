@@ -1,10 +1,12 @@
 //! `mirror`, `mirror import` and `prune`, killed, with providers and modules of all kinds.
 
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::tree;
+
 use super::campaign::Campaign;
-use super::fixture::{Fixture, HOST, PLATFORMS};
+use super::fixture::{InterruptionFixture, RELEASE_PLATFORMS};
 use super::invariants::permanent_files;
 use super::mirror_invariants::{check_mirror, complete_in_mirror};
-use crate::support::tree;
 
 fn words(line: &str) -> Vec<String> {
     line.split(' ').map(str::to_owned).collect()
@@ -13,32 +15,32 @@ fn words(line: &str) -> Vec<String> {
 fn mirror_arguments() -> Vec<String> {
     let mut arguments = words("mirror --to=mirror -j3 --all-versions --include-prereleases");
     arguments.extend(["net", "dns", "odd"].map(|ty| format!("{HOST}/acme/{ty}")));
-    arguments.extend(PLATFORMS.map(|platform| format!("--platform={platform}")));
+    arguments.extend(RELEASE_PLATFORMS.map(|platform| format!("--platform={platform}")));
     arguments.push("--root=root".to_owned());
     arguments
 }
 
-fn write_root(fixture: &Fixture) {
+fn write_root(fixture: &InterruptionFixture) {
     fixture.cx.write("root/main.tf", fixture.modules.calls());
 }
 
 /// A fixture whose mirror has everything.
-fn filled() -> Fixture {
-    let fixture = Fixture::new();
+fn filled() -> InterruptionFixture {
+    let fixture = InterruptionFixture::new();
     write_root(&fixture);
     fixture.run(&mirror_arguments()).0.expect_code(0);
     fixture
 }
 
 /// The names of the mirror's files, and what `verify` says about their contents.
-fn result(fixture: &Fixture) -> Vec<String> {
+fn result(fixture: &InterruptionFixture) -> Vec<String> {
     let mut lines = permanent_files(&fixture.path("mirror"));
     let verified = fixture.cx.run(["mirror", "verify", "--mirror=mirror"]);
     lines.push(verified.expect_code(0).stdout);
     lines
 }
 
-fn campaign(arguments: Vec<String>, prepare: &dyn Fn(&Fixture)) -> Campaign<'_> {
+fn campaign(arguments: Vec<String>, prepare: &dyn Fn(&InterruptionFixture)) -> Campaign<'_> {
     Campaign {
         arguments,
         prepare,
@@ -68,7 +70,7 @@ fn killed_import_stays_usable_and_the_next_run_completes_it() {
 #[test]
 fn killed_prune_stays_usable_and_the_next_run_completes_it() {
     let full = filled();
-    let prepare = |fixture: &Fixture| {
+    let prepare = |fixture: &InterruptionFixture| {
         tree::copy(&full.path("mirror"), &fixture.path("mirror"));
         let net = format!("net = {{ source = \"{HOST}/acme/net\", version = \"1.1.0\" }}");
         fixture
@@ -78,7 +80,7 @@ fn killed_prune_stays_usable_and_the_next_run_completes_it() {
 
     let arguments =
         words("mirror prune --mirror=mirror --recursive --unused-for=0d --grace=0d --yes");
-    let only_net = |fixture: &Fixture| {
+    let only_net = |fixture: &InterruptionFixture| {
         let lines = result(fixture);
         let is_package = |name: &&String| {
             [".zip", ".bin", ".bundle"].iter().any(|suffix| name.ends_with(suffix))

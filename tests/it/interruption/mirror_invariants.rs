@@ -7,19 +7,22 @@ use std::path::Path;
 
 use provender_mirror::Catalog;
 use provender_protocols::registry::{MirrorIndex, VersionDocument};
+use provender_test_support::archive;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::registry::paths;
 use serde_json::Value;
 
-use super::fixture::{Fixture, HOST};
-use super::invariants::{Package, Verdict, check_directory, ensure, packages, permanent_files};
-use crate::support::archive;
-use crate::support::registry::paths;
+use super::fixture::InterruptionFixture;
+use super::invariants::{
+    ProviderPackage, Verdict, check_directory, ensure, permanent_files, registry_packages,
+};
 
-pub(super) fn check_mirror(fixture: &Fixture, root: &Path) -> Verdict {
+pub(super) fn check_mirror(fixture: &InterruptionFixture, root: &Path) -> Verdict {
     for name in permanent_files(root) {
         check_file(fixture, root, &name).map_err(|fault| format!("`{name}`: {fault}"))?;
     }
 
-    for (address, version, platform) in packages() {
+    for (address, version, platform) in registry_packages() {
         let directory = root.join(format!("{HOST}/{address}/{version}/{platform}"));
         if directory.exists() {
             check_directory(fixture, &directory, (address, version, platform))?;
@@ -29,7 +32,7 @@ pub(super) fn check_mirror(fixture: &Fixture, root: &Path) -> Verdict {
     Ok(())
 }
 
-fn check_file(fixture: &Fixture, root: &Path, name: &str) -> Verdict {
+fn check_file(fixture: &InterruptionFixture, root: &Path, name: &str) -> Verdict {
     let path = root.join(name);
     let bytes = read(&path)?;
     let dir = path.parent().ok_or("it has no directory")?;
@@ -41,14 +44,14 @@ fn check_file(fixture: &Fixture, root: &Path, name: &str) -> Verdict {
         "index.json" => check_index(dir, &bytes),
         "versions" if name.starts_with("modules/") => check_module_versions(dir, &bytes),
         "versions" => check_provider_versions(dir, &bytes),
-        last => match packages().find(|package| archive_name(*package) == last) {
+        last => match registry_packages().find(|package| archive_name(*package) == last) {
             Some(package) => check_archive(fixture, package, &bytes),
             None => Ok(()),
         },
     }
 }
 
-fn archive_name((address, version, platform): Package) -> String {
+fn archive_name((address, version, platform): ProviderPackage) -> String {
     paths::filename(address, version, platform)
 }
 
@@ -80,8 +83,8 @@ fn check_catalog(root: &Path, bytes: &[u8]) -> Verdict {
 }
 
 fn check_archive(
-    fixture: &Fixture,
-    (address, version, platform): Package,
+    fixture: &InterruptionFixture,
+    (address, version, platform): ProviderPackage,
     bytes: &[u8],
 ) -> Verdict {
     let expected = fixture.registry.zh(address, version, platform);
@@ -139,7 +142,7 @@ fn check_module_versions(dir: &Path, bytes: &[u8]) -> Verdict {
 pub(super) fn complete_in_mirror(root: &Path) -> Vec<String> {
     let names = permanent_files(root);
 
-    packages()
+    registry_packages()
         .filter(|package| names.iter().any(|name| name.ends_with(&archive_name(*package))))
         .map(|(address, version, platform)| paths::archive(address, version, platform))
         .collect()

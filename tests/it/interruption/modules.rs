@@ -5,14 +5,14 @@ use std::path::Path;
 
 use provender_foundation::address::Tool;
 use provender_packages::module::ModulesManifest;
+use provender_test_support::repository::create_tagged;
+use provender_test_support::tree;
 use rand::Rng;
 
 use super::campaign::CAMPAIGNS;
-use super::fixture::Fixture;
+use super::fixture::InterruptionFixture;
 use super::invariants::{Verdict, ensure};
-use super::random::{self, KillPoint};
-use crate::support::repository::create_tagged;
-use crate::support::tree;
+use super::random::{self, KillPoint, campaign_seed};
 
 /// The number of module calls. The first call gets the clone, and the others get copies.
 const CALLS: usize = 12;
@@ -25,14 +25,14 @@ fn killed_installation_of_modules_has_whole_packages_and_the_next_run_completes_
     let expected = visible(repository.path());
     let arguments = ["install", "--modules-only", "--cache-dir=../cache"].map(str::to_owned);
 
-    let mut fixture = Fixture::new();
+    let mut fixture = InterruptionFixture::new();
     prepare(&fixture, repository.path());
     let (outcome, time) = fixture.run(&arguments);
     outcome.expect_code(0);
     check(&fixture, &expected).unwrap();
     let result = visible(&fixture.path(MODULES));
 
-    let seed = random::seed();
+    let seed = campaign_seed();
     let kills = random::kills().div_ceil(CAMPAIGNS);
     for round in 0..kills {
         fixture.reset();
@@ -67,7 +67,7 @@ fn fill(dir: &Path) {
     create_tagged(dir, &[]);
 }
 
-fn prepare(fixture: &Fixture, repository: &Path) {
+fn prepare(fixture: &InterruptionFixture, repository: &Path) {
     let call = |number: usize| {
         let url = repository.display();
         let dir = number % 5;
@@ -86,7 +86,7 @@ fn visible(dir: &Path) -> Vec<String> {
 
 /// Checks that each installed package is complete, and that `modules.json` lists only existing
 /// directories.
-fn check(fixture: &Fixture, expected: &[String]) -> Verdict {
+fn check(fixture: &InterruptionFixture, expected: &[String]) -> Verdict {
     let modules = fixture.path(MODULES);
     for number in 0..CALLS {
         let dir = modules.join(format!("c{number}"));

@@ -28,7 +28,7 @@ pub(super) fn kills() -> usize {
 }
 
 /// The seed from `PROVENDER_SEED`, or else a random seed.
-pub(super) fn seed() -> u64 {
+pub(super) fn campaign_seed() -> u64 {
     number("PROVENDER_SEED").unwrap_or_else(|| RandomState::new().build_hasher().finish())
 }
 

@@ -1,44 +1,25 @@
 //! The air gap from end to end: real providers and every kind of module are mirrored, exported and
 //! imported. Then the origins are stopped, and the tools apply the configuration.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::external_store::ExternalStore;
-use crate::support::module::versioned_call;
-use crate::support::repository::create_tagged;
-use crate::support::serve::MirrorServer;
-use crate::support::server::Transport;
-use crate::support::terraform::{self, RealTool};
-use crate::support::{
-    ProviderSpec, Reply, TestContext, TestRegistry, TestServer, programs, repository,
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::external_store::ExternalStore;
+use provender_test_support::fixtures::names::{HOST, MODULE_LOCK, REAL_PROVIDERS};
+use provender_test_support::fixtures::real_tool::{
+    current_platform, publish_module_version, real_archive, services,
 };
-
-use super::fixture::{HOST, current_platform};
-use super::modules::{file, publish, services};
-
-/// Names a directory with unpacked providers, `registry.terraform.io/hashicorp/TYPE/VERSION/OS_ARCH`.
-pub(super) const REAL_PROVIDERS: &str = "PROVENDER_REAL_PROVIDERS";
+use provender_test_support::module::versioned_call;
+use provender_test_support::repository::{self, create_tagged};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::server::Transport;
+use provender_test_support::terraform::{self, RealTool};
+use provender_test_support::{
+    ProviderSpec, Reply, TestContext, TestRegistry, TestServer, programs,
+};
 
 /// The host of the archive. The tools use no proxy for `localhost`.
 const ARCHIVE_URL: &str = "http://files.example.test/mod.zip";
-
-const MODULE_LOCK: &str = ".provender.lock.hcl";
-
-fn only_entry(dir: &Path) -> PathBuf {
-    fs::read_dir(dir).unwrap().next().unwrap().unwrap().path()
-}
-
-/// A package with the real program for this platform.
-pub(super) fn real_archive(dir: &Path, ty: &str) -> bytes::Bytes {
-    let platform = current_platform();
-    let version = only_entry(&dir.join("registry.terraform.io/hashicorp").join(ty));
-    let content = fs::read(only_entry(&version.join(&platform))).unwrap();
-    let program = ArchiveEntry { name: format!("terraform-provider-{ty}"), mode: 0o755, content };
-
-    zip(&[program])
-}
 
 /// The real program, signed with the test key as `acme/TYPE` 1.0.0.
 fn real_provider(dir: &Path, ty: &str) -> ProviderSpec {
@@ -55,7 +36,7 @@ fn resource(provider: &str, ty: &str) -> String {
     )
 }
 
-fn git(dir: &Path, arguments: &str) {
+fn run_git(dir: &Path, arguments: &str) {
     repository::git(dir, &arguments.split(' ').collect::<Vec<_>>());
 }
 
@@ -65,16 +46,16 @@ fn start_repositories(dir: &Path) -> TestServer {
     create_tagged(&dir.join("net"), &[("main.tf", &versioned_call("lib", "./lib", ""))]);
 
     let publish = |name: &str| {
-        git(dir, &format!("clone --quiet --bare {name} served/{name}.git"));
-        git(&dir.join(format!("served/{name}.git")), "update-server-info");
+        run_git(dir, &format!("clone --quiet --bare {name} served/{name}.git"));
+        run_git(&dir.join(format!("served/{name}.git")), "update-server-info");
     };
     publish("lib");
     let server =
         TestServer::builder().transport(Transport::Plain).directory(&dir.join("served")).start();
 
-    git(&dir.join("net"), &format!("submodule add {} lib", server.url("/lib.git")));
-    git(&dir.join("net"), "commit -m lib");
-    git(&dir.join("net"), "tag v2");
+    run_git(&dir.join("net"), &format!("submodule add {} lib", server.url("/lib.git")));
+    run_git(&dir.join("net"), "commit -m lib");
+    run_git(&dir.join("net"), "tag v2");
     publish("net");
 
     server
@@ -90,14 +71,19 @@ impl Delivery {
     /// Mirrors and exports the root module, and stops the origins.
     fn prepare() -> Option<Self> {
         let providers = programs::from_variable(REAL_PROVIDERS)?;
-        let mut connected = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut connected = TestContext::new();
 
         let registry =
             TestRegistry::new(["random", "null"].map(|ty| real_provider(&providers, ty)));
-        publish(&registry, "acme/app/any", "1.0.0", &[file("main.tf", &resource("random", "pet"))]);
+        publish_module_version(
+            &registry,
+            "acme/app/any",
+            "1.0.0",
+            &[archive_file("main.tf", &resource("random", "pet"))],
+        );
         let repositories = start_repositories(&connected.path("tmp"));
         let archives = TestServer::builder().transport(Transport::Plain).start();
-        let archive = zip(&[file("sub/main.tf", &resource("random", "uuid"))]);
+        let archive = zip(&[archive_file("sub/main.tf", &resource("random", "uuid"))]);
         archives.intercept(move |_| Some(Reply::body(archive.clone())));
 
         connected.config(&services(&registry));
@@ -139,7 +125,7 @@ impl Delivery {
     }
 
     fn apply_through_server(&self, server: &MirrorServer, tool: &RealTool) {
-        let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut client = TestContext::new();
         server.configure(&mut client);
         client.env("HTTP_PROXY", &server.url);
         self.check_out(&client, "a");
@@ -184,11 +170,11 @@ fn assert_applies(context: &TestContext, dir: &str, tool: &RealTool) {
 #[test]
 fn tools_apply_from_a_directory_and_from_a_bucket_without_the_origins() {
     let Some(delivery) = Delivery::prepare() else { return };
-    let mut air_gapped = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut air_gapped = TestContext::new();
     let directory = air_gapped.path("mirror");
     delivery.apply_with_every_tool(&mut air_gapped, directory.to_str().unwrap());
 
-    let mut air_gapped = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut air_gapped = TestContext::new();
     let Some(_minio) = ExternalStore::s3(&mut air_gapped) else { return };
     delivery.apply_with_every_tool(&mut air_gapped, "s3://mirrors/tf");
 }

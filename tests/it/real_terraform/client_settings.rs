@@ -1,14 +1,16 @@
 //! The tools and Terragrunt, set up by the commands that a pull-through server shows.
 
-use crate::support::module::versioned_call;
-use crate::support::repository::create_tagged;
-use crate::support::serve::{MirrorServer, TOKEN};
-use crate::support::terraform::{self, RealTool};
-use crate::support::tls::Authority;
-use crate::support::{TestContext, TestRegistry, TestServer, programs};
-
-use super::fixture::{HOST, configuration, provider};
-use super::modules::{file, publish, services};
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    configuration, portable_provider, publish_module_version, services,
+};
+use provender_test_support::module::versioned_call;
+use provender_test_support::repository::create_tagged;
+use provender_test_support::serve::{MirrorServer, TOKEN};
+use provender_test_support::terraform::{self, RealTool};
+use provender_test_support::tls::Authority;
+use provender_test_support::{TestContext, TestRegistry, TestServer, programs};
 
 /// A server with TLS, and its origins.
 struct ServerFixture {
@@ -21,11 +23,16 @@ struct ServerFixture {
 impl ServerFixture {
     /// The repository `net` calls the module `acme/app/any`, which requires `acme/net`.
     fn start(options: &[&str]) -> Self {
-        let mut host = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut host = TestContext::new();
 
-        let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+        let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
         let requirement = configuration(&[("acme/net", "1.0.0")]);
-        publish(&registry, "acme/app/any", "1.0.0", &[file("main.tf", &requirement)]);
+        publish_module_version(
+            &registry,
+            "acme/app/any",
+            "1.0.0",
+            &[archive_file("main.tf", &requirement)],
+        );
         let names = ["registry.terraform.io", "registry.opentofu.org"];
         host.config(&names.map(|name| services(&registry).replace(HOST, name)).concat());
 
@@ -53,7 +60,7 @@ impl ServerFixture {
     }
 
     fn client(&self, tool: &RealTool) -> TestContext {
-        let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut client = TestContext::new();
         client.env("GIT_SSL_CAINFO", self.git.ca_file());
         client.env("CURL_CA_BUNDLE", self.git.ca_file());
         client.env("GIT_SSH_COMMAND", "false");

@@ -1,6 +1,8 @@
 //! `install` and `terraform init` find the same requirements, however a configuration states them.
 
-use super::fixture::{HOST, IDN_HOST, provider};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{IDN_HOST, portable_provider};
+
 use super::root_pair::{INSTALL, ROOT_DIRS, RootPair};
 
 #[test]
@@ -33,10 +35,10 @@ fn providers_are_found_in_every_kind_of_block() {
         "hashicorp/http",
         "hashicorp/time",
     ] {
-        roots.registry.publish(&provider(name).version("1.0.0"));
+        roots.registry.publish(&portable_provider(name).version("1.0.0"));
     }
     let hosts = ["registry.terraform.io", HOST].map(|host| roots.registry.host_block(host));
-    roots.fixture.context.config(&hosts.concat());
+    roots.base.context.config(&hosts.concat());
 
     let sources = [
         ("resource", "resource \"random_id\" \"x\" {\n}\n"),
@@ -125,7 +127,7 @@ fn tricky_syntax_gives_the_same_lock_file() {
 
     let manifests = ROOT_DIRS.map(|dir| {
         let path = format!("{dir}/.terraform/modules/modules.json");
-        roots.fixture.context.read(&path)
+        roots.base.context.read(&path)
     });
     assert_eq!(manifests[0], manifests[1]);
 }
@@ -137,7 +139,7 @@ fn address_spellings_give_the_same_lock_file() {
     };
 
     let hosts = [HOST, IDN_HOST].map(|host| roots.registry.host_block(host));
-    roots.fixture.context.config(&hosts.concat());
+    roots.base.context.config(&hosts.concat());
 
     let spellings = [
         "Registry.Example.TEST/Acme/NET",
@@ -153,15 +155,15 @@ fn address_spellings_give_the_same_lock_file() {
 
     for spelling in spellings {
         for dir in ROOT_DIRS {
-            roots.fixture.root(dir, &[(spelling, "")]);
+            roots.base.root(dir, &[(spelling, "")]);
         }
 
-        let theirs = roots.fixture.terraform(ROOT_DIRS[0], INSTALL[0]);
-        let ours = roots.fixture.context.run([&["-C", ROOT_DIRS[1]], INSTALL[1]].concat());
+        let theirs = roots.base.terraform(ROOT_DIRS[0], INSTALL[0]);
+        let ours = roots.base.context.run([&["-C", ROOT_DIRS[1]], INSTALL[1]].concat());
 
         let report = format!("{spelling}\n{theirs}\n{ours}");
         assert_eq!(theirs.code == 0, ours.code == 0, "{report}");
-        assert_eq!(roots.fixture.lock(ROOT_DIRS[1]), roots.fixture.lock(ROOT_DIRS[0]), "{report}");
+        assert_eq!(roots.base.lock(ROOT_DIRS[1]), roots.base.lock(ROOT_DIRS[0]), "{report}");
     }
 }
 
@@ -171,7 +173,7 @@ fn abbreviated_version_is_locked_in_full() {
         return;
     };
 
-    roots.registry.publish(&provider("acme/net").version("3.0.0").listed_as("3"));
+    roots.registry.publish(&portable_provider("acme/net").version("3.0.0").listed_as("3"));
     roots.require(&[("net", "~> 3")]);
 
     let lock = roots.assert_same("listed as 3");

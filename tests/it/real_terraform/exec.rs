@@ -4,28 +4,41 @@ use std::os::unix::fs::symlink;
 
 use provender_configuration::lockfile::Locks;
 use provender_foundation::address::Tool;
-
-use crate::support::module::versioned_call;
-use crate::support::serve::MirrorServer;
-use crate::support::{Reply, TestRegistry, programs, terraform};
-
-use super::fixture::{Fixture, HOST, configuration, provider};
-use super::modules::{file, publish, services};
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::names::HOST;
+#[cfg(target_os = "linux")]
+use provender_test_support::fixtures::real_tool::FOREIGN_PLATFORMS;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, configuration, portable_provider, publish_module_version, services,
+};
+use provender_test_support::module::versioned_call;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{Reply, TestRegistry, programs, terraform};
 
 const DEFAULT_HOST: &str = "registry.terraform.io";
 
 /// A fixture with the tool on `PATH` and a mirror as its only source. The mirror has the provider
 /// `acme/net`, the module `app` that requires it, and the module `top` that calls `app`. `top` is
 /// from the default registry, and in a subdirectory of its package.
-fn behind_mirror(tool: &terraform::RealTool) -> Fixture {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+fn behind_mirror(tool: &terraform::RealTool) -> RealToolFixture {
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let requirement = configuration(&[(&format!("{HOST}/acme/net"), "")]);
-    publish(&registry, "acme/app/any", "1.0.0", &[file("main.tf", &requirement)]);
-    publish(&registry, "acme/top/any", "1.0.0", &[file("sub/main.tf", &app_call())]);
+    publish_module_version(
+        &registry,
+        "acme/app/any",
+        "1.0.0",
+        &[archive_file("main.tf", &requirement)],
+    );
+    publish_module_version(
+        &registry,
+        "acme/top/any",
+        "1.0.0",
+        &[archive_file("sub/main.tf", &app_call())],
+    );
     let location = Reply::status(204).header("X-Terraform-Get", "./module.zip//sub");
     registry.route("/v1/modules/acme/top/any/1.0.0/download", location);
 
-    let mut fixture = Fixture::with_tool(tool, &registry);
+    let mut fixture = RealToolFixture::with_tool(tool, &registry);
     let hosts = services(&registry);
     fixture.context.config(&format!("{hosts}{}", hosts.replace(HOST, DEFAULT_HOST)));
 
@@ -69,9 +82,10 @@ fn warm_init_asks_the_registry_only_about_other_providers() {
     }] });
 
     for tool in terraform::all() {
-        let net = provider("acme/net").version("1.0.0");
-        let registry = TestRegistry::new([net.clone(), provider("acme/dns").version("1.0.0")]);
-        let fixture = Fixture::with_tool(&tool, &registry);
+        let net = portable_provider("acme/net").version("1.0.0");
+        let registry =
+            TestRegistry::new([net.clone(), portable_provider("acme/dns").version("1.0.0")]);
+        let fixture = RealToolFixture::with_tool(&tool, &registry);
         symlink(&tool.program, fixture.context.path(&format!("bin/{}", tool.name))).unwrap();
         let init = |dir, flag| fixture.provender(&["exec", "-C", dir, tool.name, "init", flag]);
         for dir in ["first", "clone", "foreign"] {
@@ -86,7 +100,7 @@ fn warm_init_asks_the_registry_only_about_other_providers() {
         assert_eq!(fixture.lock("clone"), fixture.lock("first"));
 
         // Without the `h1:` of this platform, the tool installs the package again.
-        fixture.provender(&["lock", "-C", "foreign", "--platform", super::fixture::FOREIGN[0]]);
+        fixture.provender(&["lock", "-C", "foreign", "--platform", FOREIGN_PLATFORMS[0]]);
         init("foreign", "-lockfile=readonly");
 
         registry.route("/state", Reply::json(&state));
@@ -146,7 +160,8 @@ fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_shim() {
 
 #[test]
 fn init_leaves_the_same_versions_and_exit_code_as_the_tool_alone() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("2.0.0")]);
+    let registry =
+        TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("2.0.0")]);
     let address = format!("{HOST}/acme/net");
     let requirement = configuration(&[(&address, "")]);
     let backend = "terraform {\n  backend \"local\" {}\n}\n";
@@ -170,7 +185,7 @@ fn init_leaves_the_same_versions_and_exit_code_as_the_tool_alone() {
         ("", "-no-color"),
     ];
     for tool in terraform::all() {
-        let fixture = Fixture::with_tool(&tool, &registry);
+        let fixture = RealToolFixture::with_tool(&tool, &registry);
         symlink(&tool.program, fixture.context.path(&format!("bin/{}", tool.name))).unwrap();
         fixture.root("old", &[(&address, "1.0.0")]);
         fixture.install("old");

@@ -1,22 +1,23 @@
 //! After `provender install`, `terraform init` requests no package and leaves the lock file as it is.
 
-use crate::support::{TestRegistry, terraform};
-
-use super::fixture::{
-    FOREIGN, Fixture, HOST, IDN_HOST, current_platform, package_requests, provider,
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    FOREIGN_PLATFORMS, IDN_HOST, RealToolFixture, current_platform, package_requests,
+    portable_provider,
 };
+use provender_test_support::{TestRegistry, terraform};
 
 fn registry() -> TestRegistry {
-    let net = provider("acme/net")
+    let net = portable_provider("acme/net")
         .version("1.0.0")
         .version("1.2.0")
         .version("1.3.0-Beta1")
         .version("1.1.0+b1");
-    TestRegistry::new([net, provider("acme/dns").version("2.0.0")])
+    TestRegistry::new([net, portable_provider("acme/dns").version("2.0.0")])
 }
 
 /// Installs and initializes a root module; `init` must find everything in place.
-fn assert_init_has_nothing_to_do(fixture: &Fixture, registry: &TestRegistry, dir: &str) {
+fn assert_init_has_nothing_to_do(fixture: &RealToolFixture, registry: &TestRegistry, dir: &str) {
     fixture.install(dir);
     let lock = fixture.lock(dir);
     registry.clear_requests();
@@ -33,7 +34,7 @@ fn assert_init_has_nothing_to_do(fixture: &Fixture, registry: &TestRegistry, dir
 fn init_requests_no_package_after_install() {
     for tool in terraform::all() {
         let registry = registry();
-        let fixture = Fixture::with_tool(&tool, &registry);
+        let fixture = RealToolFixture::with_tool(&tool, &registry);
         let net = format!("{HOST}/acme/net");
         let dns = format!("{HOST}/acme/dns");
         let idn = format!("{IDN_HOST}/acme/net");
@@ -49,12 +50,12 @@ fn init_requests_no_package_after_install() {
 #[test]
 fn init_requests_no_package_after_install_with_a_lock_file_of_several_platforms() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
     fixture.root("a", &[(&format!("{HOST}/acme/net"), "1.0.0")]);
-    let foreign = FOREIGN.map(|platform| format!("-platform={platform}"));
+    let foreign = FOREIGN_PLATFORMS.map(|platform| format!("-platform={platform}"));
     let platform = format!("-platform={}", current_platform());
 
     for platforms in [vec![&platform, &foreign[0], &foreign[1]], vec![&foreign[0]]] {
@@ -77,7 +78,7 @@ fn init_requests_no_package_after_install_with_a_lock_file_of_several_platforms(
 #[test]
 fn init_requests_no_package_after_install_with_another_data_directory() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 

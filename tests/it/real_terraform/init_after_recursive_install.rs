@@ -1,16 +1,18 @@
 //! `terraform init` finds what `provender install --recursive` placed in each root module.
 
-use crate::support::TestRegistry;
-use crate::support::registry::paths;
-
-use super::fixture::{Fixture, HOST, configuration, current_platform, package_requests, provider};
+use provender_test_support::TestRegistry;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, configuration, current_platform, package_requests, portable_provider,
+};
+use provender_test_support::registry::paths;
 
 #[test]
 fn init_requests_no_package_in_any_root_module() {
     for option in ["--no-progress", "--no-cache"] {
-        let net = provider("acme/net").version("1.0.0").version("1.2.0");
-        let registry = TestRegistry::new([net, provider("acme/dns").version("2.0.0")]);
-        let Some(fixture) = Fixture::with_registry(&registry) else {
+        let net = portable_provider("acme/net").version("1.0.0").version("1.2.0");
+        let registry = TestRegistry::new([net, portable_provider("acme/dns").version("2.0.0")]);
+        let Some(fixture) = RealToolFixture::with_registry(&registry) else {
             return;
         };
 

@@ -4,16 +4,17 @@
 use std::fs;
 
 use provender_foundation::archive::hash_directory;
-
-use crate::support::TestRegistry;
-
-use super::fixture::{Fixture, HOST, current_platform, package_requests, provider};
+use provender_test_support::TestRegistry;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, current_platform, package_requests, portable_provider,
+};
 
 fn registry() -> TestRegistry {
-    TestRegistry::new([provider("acme/net").version("1.0.0").version("1.1.0")])
+    TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("1.1.0")])
 }
 
-fn installed_h1(fixture: &Fixture, dir: &str) -> String {
+fn installed_h1(fixture: &RealToolFixture, dir: &str) -> String {
     let package = format!(".terraform/providers/{HOST}/acme/net/1.0.0/{}", current_platform());
     let package = fixture.context.work_dir().join(dir).join(package);
     hash_directory(&package).expect("it is installed").to_string()
@@ -22,7 +23,7 @@ fn installed_h1(fixture: &Fixture, dir: &str) -> String {
 #[test]
 fn init_keeps_what_the_cache_installed() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -52,7 +53,7 @@ fn init_keeps_what_the_cache_installed() {
 #[test]
 fn init_that_writes_into_installed_files_does_not_poison_the_cache() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -64,7 +65,7 @@ fn init_that_writes_into_installed_files_does_not_poison_the_cache() {
     let lock = fixture.lock("a");
 
     // The publisher replaces the package. Without a lock file, the tool unpacks it over the installed one.
-    let replaced = provider("acme/net").version("1.0.0").payload_size(2000);
+    let replaced = portable_provider("acme/net").version("1.0.0").payload_size(2000);
     registry.publish(&replaced.extra_file("NEWS", b"Replaced.\n"));
     fs::remove_file(fixture.lock_path("a")).expect("it is there");
     fixture.init("a");

@@ -3,9 +3,12 @@
 use std::fs;
 use std::path::PathBuf;
 
-use crate::support::{TestRegistry, TestServer, terraform};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, current_platform, package_requests, portable_provider,
+};
+use provender_test_support::{TestRegistry, TestServer, terraform};
 
-use super::fixture::{Fixture, HOST, current_platform, package_requests, provider};
 use super::root_pair::{ROOT_DIRS, RootPair};
 
 /// Installation methods, a version constraint, and the exit code that `provender` must have.
@@ -68,11 +71,11 @@ struct Mirrors {
 
 impl Mirrors {
     fn create(roots: &RootPair) -> Self {
-        let work = roots.fixture.context.work_dir();
+        let work = roots.base.context.work_dir();
         let address = format!("{HOST}/acme/net");
-        roots.fixture.provender(&["mirror", &address, "--all-versions", "--to", "packed"]);
+        roots.base.provender(&["mirror", &address, "--all-versions", "--to", "packed"]);
         let one = format!("{address}@1.0.0");
-        roots.fixture.provender(&["install", &one, "--dir", "unpacked"]);
+        roots.base.provender(&["install", &one, "--dir", "unpacked"]);
 
         let packed = work.join("packed");
         Self {
@@ -92,7 +95,7 @@ impl Mirrors {
 
 /// The symlink target of a root module's installed package, if it is a symlink.
 fn link(roots: &RootPair, dir: &str) -> Option<PathBuf> {
-    let base = roots.fixture.context.work_dir().join(dir);
+    let base = roots.base.context.work_dir().join(dir);
     let base = base.join(format!(".terraform/providers/{HOST}/acme/net"));
     let version = fs::read_dir(&base).ok()?.next()?.ok()?.path();
     fs::read_link(version.join(current_platform())).ok()
@@ -101,14 +104,14 @@ fn link(roots: &RootPair, dir: &str) -> Option<PathBuf> {
 /// Deletes both root modules, and empties the cache.
 fn reset(roots: &RootPair) {
     for dir in ROOT_DIRS {
-        let root = roots.fixture.context.work_dir().join(dir);
+        let root = roots.base.context.work_dir().join(dir);
         if root.is_dir() {
             fs::remove_dir_all(root).expect("it is there");
         }
     }
 
     roots.clear_cache();
-    fs::create_dir_all(roots.fixture.context.cache().join("v1")).expect("it was there");
+    fs::create_dir_all(roots.base.context.cache().join("v1")).expect("it was there");
 }
 
 #[test]
@@ -122,7 +125,7 @@ fn both_choose_the_same_source() {
     for Case { methods, constraint, code } in CASES {
         let methods = mirrors.substitute(methods);
         let config = format!("{hosts}\nprovider_installation {{\n{methods}\n}}\n");
-        roots.fixture.context.config(&config);
+        roots.base.context.config(&config);
         reset(&roots);
         roots.require(&[("net", constraint)]);
         roots.registry.clear_requests();
@@ -166,7 +169,7 @@ fn both_read_the_same_methods_from_json() {
             12,
         ),
     ] {
-        roots.fixture.context.config(&mirrors.substitute(text));
+        roots.base.context.config(&mirrors.substitute(text));
         reset(&roots);
         roots.require(&[("net", "")]);
 
@@ -187,10 +190,10 @@ fn both_look_into_the_same_implied_directories() {
 
     let mirrors = Mirrors::create(&roots);
     let hosts = roots.registry.host_block(HOST);
-    roots.fixture.context.config(&hosts);
-    roots.fixture.context.env("XDG_DATA_DIRS", roots.fixture.context.path("shared"));
+    roots.base.context.config(&hosts);
+    roots.base.context.env("XDG_DATA_DIRS", roots.base.context.path("shared"));
 
-    let context = &roots.fixture.context;
+    let context = &roots.base.context;
     let mut implied_dirs =
         vec![context.terraform_dir().join("plugins"), context.implied_mirror_dir()];
     if cfg!(target_os = "linux") {
@@ -216,8 +219,9 @@ fn both_look_into_the_same_implied_directories() {
 #[test]
 fn version_missing_from_a_mirror_fails_init_but_not_install() {
     for tool in terraform::all() {
-        let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("1.2.0")]);
-        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let registry =
+            TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("1.2.0")]);
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
         let source = format!("{HOST}/acme/net");
         fixture.provender(&["mirror", &format!("{source}@1.0.0"), "--to", "mirror"]);
 

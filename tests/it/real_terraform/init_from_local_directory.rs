@@ -1,19 +1,19 @@
 //! `terraform init` uses the filesystem mirror that `provender install ADDRESS --dir DIR` fills.
 
-use crate::support::{TestRegistry, tree};
-
-use super::fixture::{
-    Fixture, HOST, IDN_HOST, current_platform, lock_text, package_requests, provider,
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    IDN_HOST, RealToolFixture, current_platform, lock_text, package_requests, portable_provider,
 };
+use provender_test_support::{TestRegistry, tree};
 
 fn registry() -> TestRegistry {
-    TestRegistry::new([provider("acme/net").version("1.0.0").version("1.3.0-Beta1")])
+    TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("1.3.0-Beta1")])
 }
 
 #[test]
 fn init_uses_the_implied_local_mirror() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -33,7 +33,7 @@ fn init_uses_the_implied_local_mirror() {
 #[test]
 fn init_uses_a_named_directory() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -67,7 +67,7 @@ fn init_uses_a_named_directory() {
 #[test]
 fn install_into_a_root_whose_providers_are_links_leaves_the_mirror_alone() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 

@@ -1,11 +1,12 @@
 //! `terraform init` behind an air gap, from mirrors that `provender mirror` filled.
 
-use crate::support::signing::Signer;
-use crate::support::{TestRegistry, TestServer, terraform, tree};
-
-use super::fixture::{
-    FOREIGN, Fixture, HOST, IDN_HOST, current_platform, is_archive, lock_text, provider,
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    FOREIGN_PLATFORMS, IDN_HOST, RealToolFixture, current_platform, is_archive, lock_text,
+    portable_provider,
 };
+use provender_test_support::signing::Signer;
+use provender_test_support::{TestRegistry, TestServer, terraform, tree};
 
 /// A provider version to mirror, and a constraint that selects it.
 struct Case {
@@ -31,14 +32,15 @@ impl Case {
 
 fn registry() -> TestRegistry {
     let versions = ["1.0.0", "1.1.0+b1", "1.1.0-RC.1+B.7", "1.2.0", "1.3.0-Beta1", "1.3.0-rc.1"];
-    let net = versions.iter().fold(provider("acme/net"), |net, version| net.version(version));
+    let net =
+        versions.iter().fold(portable_provider("acme/net"), |net, version| net.version(version));
     TestRegistry::new([net])
 }
 
 /// Mirrors all cases for all platforms into `mirror`, writes a root module for each, and stops the registry. Returns
 /// the expected lock files, with hashes for these platforms.
 fn with_filled_mirror(
-    fixture: &Fixture,
+    fixture: &RealToolFixture,
     registry: TestRegistry,
     platforms: &[String],
 ) -> Vec<String> {
@@ -46,7 +48,7 @@ fn with_filled_mirror(
     for case in &CASES {
         arguments.push(format!("{}@{}", case.source(), case.constraint));
     }
-    for platform in [current_platform().as_str(), FOREIGN[0], FOREIGN[1]] {
+    for platform in [current_platform().as_str(), FOREIGN_PLATFORMS[0], FOREIGN_PLATFORMS[1]] {
         arguments.extend(["--platform".to_owned(), platform.to_owned()]);
     }
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
@@ -66,18 +68,18 @@ fn with_filled_mirror(
     locks
 }
 
-fn filesystem_mirror(fixture: &mut Fixture) {
+fn filesystem_mirror(fixture: &mut RealToolFixture) {
     let path = fixture.context.work_dir().join("mirror");
     fixture.use_only_method(&format!("filesystem_mirror {{ path = \"{}\" }}", path.display()));
 }
 
-fn network_mirror(fixture: &mut Fixture) -> TestServer {
+fn network_mirror(fixture: &mut RealToolFixture) -> TestServer {
     let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
     fixture.use_only_method(&format!("network_mirror {{ url = \"{}\" }}", server.url("/")));
     server
 }
 
-fn assert_init_gives(fixture: &Fixture, locks: &[String]) {
+fn assert_init_gives(fixture: &RealToolFixture, locks: &[String]) {
     let tool = fixture.tool.name;
     // OpenTofu also locks the archive that it compared with a network mirror's index.
     let is_expected = |line: &&str| tool != "tofu" || !line.contains("\"zh:");
@@ -97,7 +99,7 @@ fn assert_init_gives(fixture: &Fixture, locks: &[String]) {
 fn filesystem_mirror_serves_every_kind_of_version_and_host() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
         let locks = with_filled_mirror(&fixture, registry, &[current_platform()]);
         filesystem_mirror(&mut fixture);
         assert_init_gives(&fixture, &locks);
@@ -108,7 +110,7 @@ fn filesystem_mirror_serves_every_kind_of_version_and_host() {
 fn network_mirror_serves_every_kind_of_version_and_host() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
         let locks = with_filled_mirror(&fixture, registry, &[current_platform()]);
         let _server = network_mirror(&mut fixture);
         assert_init_gives(&fixture, &locks);
@@ -119,8 +121,9 @@ fn network_mirror_serves_every_kind_of_version_and_host() {
 fn host_blocks_serve_the_publishers_signatures() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut fixture = Fixture::with_tool(&tool, &registry);
-        let platforms = [current_platform(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()];
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
+        let platforms =
+            [current_platform(), FOREIGN_PLATFORMS[0].to_owned(), FOREIGN_PLATFORMS[1].to_owned()];
         let hashes = CASES.each_ref().map(|case| {
             let zh = |platform: &String| registry.zh("acme/net", case.version, platform);
             let mut hashes: Vec<String> = platforms.iter().map(zh).collect();
@@ -156,11 +159,11 @@ fn init_prints_what_is_held_back_and_denied() {
     let day = std::time::Duration::from_secs(24 * 60 * 60);
     for tool in terraform::all() {
         let versions = [("1.0.0", 30), ("1.1.0", 20), ("1.2.0", 1)];
-        let net = versions
-            .iter()
-            .fold(provider("acme/net"), |net, (version, age)| net.version(version).age(day * *age));
+        let net = versions.iter().fold(portable_provider("acme/net"), |net, (version, age)| {
+            net.version(version).age(day * *age)
+        });
         let registry = TestRegistry::new([net]);
-        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
         let source = format!("{HOST}/acme/net");
 
         fixture.provender(&[
@@ -193,11 +196,12 @@ fn init_prints_what_is_held_back_and_denied() {
 #[test]
 fn mirrors_serve_every_platform() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
-    let platforms = [current_platform(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()];
+    let platforms =
+        [current_platform(), FOREIGN_PLATFORMS[0].to_owned(), FOREIGN_PLATFORMS[1].to_owned()];
     let locks = with_filled_mirror(&fixture, registry, &platforms);
     let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
     let mirrors = [
@@ -222,7 +226,7 @@ fn mirrors_serve_every_platform() {
 #[test]
 fn mirror_of_all_versions_gives_the_version_that_the_registry_would() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -267,7 +271,7 @@ fn mirror_of_all_versions_gives_the_version_that_the_registry_would() {
 fn lock_file_of_the_connected_side_holds_on_the_air_gapped_side() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
 
         fixture.root("near", &[(&format!("{HOST}/acme/net"), "~> 1.0")]);
         fixture.init("near");
@@ -293,7 +297,7 @@ fn lock_file_of_the_connected_side_holds_on_the_air_gapped_side() {
 #[test]
 fn filesystem_mirror_serves_a_host_with_a_port() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -313,7 +317,7 @@ fn filesystem_mirror_serves_a_host_with_a_port() {
 #[test]
 fn leftovers_of_a_killed_run_are_harmless() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 

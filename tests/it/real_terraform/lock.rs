@@ -1,10 +1,11 @@
 //! `provender lock` and `terraform providers lock` write the same bytes for the same request.
 
-use crate::support::{TestRegistry, terraform};
-
-use super::fixture::{
-    FOREIGN, Fixture, HOST, IDN_HOST, configuration, current_platform, lock_text, provider,
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    FOREIGN_PLATFORMS, IDN_HOST, RealToolFixture, configuration, current_platform, lock_text,
+    portable_provider,
 };
+use provender_test_support::{Outcome, TestRegistry, terraform};
 
 /// Pairs of constraints on `acme/net` and `acme/dns`.
 const CONSTRAINTS: [(&str, &str); 5] = [
@@ -41,7 +42,7 @@ const PRIOR_LOCKS: [PriorLock; 6] = [
 ];
 
 impl PriorLock {
-    fn arrange(self, fixture: &Fixture, dir: &str) {
+    fn arrange(self, fixture: &RealToolFixture, dir: &str) {
         let address = format!("{HOST}/acme/net");
         let text = match self {
             Self::Nothing => return,
@@ -67,7 +68,7 @@ impl PriorLock {
 }
 
 fn all_platforms() -> Vec<String> {
-    vec![current_platform(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()]
+    vec![current_platform(), FOREIGN_PLATFORMS[0].to_owned(), FOREIGN_PLATFORMS[1].to_owned()]
 }
 
 fn options(platforms: &[String]) -> Vec<String> {
@@ -75,18 +76,18 @@ fn options(platforms: &[String]) -> Vec<String> {
     platforms.iter().map(option).collect()
 }
 
-fn terraform_lock(fixture: &Fixture, dir: &str, platforms: &[String]) -> crate::support::Outcome {
+fn terraform_lock(fixture: &RealToolFixture, dir: &str, platforms: &[String]) -> Outcome {
     let options = options(platforms);
     let mut arguments = vec!["providers", "lock", "-no-color"];
     arguments.extend(options.iter().map(String::as_str));
     fixture.terraform(dir, &arguments)
 }
 
-fn lock_by_terraform(fixture: &Fixture, dir: &str, platforms: &[String]) {
+fn lock_by_terraform(fixture: &RealToolFixture, dir: &str, platforms: &[String]) {
     terraform_lock(fixture, dir, platforms);
 }
 
-fn our_lock(fixture: &Fixture, dir: &str, platforms: &[String]) -> crate::support::Outcome {
+fn our_lock(fixture: &RealToolFixture, dir: &str, platforms: &[String]) -> Outcome {
     let options: Vec<String> =
         options(platforms).iter().map(|option| format!("-{option}")).collect();
     let mut arguments = vec!["-C", dir, "providers", "lock"];
@@ -97,7 +98,7 @@ fn our_lock(fixture: &Fixture, dir: &str, platforms: &[String]) -> crate::suppor
 fn registry() -> TestRegistry {
     let versions = ["1.0.0", "1.1.0", "1.2.0", "2.0.0", "2.1.0"];
     let with_versions = |address| {
-        let provider = provider(address);
+        let provider = portable_provider(address);
         versions.iter().fold(provider, |spec, version| spec.version(version))
     };
     TestRegistry::new([with_versions("acme/net"), with_versions("acme/dns")])
@@ -106,7 +107,7 @@ fn registry() -> TestRegistry {
 #[test]
 fn lock_files_match_terraform() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -144,7 +145,7 @@ fn lock_files_match_terraform() {
 fn init_accepts_what_was_locked() {
     for tool in terraform::all() {
         let registry = registry();
-        let fixture = Fixture::with_tool(&tool, &registry);
+        let fixture = RealToolFixture::with_tool(&tool, &registry);
         let sources = [format!("{HOST}/acme/net"), format!("{IDN_HOST}/acme/dns")];
         fixture.root("a", &[(&sources[0], "~> 1.0"), (&sources[1], "")]);
 

@@ -1,6 +1,9 @@
 //! `provender install` and `terraform init` treat a lock file that was edited by hand the same way.
 
-use super::fixture::{FOREIGN, current_platform, hash_lines};
+use provender_test_support::fixtures::real_tool::{
+    FOREIGN_PLATFORMS, current_platform, hash_lines,
+};
+
 use super::root_pair::{ROOT_DIRS, RootPair};
 
 /// Replaces the list of hashes.
@@ -18,9 +21,9 @@ fn assert_edits_agree(is_installed: bool) {
 
     let current = current_platform();
     let h1 = roots.registry.h1("acme/net", "1.2.0", &current);
-    let foreign_h1 = roots.registry.h1("acme/net", "1.2.0", FOREIGN[0]);
+    let foreign_h1 = roots.registry.h1("acme/net", "1.2.0", FOREIGN_PLATFORMS[0]);
     let zh = roots.registry.zh("acme/net", "1.2.0", &current);
-    let foreign_zh = roots.registry.zh("acme/net", "1.2.0", FOREIGN[0]);
+    let foreign_zh = roots.registry.zh("acme/net", "1.2.0", FOREIGN_PLATFORMS[0]);
     let unknown = "h9:abc";
     let nonsense = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
     let zeros = format!("zh:{}", "0".repeat(64));
@@ -97,7 +100,7 @@ fn comments_and_layout_of_the_lock_file_stay_as_long_as_nothing_changes() {
     roots.edit_lock(|text| {
         format!("# kept by hand\n{}\n\n", text.replace("  version ", "\tversion "))
     });
-    let edited = roots.fixture.lock("ours");
+    let edited = roots.base.lock("ours");
     assert_eq!(roots.assert_same("edited"), edited);
 
     roots.require(&[("net", ">= 1.0")]);
@@ -131,14 +134,14 @@ fn symlinked_lock_file_matches_terraform() {
 
     roots.require(&[("net", "~> 1.0")]);
     for dir in ROOT_DIRS {
-        let lock = roots.fixture.lock_path(dir);
+        let lock = roots.base.lock_path(dir);
         std::os::unix::fs::symlink("shared.hcl", lock).expect("the directory is there");
     }
     roots.assert_same("a link to nothing");
 
-    roots.write("shared.hcl", &roots.fixture.lock(ROOT_DIRS[0]));
+    roots.write("shared.hcl", &roots.base.lock(ROOT_DIRS[0]));
     for dir in ROOT_DIRS {
-        let lock = roots.fixture.lock_path(dir);
+        let lock = roots.base.lock_path(dir);
         std::fs::remove_file(&lock).expect("it was written");
         std::os::unix::fs::symlink("shared.hcl", lock).expect("the directory is there");
     }
@@ -146,7 +149,6 @@ fn symlinked_lock_file_matches_terraform() {
     roots.require(&[("net", "~> 1.0"), ("dns", "")]);
     roots.assert_same("a link to a lock file");
 
-    let [theirs, ours] =
-        ROOT_DIRS.map(|dir| roots.fixture.context.read(&format!("{dir}/shared.hcl")));
+    let [theirs, ours] = ROOT_DIRS.map(|dir| roots.base.context.read(&format!("{dir}/shared.hcl")));
     assert_eq!(ours, theirs);
 }

@@ -3,14 +3,15 @@
 
 use std::fs;
 
+use provender_test_support::fixtures::names::{HOST, TERRAFORM_HOST, TOFU_HOST};
+use provender_test_support::fixtures::real_tool::{
+    FOREIGN_PLATFORMS, RealToolFixture, configuration, current_platform, lock_text,
+    portable_provider,
+};
+use provender_test_support::{
+    ProviderSpec, Signing, TestRegistry, TestServer, programs, terraform,
+};
 use serde_json::json;
-
-use crate::support::{ProviderSpec, Signing, TestRegistry, TestServer, programs, terraform};
-
-use super::fixture::{FOREIGN, Fixture, HOST, current_platform, lock_text, provider};
-
-const TOFU_HOST: &str = "registry.opentofu.org";
-const TERRAFORM_HOST: &str = "registry.terraform.io";
 
 const TRANSLATION: &str = "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION";
 const ENFORCEMENT: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
@@ -21,20 +22,20 @@ fn hosts(registry: &TestRegistry) -> String {
 }
 
 /// A fixture with `tofu`; `None` if it is not installed.
-fn fixture(registry: &TestRegistry) -> Option<Fixture> {
-    let mut fixture = Fixture::with_tool(&terraform::tofu()?, registry);
+fn fixture(registry: &TestRegistry) -> Option<RealToolFixture> {
+    let mut fixture = RealToolFixture::with_tool(&terraform::tofu()?, registry);
     fixture.context.config(&hosts(registry));
     Some(fixture)
 }
 
 fn net() -> ProviderSpec {
-    provider("hashicorp/net").version("1.0.0").version("1.1.0")
+    portable_provider("hashicorp/net").version("1.0.0").version("1.1.0")
 }
 
 /// Runs `provender install` and `tofu init` on two copies of `files`, and returns the lock file,
 /// which must be the same. After `provender`, `tofu` must request no package from `server`.
 fn assert_same_locks(
-    fixture: &Fixture,
+    fixture: &RealToolFixture,
     server: &TestServer,
     what: &str,
     files: &[(&str, &str)],
@@ -66,7 +67,7 @@ fn assert_same_locks(
 }
 
 fn required(source: &str) -> String {
-    super::fixture::configuration(&[(source, "")])
+    configuration(&[(source, "")])
 }
 
 /// A state that Terraform has made with these providers.
@@ -96,7 +97,7 @@ fn state(providers: &[&str]) -> String {
 #[test]
 fn addresses_in_a_terraform_state_are_translated() {
     let registry = TestRegistry::new(
-        ["acme/net", "acme/old"].map(|address| provider(address).version("1.0.0")),
+        ["acme/net", "acme/old"].map(|address| portable_provider(address).version("1.0.0")),
     );
     let Some(mut fixture) = fixture(&registry) else {
         return;
@@ -168,7 +169,7 @@ fn trust_all_hashes_locks_the_same_hashes_as_tofu() {
     let sources = [TOFU_HOST, HOST].map(|host| format!("{host}/hashicorp/net"));
     let mut arguments = vec!["mirror", "--to", "mirror", &sources[0], &sources[1]];
     let platform = current_platform();
-    for platform in [platform.as_str(), FOREIGN[0], FOREIGN[1]] {
+    for platform in [platform.as_str(), FOREIGN_PLATFORMS[0], FOREIGN_PLATFORMS[1]] {
         arguments.extend(["--platform", platform]);
     }
     fixture.provender(&arguments);

@@ -3,22 +3,21 @@
 use std::fs;
 use std::path::Path;
 
+use provender_test_support::filter::Filters;
+use provender_test_support::fixtures::login::REGISTRY_TOKEN;
+use provender_test_support::fixtures::real_tool::{RealToolFixture, portable_provider};
+use provender_test_support::process::RunningProcess;
+use provender_test_support::registry::paths;
+use provender_test_support::terraform::{self, find_terraform};
+use provender_test_support::{OAuthServer, Outcome, TestRegistry, keyring_session, oauth};
 use serde_json::json;
 
-use super::fixture::{Fixture, provider};
-use crate::support::filter::Filters;
-use crate::support::process::RunningProcess;
-use crate::support::registry::paths;
-use crate::support::{OAuthServer, Outcome, TestRegistry, keyring_session, oauth, terraform};
-
-const TOKEN: &str = "correct-horse-battery-staple";
-
 /// A root module, its registry that requires a token, and the OAuth server that issues the token.
-fn setup() -> Option<(Fixture, TestRegistry, OAuthServer)> {
-    let fixture = Fixture::without_registry()?;
-    let net = provider("acme/net").version("1.0.0");
-    let registry = TestRegistry::builder().provider(net).bearer_token(TOKEN).start();
-    let server = OAuthServer::new(TOKEN);
+fn setup() -> Option<(RealToolFixture, TestRegistry, OAuthServer)> {
+    let fixture = RealToolFixture::without_registry()?;
+    let net = portable_provider("acme/net").version("1.0.0");
+    let registry = TestRegistry::builder().provider(net).bearer_token(REGISTRY_TOKEN).start();
+    let server = OAuthServer::new(REGISTRY_TOKEN);
     server.serve_at(&registry, &json!({ "providers.v1": paths::PROVIDERS }));
 
     let source = format!("{}/acme/net", registry.host());
@@ -27,14 +26,14 @@ fn setup() -> Option<(Fixture, TestRegistry, OAuthServer)> {
     Some((fixture, registry, server))
 }
 
-fn log_in(fixture: &Fixture, registry: &TestRegistry) {
+fn log_in(fixture: &RealToolFixture, registry: &TestRegistry) {
     let login = fixture.context.spawn_interactive(["login", &registry.host(), "--no-browser"]);
     oauth::browse(&login.wait_for_url());
     login.wait().expect_code(0);
 }
 
 /// Runs `terraform init` after removing the results of earlier runs.
-fn init(fixture: &Fixture) -> Outcome {
+fn init(fixture: &RealToolFixture) -> Outcome {
     for left in ["a/.terraform", "a/.terraform.lock.hcl"] {
         let left = fixture.context.work_dir().join(left);
         let _absent = fs::remove_dir_all(&left).or_else(|_| fs::remove_file(&left));
@@ -85,10 +84,10 @@ fn terraform_reads_the_keyring_through_our_helper() {
 
     let host = registry.host();
     let provender = Path::new(env!("CARGO_BIN_EXE_provender"));
-    let terraform = terraform::find().expect("the fixture has found it");
+    let terraform = find_terraform().expect("the fixture has found it");
     let script = format!(
         "provender='{}'; terraform='{}'
-         echo {TOKEN} | $provender login {host} --token-stdin
+         echo {REGISTRY_TOKEN} | $provender login {host} --token-stdin
          $provender auth status
          $terraform -chdir=a init -no-color -input=false
          rm -r a/.terraform a/.terraform.lock.hcl
@@ -110,7 +109,7 @@ fn terraform_reads_the_keyring_through_our_helper() {
     assert!(outcome.stdout.ends_with("done\n"), "{outcome}");
     assert!(outcome.stdout.contains("the credentials helper provender"), "{outcome}");
     assert!(outcome.stderr.contains("requires authentication"), "{outcome}");
-    assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
+    assert!(!outcome.to_string().contains(REGISTRY_TOKEN), "{outcome}");
     let file = fixture.context.home().join(".terraform.d/credentials.tfrc.json");
     assert!(!file.exists(), "no token lies in a plain file");
 }
@@ -118,12 +117,12 @@ fn terraform_reads_the_keyring_through_our_helper() {
 /// The tools use `provender` as their credentials helper on a machine without a keyring.
 #[test]
 fn tools_reach_public_registries_without_a_keyring() {
-    let net = provider("acme/net").version("1.0.0");
+    let net = portable_provider("acme/net").version("1.0.0");
     let registry = TestRegistry::new([net]);
     let host = registry.host();
 
     for tool in terraform::all() {
-        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
         let context = &mut fixture.context;
         context.env("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent");
         let data = context.path("data");
@@ -151,9 +150,9 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
         return;
     };
 
-    let net = provider("acme/net").version("1.0.0");
-    let registry = TestRegistry::builder().provider(net).bearer_token(TOKEN).start();
-    let mut fixture = Fixture::with_tool(&tofu, &registry);
+    let net = portable_provider("acme/net").version("1.0.0");
+    let registry = TestRegistry::builder().provider(net).bearer_token(REGISTRY_TOKEN).start();
+    let mut fixture = RealToolFixture::with_tool(&tofu, &registry);
     fixture.context.env_remove("TF_CLI_CONFIG_FILE");
     for (name, dir) in [("XDG_CONFIG_HOME", "config"), ("XDG_DATA_HOME", "data")] {
         let dir = fixture.context.path(dir);
@@ -163,7 +162,7 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
     let host = registry.host();
     let mut login =
         fixture.context.spawn_interactive(["login", &host, "--token-stdin", "--offline"]);
-    login.send_line(TOKEN);
+    login.send_line(REGISTRY_TOKEN);
     login.wait().expect_code(0);
 
     fixture.root("a", &[(&format!("{host}/acme/net"), "")]);
@@ -176,7 +175,7 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
     let script = format!(
         "provender='{}'; tofu='{}'
          $provender logout {host}
-         echo {TOKEN} | $provender login {host} --token-stdin
+         echo {REGISTRY_TOKEN} | $provender login {host} --token-stdin
          $provender auth status
          rm -r a/.terraform a/.terraform.lock.hcl
          $tofu -chdir=a init -no-color -input=false",

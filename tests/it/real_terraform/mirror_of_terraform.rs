@@ -1,20 +1,20 @@
 //! `provender mirror` and `terraform providers mirror` can add to each other's mirrors.
 
 use provender_foundation::fs::is_executable;
-
-use crate::support::{TestRegistry, TestServer, archive};
-
-use super::fixture::{
-    Fixture, HOST, IDN_HOST, current_platform, is_archive, lock_text, package_requests, provider,
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    IDN_HOST, RealToolFixture, current_platform, is_archive, lock_text, package_requests,
+    portable_provider,
 };
+use provender_test_support::{TestRegistry, TestServer, archive};
 
 #[test]
 fn mirror_of_terraform_can_be_continued() {
     let registry = TestRegistry::new([
-        provider("acme/net").version("1.0.0").version("1.2.0"),
-        provider("acme/dns").version("2.0.0"),
+        portable_provider("acme/net").version("1.0.0").version("1.2.0"),
+        portable_provider("acme/dns").version("2.0.0"),
     ]);
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -71,11 +71,11 @@ fn mirror_of_terraform_can_be_continued() {
 
 #[test]
 fn mirror_can_be_continued_by_terraform_and_back() {
-    let registry = TestRegistry::new([provider("acme/net")
+    let registry = TestRegistry::new([portable_provider("acme/net")
         .version("1.0.0")
         .version("1.1.0")
         .version("1.3.0-Beta1")]);
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -113,7 +113,7 @@ fn mirror_can_be_continued_by_terraform_and_back() {
 
 #[test]
 fn unpacked_provider_matches_its_lock_file_across_an_air_gap() {
-    let Some(fixture) = Fixture::without_registry() else {
+    let Some(fixture) = RealToolFixture::without_registry() else {
         return;
     };
 

@@ -5,7 +5,6 @@
 //! Tests that install from our results use each tool of
 //! `support::terraform::all`.
 
-mod fixture;
 mod root_pair;
 
 #[cfg(unix)]

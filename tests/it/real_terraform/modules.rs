@@ -1,61 +1,38 @@
 //! `provender install` and the tools install the same module tree, and `init` accepts our modules
 //! without a module registry.
 
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::module::versioned_call;
-use crate::support::repository::create_tagged;
-use crate::support::{Reply, TestRegistry, terraform, tree};
-
-use super::fixture::{Fixture, HOST, configuration, package_requests, provider};
-
-pub(super) fn file(name: &str, content: &str) -> ArchiveEntry {
-    ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
-}
-
-/// Publishes one version of a module, with its archive on the registry's own server.
-pub(super) fn publish(
-    registry: &TestRegistry,
-    address: &str,
-    version: &str,
-    members: &[ArchiveEntry],
-) {
-    let base = format!("/v1/modules/{address}");
-    let versions = format!(
-        "{{\"modules\":[{{\"versions\":[{{\"version\":\"{version}\"}},{{\"version\":\"0.1.0\"}}]}}]}}"
-    );
-    registry.route(&format!("{base}/versions"), Reply::body(versions));
-
-    let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-    registry.route(&format!("{base}/{version}/download"), location);
-    registry.route(&format!("{base}/{version}/module.zip"), Reply::body(zip(members)));
-}
-
-/// The `host` block for the providers and modules of a registry.
-pub(super) fn services(registry: &TestRegistry) -> String {
-    format!(
-        "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
-        registry.url("/v1/modules/"),
-        registry.url("/v1/providers/"),
-    )
-}
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, configuration, package_requests, portable_provider, publish_module_version,
+    services,
+};
+use provender_test_support::module::versioned_call;
+use provender_test_support::repository::create_tagged;
+use provender_test_support::{Reply, TestRegistry, terraform, tree};
 
 /// Fills a registry, a repository and an archive, and writes root modules `mine` and `theirs` that call modules from all
 /// of them.
-fn arrange(fixture: &mut Fixture, registry: &TestRegistry) {
+fn arrange(fixture: &mut RealToolFixture, registry: &TestRegistry) {
     let provider = configuration(&[(&format!("{HOST}/acme/deep"), "~> 1.0")]);
-    publish(registry, "acme/inner/any", "1.0.0", &[file("main.tf", &provider)]);
+    publish_module_version(
+        registry,
+        "acme/inner/any",
+        "1.0.0",
+        &[archive_file("main.tf", &provider)],
+    );
     let outer = versioned_call("inner", &format!("{HOST}/acme/inner/any"), "~> 1")
         + &versioned_call("near", "./near", "");
     let members = [
-        file("main.tf", ""),
-        file("modules/x/main.tf", &outer),
-        file("modules/x/near/main.tf", ""),
+        archive_file("main.tf", ""),
+        archive_file("modules/x/main.tf", &outer),
+        archive_file("modules/x/near/main.tf", ""),
     ];
-    publish(registry, "acme/outer/any", "2.1.0", &members);
+    publish_module_version(registry, "acme/outer/any", "2.1.0", &members);
 
     registry.route(
         "/plain/mod.zip",
-        Reply::body(zip(&[file("sub/main.tf", ""), file(".hidden", "x")])),
+        Reply::body(zip(&[archive_file("sub/main.tf", ""), archive_file(".hidden", "x")])),
     );
 
     let git = fixture.context.path("git");
@@ -86,15 +63,15 @@ fn arrange(fixture: &mut Fixture, registry: &TestRegistry) {
 }
 
 fn registry() -> TestRegistry {
-    TestRegistry::new([provider("acme/deep").version("1.0.0")])
+    TestRegistry::new([portable_provider("acme/deep").version("1.0.0")])
 }
 
-fn manifest(fixture: &Fixture, dir: &str) -> String {
+fn manifest(fixture: &RealToolFixture, dir: &str) -> String {
     fixture.context.read(&format!("{dir}/.terraform/modules/modules.json"))
 }
 
 /// The files in `.terraform/modules`, without hidden ones such as `.git`, which not every copy has.
-fn module_files(fixture: &Fixture, dir: &str) -> Vec<String> {
+fn module_files(fixture: &RealToolFixture, dir: &str) -> Vec<String> {
     let mut names = tree::names(&fixture.context.work_dir().join(dir).join(".terraform/modules"));
     names.retain(|name| !name.split('/').any(|part| part.starts_with('.')));
     names
@@ -103,7 +80,7 @@ fn module_files(fixture: &Fixture, dir: &str) -> Vec<String> {
 #[test]
 fn manifest_and_files_match_terraform() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
     arrange(&mut fixture, &registry);
@@ -125,7 +102,7 @@ fn manifest_and_files_match_terraform() {
 fn init_accepts_the_modules_without_a_reachable_registry() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
         arrange(&mut fixture, &registry);
         fixture.install("mine");
         let before = manifest(&fixture, "mine");
@@ -150,7 +127,7 @@ fn init_accepts_the_modules_without_a_reachable_registry() {
 #[test]
 fn sixty_calls_of_one_repository_are_one_fetch() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -175,7 +152,7 @@ fn sixty_calls_of_one_repository_are_one_fetch() {
 fn sources_may_have_variables_where_the_tool_allows_them() {
     for tool in terraform::all() {
         let registry = registry();
-        let fixture = Fixture::with_tool(&tool, &registry);
+        let fixture = RealToolFixture::with_tool(&tool, &registry);
         let provider = configuration(&[(&format!("{HOST}/acme/deep"), "~> 1.0")]);
         let variable =
             "variable \"name\" {\n  type    = string\n  const   = true\n  default = \"near\"\n}\n";

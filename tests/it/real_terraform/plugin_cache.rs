@@ -5,17 +5,19 @@
 use std::fs;
 use std::path::PathBuf;
 
-use crate::support::{Outcome, TestRegistry, tree};
-
-use super::fixture::{Fixture, HOST, IDN_HOST, current_platform, package_requests, provider};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    IDN_HOST, RealToolFixture, current_platform, package_requests, portable_provider,
+};
+use provender_test_support::{Outcome, TestRegistry, tree};
 
 fn registry() -> TestRegistry {
-    TestRegistry::new([provider("acme/net").version("1.0.0").version("1.1.0-Beta1")])
+    TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("1.1.0-Beta1")])
 }
 
 /// Root modules `a` and `b` that require the same, and a plugin cache.
-fn fixture(registry: &TestRegistry) -> Option<Fixture> {
-    let mut fixture = Fixture::with_registry(registry)?;
+fn fixture(registry: &TestRegistry) -> Option<RealToolFixture> {
+    let mut fixture = RealToolFixture::with_registry(registry)?;
     let plugins = fixture.context.path("plugins");
     fs::create_dir(&plugins).unwrap();
     fixture.context.env("TF_PLUGIN_CACHE_DIR", plugins);
@@ -28,16 +30,16 @@ fn fixture(registry: &TestRegistry) -> Option<Fixture> {
     Some(fixture)
 }
 
-fn share_lock_file(fixture: &Fixture) {
+fn share_lock_file(fixture: &RealToolFixture) {
     fixture.context.write("b/.terraform.lock.hcl", fixture.lock("a"));
 }
 
 /// What is installed in a root module; links with their targets.
-fn installed(fixture: &Fixture, dir: &str) -> Vec<String> {
+fn installed(fixture: &RealToolFixture, dir: &str) -> Vec<String> {
     tree::tree(&fixture.context.work_dir().join(dir).join(".terraform/providers"))
 }
 
-fn entry(fixture: &Fixture) -> PathBuf {
+fn entry(fixture: &RealToolFixture) -> PathBuf {
     let entry = format!("plugins/{HOST}/acme/net/1.0.0/{}", current_platform());
     fixture.context.path(&entry)
 }
@@ -103,7 +105,7 @@ fn install_and_init_repair_a_damaged_entry() {
     let license = entry(&fixture).join("LICENSE.txt");
     let original = fs::read(&license).unwrap();
 
-    for repair in [Fixture::install, Fixture::init] {
+    for repair in [RealToolFixture::install, RealToolFixture::init] {
         fs::write(&license, "damaged").unwrap();
         repair(&fixture, "b");
 

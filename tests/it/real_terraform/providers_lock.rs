@@ -1,8 +1,10 @@
 //! The lock file after `provender install` is the one that `terraform init` and `terraform providers lock` write.
 
-use crate::support::TestRegistry;
-
-use super::fixture::{Fixture, HOST, IDN_HOST, configuration, provider};
+use provender_test_support::TestRegistry;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    IDN_HOST, RealToolFixture, configuration, portable_provider,
+};
 
 /// Constraints of the root module and of a local module, empty where there is none.
 const CONSTRAINTS: [(&str, &str); 15] = [
@@ -26,14 +28,15 @@ const CONSTRAINTS: [(&str, &str); 15] = [
 fn registry() -> TestRegistry {
     let versions =
         ["0.9.0", "1.0.0", "1.0.4", "1.1.0+b1", "1.2.0", "1.2.3", "2.0.0", "2.1.0", "2.2.0-Beta1"];
-    let net = versions.iter().fold(provider("acme/net"), |net, version| net.version(version));
-    TestRegistry::new([net, provider("acme/dns").version("2.0.0")])
+    let net =
+        versions.iter().fold(portable_provider("acme/net"), |net, version| net.version(version));
+    TestRegistry::new([net, portable_provider("acme/dns").version("2.0.0")])
 }
 
 #[test]
 fn lock_file_is_the_one_that_terraform_writes() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -85,7 +88,7 @@ const EDGES: [&str; 15] = [
 #[test]
 fn constraint_edge_cases_match_terraform() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -109,7 +112,7 @@ fn constraint_edge_cases_match_terraform() {
 #[test]
 fn several_providers_are_locked_in_the_same_order() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 

@@ -3,21 +3,23 @@
 use std::env;
 use std::time::Duration;
 
-use crate::support::module::versioned_call;
-use crate::support::registry::paths;
-use crate::support::repository::create_tagged;
-use crate::support::serve::MirrorServer;
-use crate::support::terraform::{self, RealTool};
-use crate::support::{Fault, Reply, Request, TestContext, TestRegistry, TestServer};
-
-use super::fixture::{HOST, configuration, current_platform, provider};
-use super::modules::{publish, services};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    configuration, current_platform, portable_provider, publish_module_version, services,
+};
+use provender_test_support::module::versioned_call;
+use provender_test_support::programs::git_command;
+use provender_test_support::registry::paths;
+use provender_test_support::repository::create_tagged;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::terraform::{self, RealTool};
+use provender_test_support::{Fault, Reply, Request, TestContext, TestRegistry, TestServer};
 
 /// The size of the provider in megabytes. If it is set, each connection to it has 4 MB/s.
 const SLOW_MEGABYTES: &str = "PROVENDER_TEST_SLOW_MEGABYTES";
 
 fn context() -> TestContext {
-    TestContext::new(env!("CARGO_BIN_EXE_provender"))
+    TestContext::new()
 }
 
 /// Runs `init` in a new home, and returns the lock file.
@@ -44,15 +46,15 @@ fn assert_pulls_through(tool: &RealTool) {
     let mut host = context();
 
     create_tagged(&host.path("net"), &[("main.tf", ""), ("sub/main.tf", "# sub")]);
-    let mut publish_refs = crate::support::programs::git();
+    let mut publish_refs = git_command();
     publish_refs.arg("update-server-info").current_dir(host.path("net"));
     assert!(publish_refs.status().unwrap().success());
     let git = TestServer::serve_directory(&host.path(""));
     let source = format!("git::{}//sub?ref=v1", git.url("/net/.git"));
 
-    let net = provider("acme/net").payload_size(megabytes.unwrap_or(1) * 1_000_000);
+    let net = portable_provider("acme/net").payload_size(megabytes.unwrap_or(1) * 1_000_000);
     let registry = TestRegistry::new([net.version("1.0.0")]);
-    publish(&registry, "acme/app/any", "1.0.0", &[]);
+    publish_module_version(&registry, "acme/app/any", "1.0.0", &[]);
     let location = Reply::status(204).header("X-Terraform-Get", &source);
     registry.route("/v1/modules/acme/app/any/1.0.0/download", location);
 

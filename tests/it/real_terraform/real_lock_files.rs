@@ -7,9 +7,8 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::{Locks, parse_header_tool};
 use provender_foundation::address::Tool;
-
-use super::fixture::Fixture;
-use crate::support::vectors::data_dir;
+use provender_test_support::fixtures::real_tool::RealToolFixture;
+use provender_test_support::vectors::data_dir;
 
 /// About how many files are tested. Each costs a run of `terraform`.
 const SAMPLE_SIZE: usize = 20;
@@ -32,7 +31,7 @@ fn sample(directory: &Path) -> Vec<(PathBuf, String)> {
 #[test]
 #[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn real_lock_files_are_rewritten_alike() {
-    let Some(fixture) = Fixture::without_registry() else {
+    let Some(fixture) = RealToolFixture::without_registry() else {
         return;
     };
 

@@ -3,14 +3,16 @@
 
 use std::os::unix::fs::symlink;
 
-use crate::support::module::call;
-use crate::support::repository::create_tagged;
-use crate::support::{Reply, TestRegistry, programs, terraform};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, configuration, portable_provider,
+};
+use provender_test_support::module::call;
+use provender_test_support::repository::create_tagged;
+use provender_test_support::{Reply, TestRegistry, programs, terraform};
 
-use super::fixture::{Fixture, HOST, configuration, provider};
-
-fn with_rules_file(tool: &terraform::RealTool, registry: &TestRegistry) -> Fixture {
-    let mut fixture = Fixture::with_tool(tool, registry);
+fn with_rules_file(tool: &terraform::RealTool, registry: &TestRegistry) -> RealToolFixture {
+    let mut fixture = RealToolFixture::with_tool(tool, registry);
     symlink(&tool.program, fixture.context.path(&format!("bin/{}", tool.name))).unwrap();
 
     let rules = fixture.context.write("rules.hcl", "");
@@ -21,7 +23,7 @@ fn with_rules_file(tool: &terraform::RealTool, registry: &TestRegistry) -> Fixtu
 
 #[test]
 fn init_fails_for_a_denied_provider_whoever_needs_it() {
-    let registry = TestRegistry::new([provider("other/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("other/net").version("1.0.0")]);
     let address = format!("{HOST}/other/net");
     let state = serde_json::json!({ "version": 4, "resources": [{
         "mode": "managed", "type": "net_a", "name": "a", "instances": [{ "attributes": {} }],
@@ -74,7 +76,7 @@ fn init_fails_for_a_denied_provider_whoever_needs_it() {
 fn source_of_a_unit_runs_only_if_no_rule_can_deny_it() {
     let Some(terragrunt) = programs::find("terragrunt") else { return };
     let Some(tool) = terraform::all().into_iter().next() else { return };
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let mut context = with_rules_file(&tool, &registry).context;
 
     let catalog = context.path("catalog");
@@ -102,7 +104,8 @@ fn source_of_a_unit_runs_only_if_no_rule_can_deny_it() {
 fn terragrunt_copies_only_allowed_versions_and_verified_hashes_from_a_source() {
     let Some(terragrunt) = programs::find("terragrunt") else { return };
     let Some(tool) = terraform::all().into_iter().next() else { return };
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("2.0.0")]);
+    let registry =
+        TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("2.0.0")]);
     let fixture = with_rules_file(&tool, &registry);
     let context = &fixture.context;
 

@@ -1,16 +1,19 @@
 //! `provender providers` takes the command lines of `terraform providers`, with the same result.
 
-use crate::support::module::versioned_call;
-use crate::support::{Outcome, TestRegistry, tree};
-
-use super::fixture::{FOREIGN, Fixture, HOST, configuration, current_platform, provider};
-use super::modules::{file, publish};
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    FOREIGN_PLATFORMS, RealToolFixture, configuration, current_platform, portable_provider,
+    publish_module_version,
+};
+use provender_test_support::module::versioned_call;
+use provender_test_support::{Outcome, TestRegistry, tree};
 
 /// Root modules `ours` and `theirs`, each with a provider, an installed module and its provider.
-fn fixture(registry: &TestRegistry) -> Option<Fixture> {
-    let mut fixture = Fixture::without_registry()?;
+fn fixture(registry: &TestRegistry) -> Option<RealToolFixture> {
+    let mut fixture = RealToolFixture::without_registry()?;
     let module = configuration(&[(&format!("{HOST}/acme/dns"), "~> 1.0")]);
-    publish(registry, "acme/site/any", "1.2.0", &[file("main.tf", &module)]);
+    publish_module_version(registry, "acme/site/any", "1.2.0", &[archive_file("main.tf", &module)]);
     fixture.context.config(&format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
         registry.url("/v1/modules/"),
@@ -30,11 +33,11 @@ fn fixture(registry: &TestRegistry) -> Option<Fixture> {
 }
 
 fn registry() -> TestRegistry {
-    let net = provider("acme/net").version("1.0.0").version("1.1.0");
-    TestRegistry::new([net, provider("acme/dns").version("1.0.0").version("2.0.0")])
+    let net = portable_provider("acme/net").version("1.0.0").version("1.1.0");
+    TestRegistry::new([net, portable_provider("acme/dns").version("1.0.0").version("2.0.0")])
 }
 
-fn run(fixture: &Fixture, arguments: &[&str]) -> Outcome {
+fn run(fixture: &RealToolFixture, arguments: &[&str]) -> Outcome {
     fixture.terraform("theirs", arguments).expect_code(0);
     let ours = ["-chdir=ours"].iter().chain(arguments);
     fixture.context.run(ours.copied()).expect_code(0)
@@ -47,8 +50,8 @@ fn providers_lock_writes_the_same_bytes_and_no_module_lock() {
         return;
     };
 
-    let platforms =
-        [current_platform(), FOREIGN[0].to_owned()].map(|platform| format!("-platform={platform}"));
+    let platforms = [current_platform(), FOREIGN_PLATFORMS[0].to_owned()]
+        .map(|platform| format!("-platform={platform}"));
     run(&fixture, &["providers", "lock", &platforms[0], &platforms[1]]);
 
     assert_eq!(fixture.lock("ours"), fixture.lock("theirs"));
@@ -56,7 +59,7 @@ fn providers_lock_writes_the_same_bytes_and_no_module_lock() {
     assert!(!fixture.context.work_dir().join("ours/.provender.lock.hcl").exists());
 
     let one = format!("{HOST}/acme/net");
-    run(&fixture, &["providers", "lock", &format!("-platform={}", FOREIGN[1]), &one]);
+    run(&fixture, &["providers", "lock", &format!("-platform={}", FOREIGN_PLATFORMS[1]), &one]);
     assert_eq!(fixture.lock("ours"), fixture.lock("theirs"));
 }
 
@@ -67,8 +70,8 @@ fn providers_mirror_gets_the_same_archives() {
         return;
     };
 
-    let platforms =
-        [current_platform(), FOREIGN[0].to_owned()].map(|platform| format!("-platform={platform}"));
+    let platforms = [current_platform(), FOREIGN_PLATFORMS[0].to_owned()]
+        .map(|platform| format!("-platform={platform}"));
     run(&fixture, &["providers", "mirror", &platforms[0], &platforms[1], "mirror"]);
 
     let archives = |dir: &str| {

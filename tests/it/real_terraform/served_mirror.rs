@@ -3,23 +3,31 @@
 use std::fs;
 use std::net::TcpListener;
 
-use crate::support::module::versioned_call;
-use crate::support::nginx::Nginx;
-use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
-use crate::support::{Reply, TestContext, TestRegistry, programs, terraform};
-
-use super::fixture::{Fixture, HOST, configuration, provider};
-use super::modules::{file, publish, services};
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, configuration, portable_provider, publish_module_version, services,
+};
+use provender_test_support::module::versioned_call;
+use provender_test_support::nginx::Nginx;
+use provender_test_support::serve::{MirrorServer, RawResponse, TOKEN};
+use provender_test_support::{Reply, TestContext, TestRegistry, programs, terraform, tree};
 
 /// Mirrors `acme/net` 1.1.0 and the modules `app` and `deep`, which is in a subdirectory. Also
 /// mirrors and then denies `acme/net` 1.0.0 and the module `old`.
-fn filled_mirror() -> Option<Fixture> {
-    let mut fixture = Fixture::without_registry()?;
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("1.1.0")]);
-    publish(&registry, "acme/app/any", "1.0.0", &[file("main.tf", "")]);
-    publish(&registry, "acme/old/any", "1.0.0", &[file("main.tf", "")]);
+fn filled_mirror() -> Option<RealToolFixture> {
+    let mut fixture = RealToolFixture::without_registry()?;
+    let registry =
+        TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("1.1.0")]);
+    publish_module_version(&registry, "acme/app/any", "1.0.0", &[archive_file("main.tf", "")]);
+    publish_module_version(&registry, "acme/old/any", "1.0.0", &[archive_file("main.tf", "")]);
     let requirement = configuration(&[(&format!("{HOST}/acme/net"), "")]);
-    publish(&registry, "acme/deep/any", "1.0.0", &[file("sub/main.tf", &requirement)]);
+    publish_module_version(
+        &registry,
+        "acme/deep/any",
+        "1.0.0",
+        &[archive_file("sub/main.tf", &requirement)],
+    );
     let location = Reply::status(204).header("X-Terraform-Get", "./module.zip//sub");
     registry.route("/v1/modules/acme/deep/any/1.0.0/download", location);
     fixture.context.config(&services(&registry));
@@ -46,7 +54,7 @@ fn module(name: &str) -> String {
 fn init_prints_why_the_server_refuses() {
     let Some(fixture) = filled_mirror() else { return };
     let server = MirrorServer::start(&fixture.context, "mirror");
-    let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut client = TestContext::new();
     server.configure(&mut client);
 
     for root in [module("old"), configuration(&[(&format!("{HOST}/acme/net"), "1.0.0")])] {
@@ -95,7 +103,7 @@ fn nginx_serves_a_directory_with_the_printed_settings() {
 
 fn assert_tools_install(settings: &str) {
     for tool in terraform::all() {
-        let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let client = TestContext::new();
         fs::create_dir(client.home().join(".terraform.d")).unwrap();
         fs::write(client.home().join(".terraform.d/provender.tfrc"), settings).unwrap();
         client.write("main.tf", module("app") + &module("deep"));
@@ -105,9 +113,9 @@ fn assert_tools_install(settings: &str) {
     }
 }
 
-fn assert_private_files_are_hidden(fixture: &Fixture, port: u16) {
+fn assert_private_files_are_hidden(fixture: &RealToolFixture, port: u16) {
     let root = fixture.context.work_dir().join("mirror");
-    let mut names = crate::support::tree::names(&root);
+    let mut names = tree::names(&root);
     names.retain(|name| root.join(name).is_file());
     assert_eq!(names.iter().filter(|name| name.contains("/unlisted/")).count(), 2, "{names:?}");
 

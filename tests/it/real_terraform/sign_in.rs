@@ -5,13 +5,14 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use super::air_gap::{REAL_PROVIDERS, real_archive};
-use super::fixture::current_platform;
-use crate::support::archive::zh;
-use crate::support::serve::{MirrorServer, TOKEN};
-use crate::support::signing::Signer;
-use crate::support::terraform::{self, RealTool};
-use crate::support::{InteractiveProcess, Outcome, TestContext, oidc, programs};
+use provender_test_support::archive::zh;
+use provender_test_support::fixtures::names::REAL_PROVIDERS;
+use provender_test_support::fixtures::real_tool::{current_platform, real_archive};
+use provender_test_support::oidc::{self, configure_sign_in};
+use provender_test_support::serve::{MirrorServer, TOKEN};
+use provender_test_support::signing::Signer;
+use provender_test_support::terraform::{self, RealTool};
+use provender_test_support::{InteractiveProcess, Outcome, TestContext, programs};
 
 /// Names the directory of the npm package.
 const OIDC_PROVIDER: &str = "PROVENDER_OIDC_PROVIDER";
@@ -27,7 +28,7 @@ fn start_issuer(cx: &mut TestContext) -> Option<InteractiveProcess> {
     node.arg(script).arg(package).arg(oidc::CLIENT_SECRET);
 
     let issuer = InteractiveProcess::start(node);
-    oidc::configure(cx, &issuer.wait_for_url());
+    configure_sign_in(cx, &issuer.wait_for_url());
     Some(issuer)
 }
 
@@ -69,7 +70,7 @@ fn log_in(client: &TestContext, tool: &RealTool, host: &str, user: &str) -> Outc
 
 #[test]
 fn tools_log_in_and_apply_published_releases() {
-    let mut operator = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut operator = TestContext::new();
     let Some(providers) = programs::from_variable(REAL_PROVIDERS) else { return };
     let Some(_issuer) = start_issuer(&mut operator) else { return };
 
@@ -80,7 +81,7 @@ fn tools_log_in_and_apply_published_releases() {
     publish(&mut operator, host, &providers);
 
     for tool in terraform::all() {
-        let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let client = TestContext::new();
         client.write("main.tf", format!("module \"pet\" {{ source = \"{host}/acme/pet/any\" }}\n"));
         let run = |arguments: &str| client.run_program(&tool.program, arguments.split(' '));
 

@@ -3,17 +3,19 @@
 use std::fs;
 use std::path::PathBuf;
 
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::repository::git;
-use crate::support::{Outcome, Reply, TestRegistry, programs, symlink, tree};
-
-use super::fixture::{Fixture, HOST, configuration, current_platform, provider};
+use provender_test_support::archive::{ArchiveEntry, zip};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, configuration, current_platform, portable_provider,
+};
+use provender_test_support::repository::git;
+use provender_test_support::{Outcome, Reply, TestRegistry, programs, symlink, tree};
 
 #[test]
 fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
-    let net = provider("acme/net").version("1.0.0").version("2.0.0");
-    let registry = TestRegistry::new([net, provider("acme/dns").version("2.0.0")]);
-    let Some(mut fixture) = Fixture::with_registry(&registry) else { return };
+    let net = portable_provider("acme/net").version("1.0.0").version("2.0.0");
+    let registry = TestRegistry::new([net, portable_provider("acme/dns").version("2.0.0")]);
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else { return };
     let Some(terragrunt) = programs::find("terragrunt") else { return };
 
     fixture.context.env("TG_TF_PATH", &fixture.tool.program);
@@ -46,14 +48,14 @@ fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
 
 /// A repository in which Terragrunt runs behind `exec`, and a catalog in git beside it.
 struct Live {
-    fixture: Fixture,
+    base: RealToolFixture,
     terragrunt: PathBuf,
     catalog: PathBuf,
 }
 
 impl Live {
     fn new(registry: &TestRegistry) -> Option<Self> {
-        let mut fixture = Fixture::with_registry(registry)?;
+        let mut fixture = RealToolFixture::with_registry(registry)?;
         let terragrunt = programs::find("terragrunt")?;
         symlink(&fixture.tool.program, fixture.context.path("bin/terraform")).unwrap();
         fixture.context.env("TG_TF_PATH", "terraform");
@@ -62,19 +64,19 @@ impl Live {
         fixture.context.write(".gitignore", ".terragrunt-*\n");
 
         let catalog = fixture.context.path("catalog");
-        let live = Self { fixture, terragrunt, catalog };
+        let live = Self { base: fixture, terragrunt, catalog };
         live.git(&["init", "--quiet", "."]);
         live.git(&["init", "--quiet", "--initial-branch=main", "../catalog"]);
         Some(live)
     }
 
     fn git(&self, arguments: &[&str]) {
-        git(&self.fixture.context.work_dir(), arguments);
+        git(&self.base.context.work_dir(), arguments);
     }
 
     /// Commits a module that requires `acme/net`, and a unit with that module at `reference`.
     fn release(&self, tag: &str, constraint: &str, reference: &str) {
-        let context = &self.fixture.context;
+        let context = &self.base.context;
         let module = configuration(&[(&format!("{HOST}/acme/net"), constraint)]);
         context.write("../catalog/module/main.tf", format!("# {tag}\n{module}"));
         context
@@ -93,22 +95,22 @@ impl Live {
     fn generate(&self, tag: &str) {
         let source = self.source("unit", tag);
         let stack = format!("unit \"app\" {{\n  source = \"{source}\"\n  path = \"app\"\n}}\n");
-        self.fixture.context.write("terragrunt.stack.hcl", stack);
+        self.base.context.write("terragrunt.stack.hcl", stack);
 
         for command in ["clean", "generate"] {
-            self.fixture.context.run_program(&self.terragrunt, ["stack", command]).expect_code(0);
+            self.base.context.run_program(&self.terragrunt, ["stack", command]).expect_code(0);
         }
     }
 
     fn exec(&self, dir: &str, arguments: &str) -> Outcome {
         let terragrunt = self.terragrunt.to_str().unwrap();
         let start = ["exec", "--", terragrunt, "run", "--working-dir", dir];
-        self.fixture.context.run(start.into_iter().chain(arguments.split(' ')))
+        self.base.context.run(start.into_iter().chain(arguments.split(' ')))
     }
 
     /// The path of the file `name` in the only working copy below `dir`.
     fn copied_file(&self, dir: &str, name: &str) -> String {
-        let names = tree::names(&self.fixture.context.work_dir().join(dir));
+        let names = tree::names(&self.base.context.work_dir().join(dir));
         format!("{dir}/{}", names.iter().find(|path| path.ends_with(name)).unwrap())
     }
 
@@ -117,7 +119,7 @@ impl Live {
         let outcome = self.exec(dir, "-- init").expect_code(0);
         assert!(!outcome.stderr.contains("not compared"), "{outcome}");
 
-        let names = tree::names(&self.fixture.context.work_dir().join(dir));
+        let names = tree::names(&self.base.context.work_dir().join(dir));
         let paths = names.iter().filter_map(|name| name.split_once("/acme/net/"));
         let mut versions: Vec<_> =
             paths.filter_map(|(_, path)| Some(path.split_once('/')?.0.to_owned())).collect();
@@ -148,10 +150,10 @@ fn assert_is_stopped(outcome: &Outcome) {
 #[test]
 fn stack_runs_the_locked_versions_after_each_step() {
     const UNIT: &str = ".terragrunt-stack/app";
-    let net = provider("acme/net").version("1.0.0");
+    let net = portable_provider("acme/net").version("1.0.0");
     let registry = TestRegistry::new([net.clone()]);
     let Some(live) = Live::new(&registry) else { return };
-    let lock = |arguments: &[&str]| live.fixture.provender(&[&["lock", "-r"], arguments].concat());
+    let lock = |arguments: &[&str]| live.base.provender(&[&["lock", "-r"], arguments].concat());
 
     live.release("v1", ">= 1.0.0", "v1");
     live.generate("v1");
@@ -166,10 +168,10 @@ fn stack_runs_the_locked_versions_after_each_step() {
     // Terragrunt alone takes the newest version. The next command behind `exec` goes back.
     live.generate("v1");
     let alone = ["run", "--working-dir", UNIT, "--", "init"];
-    live.fixture.context.run_program(&live.terragrunt, alone).expect_code(0);
-    live.fixture.context.run(["verify", "-r"]).expect_code(11);
+    live.base.context.run_program(&live.terragrunt, alone).expect_code(0);
+    live.base.context.run(["verify", "-r"]).expect_code(11);
     live.exec(UNIT, "--no-auto-init -- validate");
-    live.fixture.provender(&["verify", "-r"]);
+    live.base.provender(&["verify", "-r"]);
 
     // A bot raises the catalog's version, and with it the constraint.
     live.release("v2", ">= 1.1.0", "main");
@@ -194,9 +196,9 @@ fn stack_runs_the_locked_versions_after_each_step() {
 
 #[test]
 fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     let publish = |main: &str| {
         publish_archive(
             &registry,
@@ -211,7 +213,7 @@ fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
     context.write("plain/own.tf", "# own\n");
     context.write("hooked/terragrunt.hcl", unit(&source, hook));
     publish("# reviewed\n");
-    live.fixture.provender(&["lock", "-r"]);
+    live.base.provender(&["lock", "-r"]);
 
     for dir in ["plain", "hooked"] {
         assert!(live.running_versions(dir).is_empty());
@@ -224,20 +226,20 @@ fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
 
 #[test]
 fn data_file_stays_only_while_the_source_and_the_lock_are_unchanged() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     let publish = |data| publish_archive(&registry, &[("main.tf", ""), ("data.txt", data)]);
     context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
     publish("one");
-    live.fixture.provender(&["lock", "-r"]);
+    live.base.provender(&["lock", "-r"]);
     live.exec("unit", "-- plan -out=saved").expect_code(0);
 
     // The download has been checked, so the added plan file is no reason to ask the source.
     publish("two");
     assert!(!live.exec("unit", "-- plan").expect_code(0).stderr.contains("warning"));
 
-    live.fixture.provender(&["lock", "-r", "--upgrade"]);
+    live.base.provender(&["lock", "-r", "--upgrade"]);
     assert_is_stopped(&live.exec("unit", "-- plan"));
     assert_is_stopped(&live.exec("unit", "-- plan"));
     live.exec("unit", "--source-update -- plan").expect_code(0);
@@ -251,9 +253,9 @@ fn data_file_stays_only_while_the_source_and_the_lock_are_unchanged() {
 
 #[test]
 fn download_cannot_add_a_file_under_a_name_that_the_unit_uses() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     let generate =
         "generate \"g\" {\n  path = \"made.tf\"\n  if_exists = \"skip\"\n  contents = \"\"\n}\n";
     let source = registry.url("/${get_env(\"NAME\", \"module\")}.zip//app");
@@ -265,7 +267,7 @@ fn download_cannot_add_a_file_under_a_name_that_the_unit_uses() {
     publish_archive(&registry, &[("main.tf", "")]);
 
     // Only `lock` can compute the source.
-    live.fixture.provender(&["lock", "-r", "--allow-env", "NAME"]);
+    live.base.provender(&["lock", "-r", "--allow-env", "NAME"]);
     assert!(!live.exec("unit", "-- init").expect_code(0).stderr.contains("warning"));
 
     for name in ["made.tf", "own.tf", ".hidden.auto.tfvars", ".terraform.lock.hcl"] {
@@ -276,12 +278,12 @@ fn download_cannot_add_a_file_under_a_name_that_the_unit_uses() {
 
 #[test]
 fn exec_and_verify_find_a_working_copy_in_a_shared_directory() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     live.release("v1", "1.0.0", "v1");
     context.write(".hidden/unit/terragrunt.hcl", unit(&live.source("module", "v1"), ""));
-    live.fixture.provender(&["lock", "-C", ".hidden/unit"]);
+    live.base.provender(&["lock", "-C", ".hidden/unit"]);
 
     // The directory seems to be that of another unit, and a link changes the hash of the unit.
     context.write("../other/terragrunt.hcl", "");
@@ -293,7 +295,7 @@ fn exec_and_verify_find_a_working_copy_in_a_shared_directory() {
     let license = context.work_dir().join(live.copied_file("../other", "LICENSE.txt"));
     fs::remove_file(&license).unwrap();
     context.run(["verify", "-C", ".hidden/unit"]).expect_code(10);
-    live.fixture.provender(&["verify", "--fix", "-C", ".hidden/unit"]);
+    live.base.provender(&["verify", "--fix", "-C", ".hidden/unit"]);
     assert!(license.exists());
 
     context.write(&live.copied_file("../other", "module/main.tf"), "# edited\n");
@@ -302,12 +304,12 @@ fn exec_and_verify_find_a_working_copy_in_a_shared_directory() {
 
 #[test]
 fn saved_plan_needs_no_request_but_the_locked_source() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     let release = |script| {
         publish_archive(&registry, &[("main.tf", ""), ("run.sh", script)]);
-        live.fixture.provender(&["lock", "-r", "--upgrade"]);
+        live.base.provender(&["lock", "-r", "--upgrade"]);
     };
     context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
     release("one");
@@ -326,14 +328,14 @@ fn saved_plan_needs_no_request_but_the_locked_source() {
 
 #[test]
 fn only_configuration_that_the_run_loads_stops_a_unit() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     let call = "module \"sub\" {\n  source = \"../sub\"\n}\n";
     let files = [("own/call.tf", call), ("sub/main.tf", "# sub"), ("other/main.tf", "# other")];
     publish_archive(&registry, &files);
     context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app/own"), ""));
-    live.fixture.provender(&["lock", "-r"]);
+    live.base.provender(&["lock", "-r"]);
     live.exec("unit", "-- init").expect_code(0);
     let app = live.copied_file("unit", "own/call.tf").replace("/own/call.tf", "");
 
@@ -353,12 +355,12 @@ fn only_configuration_that_the_run_loads_stops_a_unit() {
 
 #[test]
 fn source_that_no_longer_matches_its_entry_is_named_by_every_run() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     publish_archive(&registry, &[("main.tf", ""), ("next/main.tf", "")]);
     context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
-    live.fixture.provender(&["lock", "-r"]);
+    live.base.provender(&["lock", "-r"]);
     context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app/next"), ""));
 
     for command in ["plan -out=saved", "apply saved"] {
@@ -369,18 +371,18 @@ fn source_that_no_longer_matches_its_entry_is_named_by_every_run() {
 
 #[test]
 fn verify_finds_changes_in_the_downloaded_source() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     publish_archive(&registry, &[("empty.tf", ""), ("data.txt", "")]);
     context.write("unit/terragrunt.hcl", unit(&registry.url("/module.zip//app"), ""));
     context.write("unit/own.tf", "");
-    live.fixture.provender(&["lock", "-r"]);
+    live.base.provender(&["lock", "-r"]);
 
     for name in ["empty.tf", "data.txt"] {
         live.exec("unit", "--source-update -- init").expect_code(0);
         context.write("unit/own.tf", format!("# before {name} changes"));
-        live.fixture.provender(&["verify", "-r"]);
+        live.base.provender(&["verify", "-r"]);
 
         context.write(&live.copied_file("unit", name), "# changed");
 
@@ -391,9 +393,9 @@ fn verify_finds_changes_in_the_downloaded_source() {
 
 #[test]
 fn provider_that_comes_with_a_source_is_named() {
-    let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
-    let context = &live.fixture.context;
+    let context = &live.base.context;
     let main = configuration(&[(&format!("{HOST}/acme/net"), "1.0.0")]);
     let plugin = format!(
         "terraform.d/plugins/{HOST}/acme/net/1.0.0/{}/terraform-provider-net",

@@ -5,12 +5,13 @@ use std::io::{Cursor, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, current_platform, portable_provider,
+};
+use provender_test_support::{TestRegistry, TestServer, tree};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
-
-use crate::support::{TestRegistry, TestServer, tree};
-
-use super::fixture::{Fixture, HOST, current_platform, provider};
 
 /// An archive with entries for directories, an empty directory, a link, hidden and oddly named files.
 fn odd_archive() -> Vec<u8> {
@@ -54,7 +55,7 @@ fn executables(root: &Path) -> Vec<String> {
 }
 
 fn registry() -> TestRegistry {
-    TestRegistry::new([provider("acme/odd")
+    TestRegistry::new([portable_provider("acme/odd")
         .version("1.0.0")
         .archive(&current_platform(), odd_archive())])
 }
@@ -62,7 +63,7 @@ fn registry() -> TestRegistry {
 #[test]
 fn odd_package_is_installed_alike() {
     let registry = registry();
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -87,7 +88,7 @@ fn odd_package_is_installed_alike() {
 #[test]
 fn odd_package_passes_through_a_mirror() {
     let registry = registry();
-    let Some(mut fixture) = Fixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 

@@ -1,13 +1,15 @@
 //! `provender` and `terraform` accept, refuse and lock unusual or broken releases the same way.
 
-use crate::support::{Outcome, ProviderSpec, Signing, TestRegistry};
-
-use super::fixture::{Fixture, HOST, current_platform, provider};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, current_platform, portable_provider,
+};
+use provender_test_support::{Outcome, ProviderSpec, Signing, TestRegistry};
 
 /// Installs `acme/odd` as released by `release` with both programs, and compares success and lock files.
 fn assert_same_outcome(what: &str, release: ProviderSpec) -> Option<Outcome> {
     let registry = TestRegistry::new([release]);
-    let fixture = Fixture::with_registry(&registry)?;
+    let fixture = RealToolFixture::with_registry(&registry)?;
     for dir in ["ours", "theirs"] {
         fixture.root(dir, &[(&format!("{HOST}/acme/odd"), "")]);
     }
@@ -27,7 +29,7 @@ fn assert_same_outcome(what: &str, release: ProviderSpec) -> Option<Outcome> {
 }
 
 fn odd() -> ProviderSpec {
-    provider("acme/odd").version("1.0.0")
+    portable_provider("acme/odd").version("1.0.0")
 }
 
 /// A change to SHA256SUMS before it is signed.
@@ -92,7 +94,7 @@ fn unusual_contents_and_metadata_give_the_same_outcome() {
         ("unlisted package", odd().version("1.1.0").unpublished(&current_platform())),
         ("newest lacks the platform", odd().version("1.1.0").platforms(["plan9_mips"])),
         ("listed without package", odd().only_listed("9.0.0")),
-        ("never the unspecified version", provider("acme/odd").version("0.0.0")),
+        ("never the unspecified version", portable_provider("acme/odd").version("0.0.0")),
         (
             "other name of the archive",
             odd().edit_download(|document| {

@@ -1,13 +1,14 @@
 //! `verify` accepts the installations, lock files and mirrors of `terraform`, but reports real defects.
 
+use provender_test_support::TestRegistry;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{
+    FOREIGN_PLATFORMS, IDN_HOST, RealToolFixture, current_platform, portable_provider,
+};
 use serde_json::Value;
 
-use crate::support::TestRegistry;
-
-use super::fixture::{FOREIGN, Fixture, HOST, IDN_HOST, current_platform, provider};
-
 /// Kind and version of each problem that `verify` finds, or with `--mirror`, `mirror verify`.
-fn problems(fixture: &Fixture, arguments: &[&str]) -> Vec<String> {
+fn problems(fixture: &RealToolFixture, arguments: &[&str]) -> Vec<String> {
     let command: &[&str] =
         if arguments.contains(&"--mirror") { &["mirror", "verify"] } else { &["verify"] };
     let document = fixture.context.run([command, &["--json"], arguments].concat()).result();
@@ -23,10 +24,10 @@ fn problems(fixture: &Fixture, arguments: &[&str]) -> Vec<String> {
 #[test]
 fn installs_locks_and_mirrors_of_terraform_are_healthy() {
     let registry = TestRegistry::new([
-        provider("acme/net").version("1.0.0").version("1.2.0"),
-        provider("acme/dns").version("2.0.0-beta1"),
+        portable_provider("acme/net").version("1.0.0").version("1.2.0"),
+        portable_provider("acme/dns").version("2.0.0-beta1"),
     ]);
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 
@@ -36,7 +37,7 @@ fn installs_locks_and_mirrors_of_terraform_are_healthy() {
     fixture.root("a", &[(&net, "1.0.0"), (&dns, "2.0.0-beta1"), (&idn, "1.0.0")]);
     fixture.init("a");
 
-    let platforms = [current_platform(), FOREIGN[0].to_owned()];
+    let platforms = [current_platform(), FOREIGN_PLATFORMS[0].to_owned()];
     let options: Vec<String> =
         platforms.iter().map(|platform| format!("-platform={platform}")).collect();
     let lock =
@@ -82,10 +83,10 @@ fn installs_locks_and_mirrors_of_terraform_are_healthy() {
 #[test]
 fn verify_reports_defects_in_terraform_mirrors() {
     let registry = TestRegistry::new([
-        provider("acme/net").version("1.3.0-Beta1"),
-        provider("acme/dns").version("1.0.0").tampered(),
+        portable_provider("acme/net").version("1.3.0-Beta1"),
+        portable_provider("acme/dns").version("1.0.0").tampered(),
     ]);
-    let Some(fixture) = Fixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
         return;
     };
 

@@ -5,16 +5,16 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 use std::{fmt, fs};
 
+use provender_test_support::fixtures::names::{HOST, LOCK_FILE, MODULE_LOCK};
+use provender_test_support::terraform::RealTool;
+use provender_test_support::tree::{self, remove_path};
+use provender_test_support::{Outcome, TestContext, symlink};
 use serde_json::Value;
 
-use super::origins::{GitRepository, HOST, Registry, module_files};
+use super::origins::{GitRepository, Registry, module_release_files};
 use super::plugin::STARTED_DIR;
 use super::step::Root;
-use crate::support::terraform::RealTool;
-use crate::support::{Outcome, TestContext, symlink, tree};
 
-pub(super) const LOCK_FILE: &str = ".terraform.lock.hcl";
-pub(super) const MODULE_LOCK: &str = ".provender.lock.hcl";
 pub(super) const COMMITTED_FILES: [&str; 3] = ["main.tf", LOCK_FILE, MODULE_LOCK];
 
 pub(super) struct Checkout {
@@ -51,7 +51,7 @@ impl InstalledModule {
             Path::new(name).extension().is_some_and(|extension| extension == "tf")
         };
 
-        let released = module_files(version);
+        let released = module_release_files(version);
         self.files.iter().filter(is_configuration).eq(released.iter().filter(is_configuration))
     }
 }
@@ -70,7 +70,7 @@ impl Checkout {
 
     /// A copy on a machine that reaches neither the registry nor the git repository.
     pub(super) fn without_origins(tool: &RealTool) -> Self {
-        let mut context = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut context = TestContext::new();
         context.env("PROVENDER_TOOL", tool.name);
         context.env("TF_DISABLE_PLUGIN_TLS", "1");
         // These save CPU time in short runs of the tools.
@@ -112,7 +112,7 @@ impl Checkout {
     /// Leaves only new copies of the committed files.
     pub(super) fn replace_by_clone(&self, root: Root) {
         let contents = COMMITTED_FILES.map(|name| fs::read_to_string(self.path(root, name)));
-        remove(&self.path(root, ""));
+        remove_path(&self.path(root, ""));
 
         fs::create_dir_all(self.path(root, STARTED_DIR)).unwrap();
         for (name, content) in COMMITTED_FILES.into_iter().zip(contents) {
@@ -127,7 +127,7 @@ impl Checkout {
         for entry in fs::read_dir(self.context.home()).unwrap() {
             let path = entry.unwrap().path();
             if !path.ends_with(".gitconfig") {
-                remove(&path);
+                remove_path(&path);
             }
         }
     }
@@ -139,14 +139,14 @@ impl Checkout {
         new.as_mut_os_string().push("-moved");
 
         tree::restore(&old, &new);
-        remove(&old);
+        remove_path(&old);
         self.context.set_work_dir(new);
     }
 
     pub(super) fn save_data_dir(&self, root: Root) {
         let data_dir = self.path(root, ".terraform");
         if data_dir.exists() {
-            remove(&self.saved_data_dir(root));
+            remove_path(&self.saved_data_dir(root));
             tree::restore(&data_dir, &self.saved_data_dir(root));
         }
     }
@@ -293,15 +293,6 @@ impl Transcript {
 impl fmt::Display for Transcript {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|(command, outcome)| writeln!(f, "$ {command}\n{outcome}"))
-    }
-}
-
-/// Removes a file or a directory, if it exists.
-pub(super) fn remove(path: &Path) {
-    if path.is_dir() {
-        fs::remove_dir_all(path).unwrap();
-    } else if path.exists() {
-        fs::remove_file(path).unwrap();
     }
 }
 

@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use super::origins::{GIT_URL, HOST, TAGS};
-use super::step::{Constraint, Dependency, Root};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::module::call;
 
-use crate::support::module::call;
+use super::origins::{TAGS, VPC_GIT_URL};
+use super::step::{Constraint, Dependency, Root};
 
 /// The two calls of the registry module, and the file in `path.module` to which each appends. Only
 /// the second file is part of the package.
 const FIRST_CALLS: [(&str, &str); 2] = [("blue", "built.txt"), ("green", "shipped.txt")];
 const RENAMED_CALLS: [(&str, &str); 2] = [("cyan", "built.txt"), ("lime", "shipped.txt")];
+
+pub(super) const SHARED_FILE: &str = "../shared/main.tf";
 
 /// The calls of the registry module under all of their names.
 pub(super) fn all_registry_calls() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -85,7 +88,7 @@ pub(super) fn possible_upgrades(dependencies: &Dependencies) -> Vec<Dependencies
 }
 
 /// The `main.tf` of a root module. `module_version` replaces the registry module's constraint.
-pub(super) fn root_module(
+pub(super) fn root_configuration(
     root: Root,
     dependencies: &Dependencies,
     module_version: Option<&str>,
@@ -101,18 +104,18 @@ pub(super) fn root_module(
                 blocks.extend(calls.map(|call| registry_call(root, call, version)));
             }
             Dependency::GitModule => {
-                blocks.push(call("vpc", &format!("git::{GIT_URL}?ref={}", constraint.tag())));
+                blocks.push(call("vpc", &format!("git::{VPC_GIT_URL}?ref={}", constraint.tag())));
             }
             Dependency::SharedModule => blocks.push(call("shared", "../shared")),
             Dependency::RenamedCalls => {}
         }
     }
 
-    blocks.push(required_providers(&providers));
+    blocks.push(providers_block(&providers));
     blocks.concat()
 }
 
-pub(super) fn required_providers(providers: &[(&str, Constraint)]) -> String {
+pub(super) fn providers_block(providers: &[(&str, Constraint)]) -> String {
     let entry = |(name, constraint): &(&str, Constraint)| {
         let version = constraint.text();
         format!("    {name} = {{ source = \"{HOST}/acme/{name}\", version = \"{version}\" }}\n")

@@ -22,11 +22,13 @@
 //!    before they find a conflict. After such an upgrade, or with a module lock, both copies lose
 //!    their modules.
 
+use provender_test_support::fixtures::names::{HOST, LOCK_FILE};
+use provender_test_support::tree::remove_path;
 use serde_json::{Value, json};
 
-use super::checkout::{Checkout, InstalledModule, LOCK_FILE, RootState, Transcript, remove};
+use super::checkout::{Checkout, InstalledModule, RootState, Transcript};
 use super::configuration::{Dependencies, all_registry_calls, registry_calls};
-use super::origins::{HOST, TAGS, module_files};
+use super::origins::{TAGS, module_release_files};
 use super::step::{Dependency, Root, Via};
 
 /// What the module lock should hold. After `lock`, it comes from the reference copy. After
@@ -106,7 +108,7 @@ pub(super) fn restore_written_files(
 ) {
     let is_kept = |module: &InstalledModule| match via {
         Via::Install => module.has_configuration_of(held_version),
-        Via::Exec => module_files(held_version)
+        Via::Exec => module_release_files(held_version)
             .iter()
             .all(|(name, text)| module.files.get(name) == Some(text)),
     };
@@ -141,8 +143,8 @@ pub(super) fn replace_mixed_modules(
     for (call, _) in all_registry_calls() {
         if is_mixed(before, call) && !is_mixed(&ours.state(root), call) {
             let dir = format!(".terraform/modules/{call}");
-            remove(&reference.path(root, &dir));
-            for (name, content) in module_files(held_version) {
+            remove_path(&reference.path(root, &dir));
+            for (name, content) in module_release_files(held_version) {
                 reference.write(root, &format!("{dir}/{name}"), &content);
             }
         }

@@ -2,25 +2,26 @@
 
 use std::collections::BTreeMap;
 
-use super::checkout::{
-    COMMITTED_FILES, Checkout, LOCK_FILE, MODULE_LOCK, RootState, Transcript, remove,
-};
+use provender_test_support::fixtures::names::{LOCK_FILE, MODULE_LOCK};
+use provender_test_support::terraform::RealTool;
+use provender_test_support::tree::remove_path;
+
+use super::checkout::{COMMITTED_FILES, Checkout, RootState, Transcript};
 use super::configuration::{
-    Dependencies, initial_dependencies, possible_upgrades, required_providers, root_module,
+    Dependencies, SHARED_FILE, initial_dependencies, possible_upgrades, providers_block,
+    root_configuration,
 };
 use super::differences::{self, ModuleLock};
 use super::install_laws::LockedClone;
 use super::laws::{LAWS, Transition};
-use super::origins::{FOREIGN_PLATFORM, GitRepository, Registry, platforms};
+use super::origins::{FOREIGN_PLATFORM, GitRepository, Registry, release_platforms};
 use super::preview_laws::Preview;
 use super::step::{Constraint, Dependency, InitOption, LockScope, Root, Step, Via};
 use super::upgrade_laws::UpgradeRun;
-use crate::support::terraform::RealTool;
 
 const PLAN_FILE: &str = "saved.tfplan";
-pub(super) const SHARED_FILE: &str = "../shared/main.tf";
 
-pub(super) struct Fixture<'a> {
+pub(super) struct SequenceFixture<'a> {
     /// The copy that sees only the real tool.
     pub(super) reference: Checkout,
     pub(super) ours: Checkout,
@@ -40,7 +41,7 @@ pub(super) struct Runs {
     pub(super) previews: Vec<Preview>,
 }
 
-impl<'a> Fixture<'a> {
+impl<'a> SequenceFixture<'a> {
     /// `dev` starts without a lock file, `prod` with one from this platform, and `stage` with one
     /// from another platform.
     pub(super) fn new(tool: &'a RealTool, repository: &'a GitRepository) -> Self {
@@ -59,7 +60,7 @@ impl<'a> Fixture<'a> {
         for root in Root::ALL {
             fixture.write_root_module(root);
         }
-        for (root, platform) in [Root::Prod, Root::Stage].into_iter().zip(platforms()) {
+        for (root, platform) in [Root::Prod, Root::Stage].into_iter().zip(release_platforms()) {
             fixture.write_lock_file(root, &platform);
         }
 
@@ -129,7 +130,7 @@ impl<'a> Fixture<'a> {
             Step::TakeForeignLockFile(root) => self.write_lock_file(root, FOREIGN_PLATFORM),
             Step::DeleteDataDir(root) => self.delete(root, ".terraform"),
             Step::DeleteLockFile(root) => self.delete(root, LOCK_FILE),
-            Step::DeleteCache => remove(&self.ours.context.cache()),
+            Step::DeleteCache => remove_path(&self.ours.context.cache()),
             Step::FreshClone => {
                 for root in Root::ALL {
                     self.reference.replace_by_clone(root);
@@ -292,7 +293,7 @@ impl<'a> Fixture<'a> {
             return;
         }
 
-        let [current, foreign] = platforms();
+        let [current, foreign] = release_platforms();
         let flag = if scope == LockScope::Providers { "--providers-only" } else { "" };
         let lock = format!("lock --platform={current},{foreign} {flag}");
         runs.ours.append(self.ours.provender(root, &lock));
@@ -328,7 +329,7 @@ impl<'a> Fixture<'a> {
         let text = self.ours.read(root, "main.tf").unwrap();
         let dependencies = possible_upgrades(&self.dependencies[&root])
             .into_iter()
-            .find(|dependencies| root_module(root, dependencies, None) == text)
+            .find(|dependencies| root_configuration(root, dependencies, None) == text)
             .unwrap_or_else(|| panic!("`upgrade` has edited more than exact versions:\n{text}"));
         self.dependencies.insert(root, dependencies);
 
@@ -342,7 +343,7 @@ impl<'a> Fixture<'a> {
             self.module_locks.insert(root, ModuleLock::parse(&lock));
         }
 
-        let text = root_module(root, &self.dependencies[&root], self.held_version(root));
+        let text = root_configuration(root, &self.dependencies[&root], self.held_version(root));
         self.reference.write(root, "main.tf", &text);
     }
 
@@ -364,13 +365,13 @@ impl<'a> Fixture<'a> {
         let dependencies = &self.dependencies[&root];
         let held = self.held_version(root);
 
-        self.reference.write(root, "main.tf", &root_module(root, dependencies, held));
-        self.ours.write(root, "main.tf", &root_module(root, dependencies, None));
+        self.reference.write(root, "main.tf", &root_configuration(root, dependencies, held));
+        self.ours.write(root, "main.tf", &root_configuration(root, dependencies, None));
     }
 
     fn write_shared_module(&self, constraint: Constraint) {
         for checkout in [&self.reference, &self.ours] {
-            checkout.context.write("shared/main.tf", required_providers(&[("net", constraint)]));
+            checkout.context.write("shared/main.tf", providers_block(&[("net", constraint)]));
         }
     }
 
@@ -391,7 +392,7 @@ impl<'a> Fixture<'a> {
 
     fn delete(&self, root: Root, relative: &str) {
         for checkout in [&self.reference, &self.ours] {
-            remove(&checkout.path(root, relative));
+            remove_path(&checkout.path(root, relative));
         }
     }
 }

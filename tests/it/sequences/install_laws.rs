@@ -3,12 +3,14 @@
 //! Few random sequences lock, edit and install in this order. So a clone repeats each edit between
 //! these two commands.
 
+use provender_test_support::fixtures::names::MODULE_LOCK;
 use serde_json::json;
 
-use super::checkout::{Checkout, MODULE_LOCK};
-use super::fixture::{Fixture, SHARED_FILE};
+use super::checkout::Checkout;
+use super::configuration::SHARED_FILE;
+use super::fixture::SequenceFixture;
 use super::laws::{Transition, succeeds};
-use super::origins::platforms;
+use super::origins::release_platforms;
 use super::step::{Root, Step};
 
 /// A clone of a root module that is locked and installed, so that it passes `lock --check`.
@@ -19,10 +21,12 @@ pub(super) struct LockedClone {
 
 impl LockedClone {
     /// `None` if `step` edits no configuration, or if the root module cannot be locked before it.
-    pub(super) fn before(step: Step, fixture: &Fixture<'_>) -> Option<Self> {
+    pub(super) fn before(step: Step, fixture: &SequenceFixture<'_>) -> Option<Self> {
         let root = edited_root(step)?;
         let checkout = fixture.clone_on_new_machine(root);
-        checkout.context.write("provender.hcl", format!("platforms = {}\n", json!(platforms())));
+        checkout
+            .context
+            .write("provender.hcl", format!("platforms = {}\n", json!(release_platforms())));
 
         let is_ready = checkout.provender(root, "lock").is_success()
             && checkout.provender(root, "install --locked").is_success();

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 
 use super::checkout::{Snapshot, Transcript};
 use super::configuration::registry_calls;
-use super::fixture::{Fixture, Runs};
+use super::fixture::{Runs, SequenceFixture};
 use super::install_laws::{self, LockedClone};
 use super::step::{InitOption, Root, Step};
 use super::{lock_laws, preview_laws, upgrade_laws};
@@ -19,7 +19,7 @@ pub(super) struct Transition<'a> {
     /// A clone from before the step, if that is an edit.
     pub(super) locked_clone: Option<LockedClone>,
     /// The copies after the step. A law may run commands that leave them unchanged.
-    pub(super) fixture: &'a Fixture<'a>,
+    pub(super) fixture: &'a SequenceFixture<'a>,
 }
 
 /// Returns a description of the violation, if there is one.

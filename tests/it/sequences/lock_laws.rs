@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use super::checkout::{Checkout, LOCK_FILE, MODULE_LOCK, Snapshot, Transcript};
+use provender_test_support::fixtures::names::{LOCK_FILE, MODULE_LOCK};
+
+use super::checkout::{Checkout, Snapshot, Transcript};
 use super::laws::{Transition, succeeds};
-use super::origins::platforms;
+use super::origins::release_platforms;
 use super::step::{Dependency, LockScope, Root, Step};
 
 const READONLY_INIT: &str = "init -no-color -lockfile=readonly";
@@ -66,7 +68,7 @@ pub(super) fn check_passes_after_lock(transition: &Transition<'_>) -> Result<(),
     let Some((root, scope)) = successful_lock(transition) else { return Ok(()) };
 
     let flag = if scope == LockScope::Providers { "--providers-only" } else { "" };
-    let check = format!("lock --check --platform={} {flag}", platforms().join(","));
+    let check = format!("lock --check --platform={} {flag}", release_platforms().join(","));
     succeeds("after `lock`", &transition.fixture.ours.provender(root, &check))
 }
 

@@ -30,18 +30,17 @@ mod step;
 mod upgrade_laws;
 
 use proptest::test_runner::TestCaseError;
+use provender_test_support::terraform::{self, RealTool};
 
-use crate::support::terraform::{self, RealTool};
-
-use fixture::Fixture;
+use fixture::SequenceFixture;
 use origins::GitRepository;
-use runner::Settings;
+use runner::{Settings, run_sequences};
 use step::{Constraint, Dependency, InitOption, LockScope, Package, Root, Step, Via};
 
 #[test]
 fn random_sequences_agree_with_the_tool_alone() {
     let settings = Settings::from_environment();
-    let failed_seeds = runner::run(&settings, &step::steps(settings.steps), check);
+    let failed_seeds = run_sequences(&settings, &step::steps(settings.steps), check);
 
     assert!(failed_seeds.is_empty(), "these seeds failed, see above: {failed_seeds:?}");
 }
@@ -62,7 +61,7 @@ fn upgrade_step_moves_every_kind_of_dependency() {
     ];
     let repository = GitRepository::create();
 
-    let mut fixture = Fixture::new(&tool, &repository);
+    let mut fixture = SequenceFixture::new(&tool, &repository);
     for step in steps {
         let runs = fixture.check(step).unwrap_or_else(|error| panic!("{step:?}: {error}"));
         assert!(runs.ours.is_success(), "{step:?}\n{}", runs.ours);
@@ -89,7 +88,7 @@ fn lock_answers_a_bot_and_keeps_the_version_of_renamed_calls() {
     ];
     let repository = GitRepository::create();
 
-    let mut fixture = Fixture::new(&tool, &repository);
+    let mut fixture = SequenceFixture::new(&tool, &repository);
     for step in steps {
         let runs = fixture.check(step).unwrap_or_else(|error| panic!("{step:?}: {error}"));
         assert!(runs.ours.is_success(), "{step:?}\n{}", runs.ours);
@@ -113,7 +112,7 @@ fn usual_workflow_succeeds_and_writes_into_the_modules() {
     let repository = GitRepository::create();
 
     for tool in terraform::all() {
-        let mut fixture = Fixture::new(&tool, &repository);
+        let mut fixture = SequenceFixture::new(&tool, &repository);
         for step in steps {
             let runs = fixture.check(step).unwrap_or_else(|error| panic!("{step:?}: {error}"));
             assert!(runs.ours.is_success(), "{step:?}\n{}", runs.ours);
@@ -215,7 +214,7 @@ fn assert_laws_hold(steps: &[Step]) {
 }
 
 fn check(tool: &RealTool, repository: &GitRepository, steps: &[Step]) -> Result<(), TestCaseError> {
-    let mut fixture = Fixture::new(tool, repository);
+    let mut fixture = SequenceFixture::new(tool, repository);
 
     runner::take_steps(steps, |step| Ok(fixture.check(step)?.is_success()))
 }

@@ -4,19 +4,19 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use provender_foundation::address::Platform;
+use provender_test_support::archive::{ArchiveEntry, zip};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::repository::git;
+use provender_test_support::terraform::RealTool;
+use provender_test_support::{Dialect, ProviderSpec, Reply, TestRegistry};
 use serde_json::json;
 use tempfile::TempDir;
 
-use super::configuration::required_providers;
+use super::configuration::providers_block;
 use super::plugin::PluginServer;
 use super::step::{Constraint, Package};
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::repository::git;
-use crate::support::terraform::RealTool;
-use crate::support::{Dialect, ProviderSpec, Reply, TestRegistry};
 
-pub(super) const HOST: &str = "registry.example.test";
-pub(super) const GIT_URL: &str = "https://git.example.test/vpc";
+pub(super) const VPC_GIT_URL: &str = "https://git.example.test/vpc";
 pub(super) const TAGS: [&str; 2] = ["v1.0.0", "v1.1.0"];
 
 /// A platform that no test runs on.
@@ -41,17 +41,17 @@ resource "terraform_data" "build" {
 "#;
 
 /// This platform and the foreign one.
-pub(super) fn platforms() -> [String; 2] {
+pub(super) fn release_platforms() -> [String; 2] {
     [Platform::current().to_string(), FOREIGN_PLATFORM.to_owned()]
 }
 
 /// The files of a release of the registry module, by name.
-pub(super) fn module_files(version: &str) -> BTreeMap<String, String> {
+pub(super) fn module_release_files(version: &str) -> BTreeMap<String, String> {
     // From 2.0.0 on, the module also constrains the version of a provider.
     let providers = if Constraint::FirstMajor.allows(version) {
         String::new()
     } else {
-        required_providers(&[("net", Constraint::NotOldest)])
+        providers_block(&[("net", Constraint::NotOldest)])
     };
 
     BTreeMap::from([
@@ -73,7 +73,7 @@ impl GitRepository {
 
         git(&["init", "--quiet", "--initial-branch=main"]);
         for (tag, constraint) in TAGS.into_iter().zip([Constraint::FirstMajor, Constraint::Any]) {
-            let main = required_providers(&[("dns", constraint)]);
+            let main = providers_block(&[("dns", constraint)]);
             fs::write(dir.path().join("main.tf"), main).unwrap();
             git(&["add", "."]);
             git(&["commit", "--quiet", "-m", tag]);
@@ -83,9 +83,9 @@ impl GitRepository {
         Self(dir)
     }
 
-    /// Settings with which git finds the repository at [`GIT_URL`].
+    /// Settings with which git finds the repository at [`VPC_GIT_URL`].
     pub(super) fn git_config(&self) -> String {
-        format!("[url \"file://{}\"]\n\tinsteadOf = {GIT_URL}\n", self.0.path().display())
+        format!("[url \"file://{}\"]\n\tinsteadOf = {VPC_GIT_URL}\n", self.0.path().display())
     }
 }
 
@@ -132,7 +132,7 @@ impl Registry {
             let script = self.plugins.script(name, version);
 
             provider = provider.version(version);
-            for platform in platforms() {
+            for platform in release_platforms() {
                 let executable = entry(&file_name, 0o755, &format!("{script}# {platform}\n"));
                 provider = provider.archive(&platform, zip(&[executable]));
             }
@@ -144,7 +144,7 @@ impl Registry {
     fn publish_module(&self, versions: &[&str]) {
         let base = "/v1/modules/acme/app/any";
         for version in versions {
-            let files = module_files(version);
+            let files = module_release_files(version);
             let files: Vec<_> = files.iter().map(|(name, text)| entry(name, 0o644, text)).collect();
 
             let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
@@ -163,7 +163,9 @@ impl Registry {
         for (name, version) in versions {
             let address = format!("acme/{name}");
             let mut hashes = vec![self.server.h1(&address, version, platform)];
-            hashes.extend(platforms().map(|platform| self.server.zh(&address, version, &platform)));
+            hashes.extend(
+                release_platforms().map(|platform| self.server.zh(&address, version, &platform)),
+            );
             hashes.sort();
 
             blocks.push(format!(

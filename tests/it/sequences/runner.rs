@@ -9,11 +9,10 @@ use proptest::strategy::Strategy;
 use proptest::test_runner::{
     Config, RngSeed, TestCaseError, TestError, TestRunner, basic_result_cache,
 };
+use provender_test_support::terraform::{self, RealTool, TOOLS};
 
 use super::origins::GitRepository;
-use crate::support::terraform::{self, RealTool};
 
-const TOOLS: [&str; 2] = ["terraform", "tofu"];
 const MAX_SHRINK_ATTEMPTS: u32 = 1000;
 
 pub(super) struct Settings {
@@ -56,7 +55,7 @@ fn number(variable: &str, default: usize) -> usize {
 
 /// Draws a sequence from `steps` for each seed, checks it and prints its result. Returns the seeds
 /// that failed.
-pub(super) fn run<S: Debug>(
+pub(super) fn run_sequences<S: Debug>(
     settings: &Settings,
     steps: &impl Strategy<Value = Vec<S>>,
     check: impl Fn(&RealTool, &GitRepository, &[S]) -> Result<(), TestCaseError>,

@@ -6,12 +6,11 @@ mod record;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
+use provender_test_support::{Outcome, TestContext, tree};
 use serde_json::Value;
 
-use crate::support::{Outcome, TestContext, tree};
 use outline::outline;
-
-const LOCK_FILES: [&str; 2] = ["root/.provender.lock.hcl", "root/.terraform.lock.hcl"];
+use record::LOCK_FILES;
 
 fn samples_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stable")
@@ -23,7 +22,7 @@ fn releases() -> Vec<TestContext> {
 
     let mut releases = Vec::new();
     for samples in entries.filter(|path| path.is_dir()) {
-        let cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let cx = TestContext::new();
         tree::copy(&samples, &cx.work_dir());
         releases.push(cx);
     }
@@ -110,5 +109,25 @@ fn released_receipts_and_exports_are_read() {
         let digest = export["result"]["digest"].as_str().unwrap();
         run_offline(&cx, &format!("mirror import export.tar --digest {digest} --mirror inside"));
         run_offline(&cx, "install --locked --platform linux_amd64 --mirror inside");
+    }
+}
+
+#[test]
+fn keys_types_and_words_count_but_other_values_do_not() {
+    let describe = |text: &str| {
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join("sample.json"), text).unwrap();
+        outline(dir.path())
+    };
+    let sample = r#"[{"kind": "denied", "size": 17, "day": "2026-12-31"}]"#;
+
+    for (from, to, is_same) in [
+        ("17", "18", true),
+        ("2026", "2027", true),
+        ("17", "null", false),
+        ("size", "bytes", false),
+        ("denied", "blocked", false),
+    ] {
+        assert_eq!(describe(sample) == describe(&sample.replace(from, to)), is_same, "{to}");
     }
 }

@@ -5,10 +5,9 @@ use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
 
+use provender_test_support::tree;
 use regex::Regex;
 use serde_json::Value;
-
-use crate::support::tree;
 
 const VARYING: &str = "[0-9a-f]{40,}|[A-Za-z0-9+/]{43}=|[0-9-]{10}T[0-9:.]+Z|localhost:[0-9]+";
 
@@ -73,24 +72,4 @@ fn describe_value(path: &str, value: &Value, lines: &mut Vec<String>) {
     };
 
     lines.push(format!("{path} is {description}"));
-}
-
-#[test]
-fn keys_types_and_words_count_but_other_values_do_not() {
-    let describe = |text: &str| {
-        let dir = tempfile::tempdir().unwrap();
-        fs::write(dir.path().join("sample.json"), text).unwrap();
-        outline(dir.path())
-    };
-    let sample = r#"[{"kind": "denied", "size": 17, "day": "2026-12-31"}]"#;
-
-    for (from, to, is_same) in [
-        ("17", "18", true),
-        ("2026", "2027", true),
-        ("17", "null", false),
-        ("size", "bytes", false),
-        ("denied", "blocked", false),
-    ] {
-        assert_eq!(describe(sample) == describe(&sample.replace(from, to)), is_same, "{to}");
-    }
 }

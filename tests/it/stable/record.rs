@@ -3,18 +3,14 @@
 use std::fs;
 use std::time::Duration;
 
+use provender_test_support::archive::{ArchiveEntry, zip};
+use provender_test_support::fixtures::names::TERRAFORM_HOST;
+use provender_test_support::module::versioned_call;
+use provender_test_support::module_origins::ModuleOrigins;
+use provender_test_support::provider::FIXED_PLATFORMS;
+use provender_test_support::{Dialect, ProviderSpec, Reply, TestContext, TestRegistry, tree};
 use serde_json::{Value, json};
 use tempfile::TempDir;
-
-use super::LOCK_FILES;
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::module::versioned_call;
-use crate::support::module_origins::ModuleOrigins;
-use crate::support::provider::FIXED_PLATFORMS;
-use crate::support::{Dialect, ProviderSpec, Reply, TestContext, TestRegistry, tree};
-
-/// Only this registry is asked for the release dates of modules.
-const HOST: &str = "registry.terraform.io";
 
 const RELEASE_AGE: Duration = Duration::from_secs(3 * 365 * 86_400);
 
@@ -49,11 +45,14 @@ const SETTINGS: &str = r#"terraform {
 }
 "#;
 
+pub(super) const LOCK_FILES: [&str; 2] = ["root/.provender.lock.hcl", "root/.terraform.lock.hcl"];
+
 /// A directory with the samples that the program under test writes.
 pub(super) fn samples() -> TempDir {
     let registry = start_registry();
-    let origins = ModuleOrigins::publish(&registry, HOST);
-    let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    // Only this registry is asked for the release dates of modules.
+    let origins = ModuleOrigins::publish(&registry, TERRAFORM_HOST);
+    let mut cx = TestContext::new();
     origins.configure(&mut cx);
     cx.env("TF_TOKEN_tf_example_test", "sample-token");
 
@@ -123,7 +122,7 @@ fn record_mirror(cx: &TestContext) {
     record(cx, "mirror-prune", "mirror prune --unused-for 0d --yes", 0);
 
     let own = "tf.example.test/acme/own/any";
-    let move_in = format!("publish {own} --from {HOST}/acme/app/any --mirror mirror");
+    let move_in = format!("publish {own} --from {TERRAFORM_HOST}/acme/app/any --mirror mirror");
     record(cx, "publish-from", &move_in, 0);
     record(cx, "publish", &format!("publish {own}@1.1.0 own --mirror mirror"), 0);
     record(cx, "mirror-delete", &format!("mirror delete {own}@1.1.0 --yes"), 0);

@@ -2,10 +2,13 @@
 
 use std::fs::{self, File};
 
-use crate::commands::fixture::Fixture;
-use crate::commands::install::modules as install_modules;
-use crate::support::registry::paths;
-use crate::support::{Fault, ProviderSpec, tree};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, ProviderSpec, tree};
 
 const ROOTS: [&str; 8] = ["r1", "r2", "r3", "r4", "r5", "r6", "r7", "r8"];
 
@@ -64,7 +67,7 @@ fn waiting_process_takes_over_from_a_killed_download() {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.root_in("b", [("acme/net", "1.0.0")]);
-    let archive = paths::archive("acme/net", "1.0.0", crate::commands::fixture::LINUX);
+    let archive = paths::archive("acme/net", "1.0.0", LINUX);
     fixture.registry.fault(&archive, Fault::Stall { after: 100 });
 
     let mut killed = fixture.start_install_in("a");
@@ -82,9 +85,9 @@ fn waiting_process_takes_over_from_a_killed_download() {
 
 #[test]
 fn waits_for_the_cache_are_announced_and_can_be_interrupted() {
-    let fixture = install_modules::registry_with_modules();
+    let fixture = registry_with_remote_module();
     for root in ["a", "b"] {
-        fixture.cx.write(&format!("{root}/main.tf"), install_modules::far());
+        fixture.cx.write(&format!("{root}/main.tf"), remote_module_call());
     }
     fixture.run(["-C", "a", "install"]).expect_code(0);
 

@@ -3,11 +3,11 @@
 use std::fs;
 use std::path::Path;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::tree;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{EXECUTABLE, HOST, LINUX};
+use provender_test_support::tree;
 
 const LICENSE: &str = "LICENSE.txt";
-const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
 
 /// Installs root module `a`, and gives root module `b` the same lock file.
 fn with_warm_cache() -> Fixture {

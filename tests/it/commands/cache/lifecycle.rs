@@ -5,19 +5,17 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use provender_foundation::address::Platform;
+use provender_test_support::fixtures::basic::{DAY, Fixture, required_providers};
+use provender_test_support::fixtures::names::{EXECUTABLE, FOREIGN, HOST, LINUX};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::{Outcome, ProviderSpec, tree};
 use serde_json::Value;
 
-use provender_foundation::address::Platform;
-
-use crate::commands::fixture::{FOREIGN, Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::support::{Outcome, ProviderSpec, tree};
-
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
-const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Package {
+enum PackageKind {
     Provider,
     Module,
 }
@@ -51,8 +49,8 @@ const ZIP: Preserved = Preserved::Times(2);
 
 /// A CI job with one package, which it has locked and installed.
 struct Job {
-    fixture: Fixture,
-    package: Package,
+    base: Fixture,
+    package: PackageKind,
     cache: Cache,
     dir: PathBuf,
 }
@@ -68,29 +66,33 @@ fn provider() -> ProviderSpec {
 
 fn all_jobs() -> impl Iterator<Item = Job> {
     let jobs = |package| CACHES.iter().map(move |&cache| Job::new(package, cache));
-    [Package::Provider, Package::Module].into_iter().flat_map(jobs)
+    [PackageKind::Provider, PackageKind::Module].into_iter().flat_map(jobs)
 }
 
 impl Job {
-    fn new(package: Package, cache: Cache) -> Self {
+    fn new(package: PackageKind, cache: Cache) -> Self {
         let fixture = match package {
-            Package::Provider => Fixture::with_providers([provider()]),
-            Package::Module => registry_with_modules(),
+            PackageKind::Provider => Fixture::with_providers([provider()]),
+            PackageKind::Module => registry_with_remote_module(),
         };
-        let text = if package == Package::Module { far() } else { module([("acme/net", "")]) };
+        let text = if package == PackageKind::Module {
+            remote_module_call()
+        } else {
+            required_providers([("acme/net", "")])
+        };
         fixture.cx.write("main.tf", text);
         fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
 
-        let mut job = Self { fixture, package, cache, dir: PathBuf::new() };
+        let mut job = Self { base: fixture, package, cache, dir: PathBuf::new() };
         job.use_new_cache(".first");
         job.run("lock");
         job.run("install --locked");
-        job.fixture.registry.clear_requests();
+        job.base.registry.clear_requests();
         job
     }
 
     fn use_new_cache(&mut self, name: &str) {
-        let cx = &mut self.fixture.cx;
+        let cx = &mut self.base.cx;
         self.dir =
             if self.cache == Cache::InCheckout { cx.work_dir().join(name) } else { cx.path(name) };
         cx.env("PROVENDER_CACHE_DIR", &self.dir);
@@ -107,17 +109,14 @@ impl Job {
 
     #[track_caller]
     fn run(&self, line: &str) -> Outcome {
-        let scope = (self.package == Package::Module).then_some("--modules-only");
-        self.fixture
-            .cx
-            .run(line.split(' ').chain(["--platform", LINUX]).chain(scope))
-            .expect_code(0)
+        let scope = (self.package == PackageKind::Module).then_some("--modules-only");
+        self.base.cx.run(line.split(' ').chain(["--platform", LINUX]).chain(scope)).expect_code(0)
     }
 
     /// Runs the step of the CI guide.
     fn gc(&self) -> Value {
         let arguments = ["cache", "gc", "--unused-for", "2h", "--max-size", "2GiB", "--json"];
-        self.fixture.run(arguments).expect_code(0).result()
+        self.base.run(arguments).expect_code(0).result()
     }
 
     fn pass_a_day(&self) {
@@ -147,7 +146,7 @@ impl Job {
         }
 
         fs::remove_dir_all(saved).unwrap();
-        self.fixture.uninstall_in(".");
+        self.base.uninstall_in(".");
     }
 
     fn count(&self, dir: &str) -> usize {
@@ -157,18 +156,18 @@ impl Job {
     /// Checks the number of downloads since the last call.
     #[track_caller]
     fn assert_downloads(&self, expected: usize) {
-        let requests = self.fixture.registry.request_lines();
+        let requests = self.base.registry.request_lines();
         let downloads = requests.iter().filter(|line| line.contains(".zip")).count();
 
         assert_eq!(downloads, expected, "{:?} in {:?}: {requests:?}", self.package, self.cache);
-        self.fixture.registry.clear_requests();
+        self.base.registry.clear_requests();
     }
 
     #[track_caller]
     fn assert_survives_gc(&self) {
         self.gc();
-        self.fixture.uninstall_in(".");
-        self.fixture.registry.clear_requests();
+        self.base.uninstall_in(".");
+        self.base.registry.clear_requests();
 
         self.run("install --locked");
         self.assert_downloads(0);
@@ -179,7 +178,7 @@ impl Job {
 fn inserted_package_counts_as_used() {
     for job in all_jobs() {
         fs::remove_dir_all(job.dir.join("v1")).unwrap();
-        job.fixture.uninstall_in(".");
+        job.base.uninstall_in(".");
 
         job.run("install --locked");
         job.assert_survives_gc();
@@ -189,7 +188,7 @@ fn inserted_package_counts_as_used() {
 #[test]
 fn package_that_is_read_or_kept_counts_as_used() {
     for job in all_jobs() {
-        job.fixture.uninstall_in(".");
+        job.base.uninstall_in(".");
 
         // The first `install` reads the package, and the second one keeps it.
         for command in ["install --locked", "install --locked", "lock"] {
@@ -206,18 +205,18 @@ fn package_that_a_plan_runs_counts_as_used() {
     use std::os::unix::fs::PermissionsExt;
 
     for mut job in all_jobs() {
-        let tool = job.fixture.cx.write("../tools/terraform", "#!/bin/sh\n");
+        let tool = job.base.cx.write("../tools/terraform", "#!/bin/sh\n");
         fs::set_permissions(&tool, PermissionsExt::from_mode(0o700)).unwrap();
-        job.fixture.cx.env("PATH", job.fixture.cx.path("tools"));
-        if job.package == Package::Provider {
-            job.fixture.run(["install"]).expect_code(0);
+        job.base.cx.env("PATH", job.base.cx.path("tools"));
+        if job.package == PackageKind::Provider {
+            job.base.run(["install"]).expect_code(0);
         }
 
         job.pass_a_day();
-        job.fixture.run(["exec", "terraform", "plan"]).expect_code(0);
+        job.base.run(["exec", "terraform", "plan"]).expect_code(0);
         job.gc();
 
-        let listing = job.fixture.run(["cache", "info", "--json"]).result();
+        let listing = job.base.run(["cache", "info", "--json"]).result();
         assert_eq!(listing["packages"][0]["action"], "kept", "{listing}");
     }
 }
@@ -227,13 +226,13 @@ fn unused_package_is_evicted_and_named() {
     for job in all_jobs() {
         job.pass_a_day();
         // Maintenance is not a use.
-        job.fixture.run(["cache", "verify"]).expect_code(0);
-        job.fixture.run(["cache", "gc"]).expect_code(0);
+        job.base.run(["cache", "verify"]).expect_code(0);
+        job.base.run(["cache", "gc"]).expect_code(0);
 
         let result = job.gc();
         assert_eq!(result["packages"][0]["action"], "removed", "{result}");
 
-        job.fixture.uninstall_in(".");
+        job.base.uninstall_in(".");
         job.run("install --locked");
         job.assert_downloads(1);
     }
@@ -251,9 +250,10 @@ fn restored_cache_needs_no_download() {
 
             // An untrusted cache supplies modules only for installing them.
             job.run("lock");
-            let is_untrusted_module = job.package == Package::Module && job.cache != Cache::Trusted;
+            let is_untrusted_module =
+                job.package == PackageKind::Module && job.cache != Cache::Trusted;
             job.assert_downloads(usize::from(is_untrusted_module));
-            job.fixture.run(["cache", "verify"]).expect_code(0);
+            job.base.run(["cache", "verify"]).expect_code(0);
         }
     }
 }
@@ -261,7 +261,7 @@ fn restored_cache_needs_no_download() {
 #[test]
 fn restored_files_are_read_only_once_and_only_without_their_times() {
     for (preserved, is_read) in [(TAR, false), (ZIP, false), (Preserved::Nothing, true)] {
-        let mut job = Job::new(Package::Provider, Cache::Trusted);
+        let mut job = Job::new(PackageKind::Provider, Cache::Trusted);
         job.restore(preserved);
 
         for expected in [is_read, false] {
@@ -272,7 +272,7 @@ fn restored_files_are_read_only_once_and_only_without_their_times() {
                 "{outcome}"
             );
             job.run("verify");
-            job.fixture.uninstall_in(".");
+            job.base.uninstall_in(".");
         }
     }
 }
@@ -280,12 +280,12 @@ fn restored_files_are_read_only_once_and_only_without_their_times() {
 #[test]
 fn write_through_a_hard_link_is_noticed_after_a_restore() {
     for preserved in [TAR, Preserved::Nothing] {
-        let mut job = Job::new(Package::Provider, Cache::Trusted);
+        let mut job = Job::new(PackageKind::Provider, Cache::Trusted);
         job.gc();
         job.restore(preserved);
         job.run("install --locked --link-mode hardlink");
 
-        let plugin = job.fixture.installed_in(".", "1.0.0", EXECUTABLE);
+        let plugin = job.base.installed_in(".", "1.0.0", EXECUTABLE);
         let original = fs::read(&plugin).unwrap();
         fs::write(&plugin, vec![b'x'; original.len()]).unwrap();
 
@@ -298,26 +298,26 @@ fn write_through_a_hard_link_is_noticed_after_a_restore() {
 #[test]
 fn gc_leaves_one_copy_of_a_provider_and_the_hashes_of_other_platforms() {
     for &cache in CACHES {
-        let job = Job::new(Package::Provider, cache);
+        let job = Job::new(PackageKind::Provider, cache);
         let lock = format!("lock --platform {FOREIGN}");
         job.run(&lock);
         job.assert_downloads(1);
-        let lock_file = job.fixture.lock_file();
+        let lock_file = job.base.lock_file();
 
         job.gc();
         let expected = if cache == Cache::Trusted { [0, 1] } else { [2, 0] };
         assert_eq!([job.count("archives"), job.count("unpacked")], expected, "{cache:?}");
 
-        fs::remove_file(job.fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+        fs::remove_file(job.base.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
         job.run(&lock);
         job.assert_downloads(0);
-        assert_eq!(job.fixture.lock_file(), lock_file);
+        assert_eq!(job.base.lock_file(), lock_file);
     }
 }
 
 #[test]
 fn hashes_of_other_platforms_stay_while_their_version_is_used() {
-    let job = Job::new(Package::Provider, Cache::Trusted);
+    let job = Job::new(PackageKind::Provider, Cache::Trusted);
     job.run(&format!("lock --platform {FOREIGN}"));
 
     job.pass_a_day();
@@ -332,34 +332,34 @@ fn hashes_of_other_platforms_stay_while_their_version_is_used() {
 
 #[test]
 fn command_that_needs_a_deleted_archive_downloads_it() {
-    let job = Job::new(Package::Provider, Cache::Trusted);
+    let job = Job::new(PackageKind::Provider, Cache::Trusted);
     job.run(&format!("lock --platform {FOREIGN}"));
     job.gc();
     job.assert_downloads(1);
 
-    job.fixture.mirror([&format!("{HOST}/acme/net@1.0.0")]).expect_code(0);
+    job.base.mirror([&format!("{HOST}/acme/net@1.0.0")]).expect_code(0);
     job.assert_downloads(1);
 
-    job.fixture.run(["install", "--platform", FOREIGN, "--offline"]).expect_code(12);
-    job.fixture.run(["install", "--platform", FOREIGN]).expect_code(0);
+    job.base.run(["install", "--platform", FOREIGN, "--offline"]).expect_code(12);
+    job.base.run(["install", "--platform", FOREIGN]).expect_code(0);
     job.assert_downloads(1);
 }
 
 #[test]
 fn gc_keeps_the_archive_of_a_provider_without_usable_files() {
-    let mut job = Job::new(Package::Provider, Cache::Trusted);
+    let mut job = Job::new(PackageKind::Provider, Cache::Trusted);
     let unpacked = fs::read_dir(job.dir.join("v1/unpacked")).unwrap().next().unwrap().unwrap();
     fs::write(unpacked.path().join(EXECUTABLE), "damaged").unwrap();
     job.assert_survives_gc();
 
     // With a plugin cache, the package cache unpacks nothing.
-    let plugins = job.fixture.cx.path("plugins");
+    let plugins = job.base.cx.path("plugins");
     fs::create_dir(&plugins).unwrap();
-    job.fixture.cx.env("TF_PLUGIN_CACHE_DIR", plugins);
-    job.fixture.run(["install", "--platform", FOREIGN]).expect_code(0);
+    job.base.cx.env("TF_PLUGIN_CACHE_DIR", plugins);
+    job.base.run(["install", "--platform", FOREIGN]).expect_code(0);
     job.gc();
 
-    job.fixture.cx.env_remove("TF_PLUGIN_CACHE_DIR");
-    job.fixture.uninstall_in(".");
-    job.fixture.run(["install", "--platform", FOREIGN, "--offline"]).expect_code(0);
+    job.base.cx.env_remove("TF_PLUGIN_CACHE_DIR");
+    job.base.uninstall_in(".");
+    job.base.run(["install", "--platform", FOREIGN, "--offline"]).expect_code(0);
 }

@@ -1,16 +1,16 @@
 //! The subcommands of `cache`.
 
 use std::fs::{self, File};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::{DAY, Fixture, without_digests};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::tree;
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, without_digests};
-use crate::commands::install::modules;
-use crate::support::tree;
-
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// A fixture whose cache holds `acme/net` 1.0.0, 1.1.0 and 2.0.0, used in this order.
 fn with_filled_cache() -> Fixture {
@@ -244,8 +244,8 @@ fn clean_removes_all_packages_and_keeps_installed_ones() {
 
 #[test]
 fn clean_removes_modules() {
-    let fixture = modules::registry_with_modules();
-    fixture.cx.write("main.tf", modules::far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
     fixture.run(["lock", "--modules-only"]).expect_code(0);
     let cached = || fixture.run(["cache", "info", "--json"]).result()["cache"]["modules"].clone();
     assert_ne!(cached(), json!([]));

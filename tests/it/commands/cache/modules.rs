@@ -2,22 +2,22 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{HOST, without_digests};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::Reply;
-use crate::support::archive::{zh, zip};
-use crate::support::tree::{names, set_modified};
-
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+use provender_test_support::Reply;
+use provender_test_support::archive::{archive_file, zh, zip};
+use provender_test_support::fixtures::basic::{DAY, without_digests};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::tree::{names, set_modified};
 
 /// The only cached tree.
-fn tree(fixture: &ModuleFixture) -> PathBuf {
-    let entries = fs::read_dir(fixture.fixture.cx.cache().join("v1/modules")).unwrap();
+fn cached_tree(fixture: &ModuleFixture) -> PathBuf {
+    let entries = fs::read_dir(fixture.base.cx.cache().join("v1/modules")).unwrap();
     let mut trees = entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir());
     let tree = trees.next().unwrap();
     assert_eq!(trees.next(), None);
@@ -113,7 +113,7 @@ fn modified_cache_entry_is_never_installed() {
         fixture.root("a", [("x", &source)]);
         fixture.install("a", []).expect_code(0);
 
-        damage(tree(&fixture));
+        damage(cached_tree(&fixture));
         fixture.root("b", [("x", &source)]);
         fixture.install("b", ["--offline"]).expect_code(12);
         assert!(!fixture.installed("b", "x").exists());
@@ -133,7 +133,7 @@ fn modified_cache_entry_is_never_installed() {
 #[test]
 fn archives_are_downloaded_again_unless_their_checksum_is_in_the_source() {
     let fixture = ModuleFixture::new();
-    let archive = zip(&[file("main.tf", "# one\n")]);
+    let archive = zip(&[archive_file("main.tf", "# one\n")]);
     let checksum = zh(&archive).replace("zh:", "");
     fixture.server.route("/a.zip", Reply::body(archive));
     let plain = fixture.server.url("/a.zip");
@@ -151,7 +151,7 @@ fn archives_are_downloaded_again_unless_their_checksum_is_in_the_source() {
     fixture.install("c", ["--offline"]).expect_code(0);
     assert_eq!(fixture.requests(), [""; 0]);
 
-    let two = zip(&[file("main.tf", "# two\n")]);
+    let two = zip(&[archive_file("main.tf", "# two\n")]);
     fixture.server.route("/a.zip", Reply::body(two));
     fixture.root("d", [("plain", &plain)]);
     fixture.install("d", []).expect_code(0);
@@ -174,7 +174,7 @@ fn modules_of_registries_come_from_the_cache_offline() {
     for version in versions {
         let location = Reply::status(204).header("X-Terraform-Get", "./module.zip//inner");
         fixture.server.route(&format!("{base}/{version}/download"), location);
-        let archive = zip(&[file("inner/main.tf", &format!("# {version}\n"))]);
+        let archive = zip(&[archive_file("inner/main.tf", &format!("# {version}\n"))]);
         let path = format!("{base}/{version}/module.zip");
         fixture.server.route(&path, Reply::body(archive));
     }
@@ -183,7 +183,7 @@ fn modules_of_registries_come_from_the_cache_offline() {
         "host \"{HOST}\" {{\n  services = {{ \"modules.v1\" = \"{}\" }}\n}}\n",
         fixture.server.url("/m/")
     );
-    fixture.fixture.cx.config(&config);
+    fixture.base.cx.config(&config);
 
     let call = |constraint: &str| {
         format!(
@@ -192,29 +192,29 @@ fn modules_of_registries_come_from_the_cache_offline() {
     };
 
     for (root, constraint) in [("a", "1.0.0"), ("b", "~> 1.0")] {
-        fixture.fixture.cx.write(&format!("{root}/main.tf"), call(constraint));
+        fixture.base.cx.write(&format!("{root}/main.tf"), call(constraint));
         fixture.install(root, []).expect_code(0);
     }
 
     fixture.requests();
     for (root, constraint, expected) in [("c", ">= 1.0", "# 1.1.0\n"), ("d", "1.0.0", "# 1.0.0\n")]
     {
-        fixture.fixture.cx.write(&format!("{root}/main.tf"), call(constraint));
+        fixture.base.cx.write(&format!("{root}/main.tf"), call(constraint));
         fixture.install(root, ["--offline"]).expect_code(0);
         assert_eq!(fixture.content(root, "far/inner/main.tf"), expected);
         let record = fixture.content(root, "modules.json");
         assert!(record.contains("\"Dir\":\".terraform/modules/far/inner\""), "{record}");
     }
 
-    fixture.fixture.cx.write("e/main.tf", call(">= 2"));
+    fixture.base.cx.write("e/main.tf", call(">= 2"));
     fixture.install("e", ["--offline"]).expect_code(12);
     assert_eq!(fixture.requests(), [""; 0]);
 }
 
 #[test]
 fn newly_signed_address_adds_nothing_to_the_cache() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
     let install_from = |location: &str| {
         let reply = Reply::status(204).header("X-Terraform-Get", location);
         fixture.registry.route("/v1/modules/acme/far/any/1.0.0/download", reply);
@@ -238,7 +238,7 @@ fn sources_with_equal_files_share_one_tree() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
-    fixture.server.route("/a.zip", Reply::body(zip(&[file("main.tf", "# one\n")])));
+    fixture.server.route("/a.zip", Reply::body(zip(&[archive_file("main.tf", "# one\n")])));
     let tag = repository.source("?ref=v1");
     let branch = repository.source("?ref=main");
     let archive = fixture.server.url("/a.zip");
@@ -248,10 +248,10 @@ fn sources_with_equal_files_share_one_tree() {
 
     fixture.install("a", []).expect_code(0);
     fixture.install("b", ["--offline"]).expect_code(0);
-    assert_eq!(names(&tree(&fixture)), ["main.tf"]);
+    assert_eq!(names(&cached_tree(&fixture)), ["main.tf"]);
 
-    fixture.fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
-    assert_eq!(names(&fixture.fixture.cx.cache().join("v1/module-sources")), [""; 0]);
+    fixture.base.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
+    assert_eq!(names(&fixture.base.cx.cache().join("v1/module-sources")), [""; 0]);
 }
 
 #[test]
@@ -272,7 +272,8 @@ fn source_cannot_claim_the_commit_of_another() {
 #[test]
 fn redirect_to_a_part_of_an_archive_does_not_replace_the_whole() {
     let fixture = ModuleFixture::new();
-    let archive = zip(&[file("main.tf", "# whole\n"), file("m/main.tf", "# part\n")]);
+    let archive =
+        zip(&[archive_file("main.tf", "# whole\n"), archive_file("m/main.tf", "# part\n")]);
     fixture.server.route("/a.zip", Reply::body(archive));
     let whole = fixture.server.url("/a.zip");
     let redirect = Reply::status(204).header("X-Terraform-Get", &format!("{whole}//m"));
@@ -293,7 +294,7 @@ fn cache_holds_no_plaintext_secret_of_a_source() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
-    fixture.server.route("/a.zip", Reply::body(zip(&[file("main.tf", "")])));
+    fixture.server.route("/a.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
     let with_password = |url: &str| url.replace("http://", "http://user:hunter2@");
     let git = with_password(&repository.source("?ref=v1"));
     let archive = with_password(&fixture.server.url("/a.zip?token=hunter2"));
@@ -315,25 +316,25 @@ fn no_cache_stores_no_modules() {
     fixture.root("a", [("x", &source)]);
 
     fixture.install("a", ["--no-cache"]).expect_code(0);
-    assert_eq!(names(&fixture.fixture.cx.cache()), [""; 0]);
+    assert_eq!(names(&fixture.base.cx.cache()), [""; 0]);
 }
 
 /// A cache with an archive that was used long ago and a clone.
 fn with_filled_cache() -> ModuleFixture {
     let mut fixture = ModuleFixture::new();
     let host = fixture.server.host();
-    fixture.fixture.cx.filter(&host, "[HOST]");
+    fixture.base.cx.filter(&host, "[HOST]");
 
     let repository = fixture.repository("net");
     let commit = repository.commit([("main.tf", "# one\n")], "v1");
-    fixture.fixture.cx.filter(&commit, "[COMMIT]");
+    fixture.base.cx.filter(&commit, "[COMMIT]");
 
-    let archive = zip(&[file("main.tf", "# two\n")]);
+    let archive = zip(&[archive_file("main.tf", "# two\n")]);
     fixture.server.route("/a.zip", Reply::body(archive));
     let archive = fixture.server.url("/a.zip?token=x");
     fixture.root("a", [("x", &archive)]);
     fixture.install("a", []).expect_code(0);
-    set_modified(&fixture.fixture.cx.cache().join("v1/locks"), SystemTime::now() - DAY * 30);
+    set_modified(&fixture.base.cx.cache().join("v1/locks"), SystemTime::now() - DAY * 30);
 
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
     fixture.install("a", []).expect_code(0);
@@ -343,13 +344,13 @@ fn with_filled_cache() -> ModuleFixture {
 #[test]
 fn info_lists_packages_of_modules() {
     let fixture = with_filled_cache();
-    let json = fixture.fixture.run(["cache", "info", "--json"]).expect_code(0).result();
+    let json = fixture.base.run(["cache", "info", "--json"]).expect_code(0).result();
     assert_eq!(json["cache"]["archives"], 0);
     assert_eq!(json["cache"]["modules"].as_array().unwrap().len(), 2);
     assert_eq!(json["packages"][0]["kind"], "module");
     assert_eq!(json["packages"][0]["key"], serde_json::Value::Null);
 
-    let outcome = fixture.fixture.run(["cache", "info"]).expect_code(0);
+    let outcome = fixture.base.run(["cache", "info"]).expect_code(0);
     let lines: Vec<&str> = outcome.stdout.lines().collect();
     let words = |line: &str| line.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
     assert_eq!(words(lines[0]), ["module", "source", "version", "size"]);
@@ -364,29 +365,28 @@ fn info_lists_packages_of_modules() {
 #[test]
 fn verify_finds_changed_packages_of_modules_and_drops_them() {
     let fixture = with_filled_cache();
-    fixture.fixture.run(["cache", "verify"]).expect_code(0);
+    fixture.base.run(["cache", "verify"]).expect_code(0);
 
-    let modules = fixture.fixture.cx.cache().join("v1/modules");
+    let modules = fixture.base.cx.cache().join("v1/modules");
     let trees = fs::read_dir(&modules).unwrap();
     let trees = trees.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir());
     let is_from_archive = |tree: &PathBuf| fs::read(tree.join("main.tf")).unwrap() == b"# two\n";
     let archive = trees.filter(is_from_archive).collect::<Vec<_>>();
     fs::write(archive[0].join("main.tf"), "# evil\n").unwrap();
 
-    let outcome = without_digests(&fixture.fixture.run(["cache", "verify"]).expect_code(10));
+    let outcome = without_digests(&fixture.base.run(["cache", "verify"]).expect_code(10));
     let expected = " of http://[HOST]/a.zip?token=*** has [DIGEST], expected [DIGEST]\n";
     assert!(outcome.stdout.contains(expected), "{outcome}");
 
-    fixture.fixture.run(["cache", "verify"]).expect_code(0);
+    fixture.base.run(["cache", "verify"]).expect_code(0);
 }
 
 #[test]
 fn gc_deletes_packages_of_modules_by_age_and_size() {
     let fixture = with_filled_cache();
-    let gc =
-        |arguments: [&str; 2]| fixture.fixture.run(["cache", "gc", arguments[0], arguments[1]]);
+    let gc = |arguments: [&str; 2]| fixture.base.run(["cache", "gc", arguments[0], arguments[1]]);
 
-    let outcome = fixture.fixture.run(["cache", "gc", "--unused-for", "10d", "--dry-run"]);
+    let outcome = fixture.base.run(["cache", "gc", "--unused-for", "10d", "--dry-run"]);
     let outcome = outcome.expect_code(0);
     assert!(outcome.stdout.contains("http://[HOST]/a.zip?token="), "{outcome}");
     assert!(outcome.stdout.contains("would remove 1 module"), "{outcome}");
@@ -394,7 +394,7 @@ fn gc_deletes_packages_of_modules_by_age_and_size() {
     assert_has_line(&gc(["--unused-for", "10d"]).expect_code(0).stdout, "removed 1 module");
     assert_has_line(&gc(["--max-size", "0B"]).expect_code(0).stdout, "removed 1 module");
 
-    assert_snapshot!(fixture.fixture.run(["cache", "info"]), @"
+    assert_snapshot!(fixture.base.run(["cache", "info"]), @"
     code: 0
     --- stdout
     0 provider packages (zipped 0 B, unpacked 0 B) in [TEMP]/cache

@@ -1,10 +1,13 @@
 //! `--offline`: commands use what is on this machine, name what is missing, and make no request.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::support::repository;
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::repository::git_init;
 
 #[test]
 fn unlocked_provider_is_named() {
@@ -26,8 +29,8 @@ fn unlocked_provider_is_named() {
 #[test]
 fn locked_package_that_is_not_cached_is_named_and_the_rest_installed() {
     let fixture = Fixture::with_providers([
-        crate::support::ProviderSpec::new("acme/net").version("1.0.0"),
-        crate::support::ProviderSpec::new("acme/dns").version("2.0.0"),
+        ProviderSpec::new("acme/net").version("1.0.0"),
+        ProviderSpec::new("acme/dns").version("2.0.0"),
     ]);
     fixture.root_in("a", [("acme/dns", "2.0.0")]);
     fixture.install_in("a", []).expect_code(0);
@@ -94,7 +97,7 @@ fn other_commands_report_missing_packages() {
 /// Checks that offline runs with the option `cache` name `reason`, although online runs came first.
 fn assert_names_reason(fixture: &Fixture, cache: &str, reason: &str) {
     fixture.root_in("provider", [("acme/net", "1.0.0")]);
-    fixture.cx.write("module/main.tf", far());
+    fixture.cx.write("module/main.tf", remote_module_call());
 
     for root in ["provider", "module"] {
         fixture.install_in(root, [cache]).expect_code(0);
@@ -112,13 +115,17 @@ fn assert_names_reason(fixture: &Fixture, cache: &str, reason: &str) {
 
 #[test]
 fn disabled_cache_is_named_as_the_reason() {
-    assert_names_reason(&registry_with_modules(), "--no-cache", "turns the package cache off");
+    assert_names_reason(
+        &registry_with_remote_module(),
+        "--no-cache",
+        "turns the package cache off",
+    );
 }
 
 #[test]
 fn cache_in_the_repository_is_named_as_the_reason() {
-    let fixture = registry_with_modules();
-    repository::init(&fixture.cx.work_dir());
+    let fixture = registry_with_remote_module();
+    git_init(&fixture.cx.work_dir());
 
     assert_names_reason(&fixture, "--cache-dir=.cache", "it is inside the repository");
 }
@@ -128,7 +135,7 @@ fn cache_in_the_repository_is_named_as_the_reason() {
 fn world_writable_cache_is_named_as_the_reason() {
     use std::os::unix::fs::PermissionsExt;
 
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let dir = fixture.cx.cache();
     std::fs::create_dir_all(&dir).unwrap();
     std::fs::set_permissions(&dir, PermissionsExt::from_mode(0o777)).unwrap();

@@ -7,12 +7,10 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
-use crate::support::registry::paths;
-use crate::support::{ProviderSpec, tree};
-
-const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
+use provender_test_support::fixtures::basic::{Fixture, lock_header};
+use provender_test_support::fixtures::names::{EXECUTABLE, HOST, LINUX};
+use provender_test_support::registry::paths;
+use provender_test_support::{ProviderSpec, tree};
 
 /// A fixture with an empty plugin cache, and root modules `a` and `b` that require the same provider.
 fn fixture() -> Fixture {

@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use provender_foundation::fs::{ConfinedPath, FcntlLock};
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::tree;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::{process, tree};
 
 const WAITS: &str = "waiting for another process that is adding `registry.example.test/acme/net` 1.0.0 for \
                      `linux_amd64` to the plugin cache";
@@ -30,7 +30,7 @@ fn version_dir(fixture: &Fixture) -> PathBuf {
 }
 
 /// The files in the plugin cache, except the lock file.
-fn names(fixture: &Fixture) -> Vec<String> {
+fn version_files(fixture: &Fixture) -> Vec<String> {
     let mut names = tree::names(&version_dir(fixture));
     names.retain(|name| name != "linux_amd64.lock");
     names
@@ -86,7 +86,7 @@ fn install_waits_for_tofu_and_then_fills() {
     drop(held);
     let (code, stderr) = waiting.finish();
     assert_eq!(code, Some(0), "{stderr}");
-    assert_eq!(names(&fixture).len(), 3);
+    assert_eq!(version_files(&fixture).len(), 3);
     assert!(version_dir(&fixture).join("linux_amd64.lock").is_file());
     lock(&fixture);
 }
@@ -97,11 +97,11 @@ fn waiting_for_the_lock_can_be_interrupted() {
     let _held = lock(&fixture);
     let waiting = BlockedInstall::start(&fixture, "tofu");
 
-    crate::support::process::send_signal(&waiting.child, "INT");
+    process::send_signal(&waiting.child, "INT");
     let (code, stderr) = waiting.finish();
 
     assert_eq!(code, Some(130), "{stderr}");
-    assert_eq!(names(&fixture), [""; 0]);
+    assert_eq!(version_files(&fixture), [""; 0]);
     assert_eq!(fixture.lock_file(), None);
 }
 
@@ -121,7 +121,7 @@ fn install_waits_for_an_entry_being_written_if_any_entry_is_accepted() {
 
     assert_eq!(code, Some(0), "{stderr}");
     assert!(stderr.contains("(unauthenticated)"), "{stderr}");
-    assert_eq!(names(&fixture), ["linux_amd64/terraform-provider-net"]);
+    assert_eq!(version_files(&fixture), ["linux_amd64/terraform-provider-net"]);
 }
 
 #[test]

@@ -4,38 +4,41 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, lchown};
 use std::path::Path;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::install::modules::{self as install_modules, far};
-use crate::commands::lock::modules::lock;
+use provender_test_support::fixtures::basic::{Fixture, required_providers, run_lock};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::{programs, tree};
 
 /// A root module with a module and a provider, locked and installed.
 fn installed(plugin_cache: Option<&str>) -> Fixture {
-    let mut fixture = install_modules::registry_with_modules();
+    let mut fixture = registry_with_remote_module();
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     if let Some(dir) = plugin_cache {
         fs::create_dir(fixture.cx.work_dir().join(dir)).unwrap();
         fixture.cx.env("TF_PLUGIN_CACHE_DIR", dir);
     }
 
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.install([]).expect_code(0);
     fixture.registry.clear_requests();
     fixture
 }
 
 /// Gives everything in `path` to another user, if the test has the permission, and sets the modes.
-fn restore(path: &Path, file_mode: u32, dir_mode: u32) {
+fn restore_with_modes(path: &Path, file_mode: u32, dir_mode: u32) {
     if path.is_symlink() {
         return;
     }
 
     for entry in fs::read_dir(path).into_iter().flatten() {
-        restore(&entry.unwrap().path(), file_mode, dir_mode);
+        restore_with_modes(&entry.unwrap().path(), file_mode, dir_mode);
     }
     if let Err(error) = lchown(path, Some(4321), Some(4321)) {
         assert!(!rustix::process::geteuid().is_root(), "cannot change the owner: {error}");
-        crate::support::programs::report_skipped("root, to give files to another user");
+        programs::report_skipped("root, to give files to another user");
     }
 
     let mode = if path.is_dir() { dir_mode } else { file_mode };
@@ -54,7 +57,7 @@ fn works_offline(fixture: &Fixture) {
 fn installed_files_of_another_user_are_kept_and_get_their_executable_bit_back_as_root() {
     let fixture = installed(None);
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
-    restore(&fixture.cx.work_dir().join(".terraform"), 0o666, 0o777);
+    restore_with_modes(&fixture.cx.work_dir().join(".terraform"), 0o666, 0o777);
     works_offline(&fixture);
 }
 
@@ -64,7 +67,7 @@ fn restored_plugin_cache_is_linked_wherever_it_is_as_root() {
         let fixture = installed(Some(dir));
         fs::remove_dir_all(fixture.cx.cache()).unwrap();
         fs::remove_dir_all(fixture.cx.work_dir().join(".terraform/providers")).unwrap();
-        restore(&fixture.cx.work_dir().join(dir), 0o666, 0o777);
+        restore_with_modes(&fixture.cx.work_dir().join(dir), 0o666, 0o777);
 
         works_offline(&fixture);
         let package = format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}");
@@ -76,7 +79,7 @@ fn restored_plugin_cache_is_linked_wherever_it_is_as_root() {
 fn package_cache_on_a_volume_of_a_group_serves_providers_and_modules_as_root() {
     let fixture = installed(None);
     fixture.uninstall_in(".");
-    restore(&fixture.cx.cache(), 0o660, 0o2770);
+    restore_with_modes(&fixture.cx.cache(), 0o660, 0o2770);
     works_offline(&fixture);
 }
 
@@ -84,20 +87,13 @@ fn package_cache_on_a_volume_of_a_group_serves_providers_and_modules_as_root() {
 fn copies_from_the_cache_get_the_umask_of_this_run() {
     use std::os::unix::fs::PermissionsExt as _;
 
-    let fixture = crate::commands::install::modules::registry_with_modules();
-    let configuration = crate::commands::install::modules::far()
-        + &crate::commands::fixture::module([("acme/net", "")]);
+    let fixture = registry_with_remote_module();
+    let configuration = remote_module_call() + &required_providers([("acme/net", "")]);
 
     for (root, umask) in [("lax", "000"), ("strict", "022")] {
         fixture.cx.write(&format!("{root}/main.tf"), &configuration);
-        let install = fixture.cx.command([
-            "-C",
-            root,
-            "install",
-            "--link-mode=copy",
-            "--platform",
-            crate::commands::fixture::LINUX,
-        ]);
+        let install =
+            fixture.cx.command(["-C", root, "install", "--link-mode=copy", "--platform", LINUX]);
 
         let mut shell = std::process::Command::new("/bin/sh");
         shell.args(["-c", &format!("umask {umask}; exec \"$@\""), "sh"]);
@@ -110,7 +106,7 @@ fn copies_from_the_cache_get_the_umask_of_this_run() {
     }
 
     let installed = fixture.cx.work_dir().join("strict/.terraform");
-    for name in crate::support::tree::names(&installed) {
+    for name in tree::names(&installed) {
         let mode = installed.join(&name).metadata().unwrap().permissions().mode();
         assert_eq!(mode & 0o022, 0, "{name}");
     }

@@ -3,12 +3,10 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
-use crate::support::registry::paths;
-use crate::support::{ProviderSpec, tree};
-
-const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
+use provender_test_support::fixtures::basic::{Fixture, lock_header};
+use provender_test_support::fixtures::names::{EXECUTABLE, HOST, LINUX};
+use provender_test_support::registry::paths;
+use provender_test_support::{ProviderSpec, tree};
 
 /// Installs root module `a`, and writes a root module `b` that requires the same provider.
 fn with_warm_cache() -> Fixture {

@@ -7,31 +7,33 @@ use std::path::{Path, PathBuf};
 use provender_foundation::archive::hash_module;
 use provender_foundation::fs::hash_tree;
 use provender_foundation::hash::PackageIdentity;
+use provender_test_support::Reply;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, edit_json, run_lock, write_program};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
+use provender_test_support::fixtures::remote_module::{
+    REMOTE_MODULE_ARCHIVE, registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
+use provender_test_support::repository::git_init;
+use provender_test_support::tree::names;
 
-use crate::commands::exec::write_program;
-use crate::commands::fixture::{Fixture, HOST, change};
-use crate::commands::install::modules::{far, file, registry_with_modules};
-use crate::commands::lock::modules::{LOCK, lock};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::tree::names;
-use crate::support::{Reply, repository};
-
-const ARCHIVE: &str = "/v1/modules/acme/far/any/1.0.0/module.zip";
 const INSTALLED: &str = ".terraform/modules/far/main.tf";
 const PUBLISHED: &str = "# published\n";
 const FORGED: &str = "# forged\n";
 
 /// A repository with a locked module, and with a cache that has it.
 fn locked_checkout() -> Fixture {
-    let mut fixture = registry_with_modules();
-    fixture.registry.route(ARCHIVE, Reply::body(zip(&[file("main.tf", PUBLISHED)])));
-    repository::init(&fixture.cx.work_dir());
+    let mut fixture = registry_with_remote_module();
+    fixture
+        .registry
+        .route(REMOTE_MODULE_ARCHIVE, Reply::body(zip(&[archive_file("main.tf", PUBLISHED)])));
+    git_init(&fixture.cx.work_dir());
     fixture.cx.env("PROVENDER_CACHE_DIR", ".cache");
 
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.registry.clear_requests();
     fixture
 }
@@ -49,7 +51,7 @@ fn cached_tree(fixture: &Fixture) -> PathBuf {
 fn set_field(fixture: &Fixture, dir: &str, pointer: &str, value: &str) {
     let dir = in_cache(fixture, dir);
     for name in names(&dir) {
-        change(&dir.join(name), |json| *json.pointer_mut(pointer).unwrap() = value.into());
+        edit_json(&dir.join(name), |json| *json.pointer_mut(pointer).unwrap() = value.into());
     }
 }
 
@@ -60,7 +62,7 @@ fn forge(fixture: &Fixture, edit: fn(&Path)) -> String {
         || hash_module(&tree).unwrap().for_package(&PackageIdentity::Directory).all.to_string();
     let published = hash();
     edit(&tree);
-    let fitting = fixture.cx.read(LOCK).replace(&published, &hash());
+    let fitting = fixture.cx.read(MODULE_LOCK).replace(&published, &hash());
 
     let digest = hash_tree(&tree).unwrap().digest.to_string();
     let forged = tree.with_file_name(&digest);
@@ -87,7 +89,7 @@ fn mode(path: &Path) -> u32 {
 /// A checkout with a forged cache, and a lock that fits it.
 fn pull_request() -> Fixture {
     let fixture = locked_checkout();
-    fixture.cx.write(LOCK, forge(&fixture, replace_code));
+    fixture.cx.write(MODULE_LOCK, forge(&fixture, replace_code));
     fixture
 }
 
@@ -115,8 +117,8 @@ fn world_writable_cache_supplies_a_large_repository_with_scripts_and_links() {
     symlink("run.sh", repository.work.join("link")).unwrap();
     repository.commit([("main.tf", ""), ("data", &"x".repeat(12 << 20))], "v1");
     fixture.root(".", [("x", &repository.source("?ref=v1"))]);
-    lock(&fixture.fixture, &[]).expect_code(0);
-    set_mode(&fixture.fixture.cx.cache(), 0o777);
+    run_lock(&fixture.base, &[]).expect_code(0);
+    set_mode(&fixture.base.cx.cache(), 0o777);
 
     fixture.install(".", ["--offline"]).expect_code(0);
 
@@ -130,7 +132,7 @@ fn forged_package_is_downloaded_again_and_repaired() {
         replace_code,
         |tree| fs::write(tree.join(".hidden"), "").unwrap(),
         // The lock's hash does not change with these.
-        repository::init,
+        git_init,
         |tree| fs::write(tree.join(".git"), "gitdir: ../../../evil\n").unwrap(),
         |tree| set_mode(&tree.join("main.tf"), 0o755),
     ];
@@ -165,7 +167,7 @@ fn special_mode_bits_are_not_installed() {
 fn link_out_of_the_package_is_not_installed_even_if_the_lock_fits() {
     let fixture = locked_checkout();
     let fitting = forge(&fixture, |tree| symlink("../../../secret", tree.join("link")).unwrap());
-    fixture.cx.write(LOCK, fitting);
+    fixture.cx.write(MODULE_LOCK, fitting);
 
     fixture.install([]).expect_code(10);
 
@@ -182,7 +184,7 @@ fn link_in_place_of_a_tree_is_not_followed() {
 
     fixture.install([]).expect_code(0);
 
-    assert_eq!(fixture.registry.requests_for(ARCHIVE).len(), 1);
+    assert_eq!(fixture.registry.requests_for(REMOTE_MODULE_ARCHIVE).len(), 1);
     assert_eq!(names(&outside), ["main.tf"]);
 }
 
@@ -206,38 +208,38 @@ fn fitting_lock_passes_no_check_and_reaches_no_mirror() {
         assert_eq!(fixture.cx.read(INSTALLED), FORGED);
 
         fixture.cx.run(command).expect_code(10);
-        assert_eq!(fixture.registry.requests_for(ARCHIVE).len(), 1, "{command:?}");
+        assert_eq!(fixture.registry.requests_for(REMOTE_MODULE_ARCHIVE).len(), 1, "{command:?}");
     }
 }
 
 #[test]
 fn fitting_lock_is_not_copied_to_a_new_call() {
     let fixture = pull_request();
-    let before = fixture.cx.read(LOCK);
+    let before = fixture.cx.read(MODULE_LOCK);
     fixture.cx.write("main.tf", call("renamed", &format!("{HOST}/acme/far/any")));
 
-    lock(&fixture, &[]).expect_code(10);
+    run_lock(&fixture, &[]).expect_code(10);
 
-    assert_eq!(fixture.cx.read(LOCK), before);
+    assert_eq!(fixture.cx.read(MODULE_LOCK), before);
 }
 
 #[test]
 fn new_lock_has_the_published_hash() {
     let fixture = locked_checkout();
-    let published = fixture.cx.read(LOCK);
+    let published = fixture.cx.read(MODULE_LOCK);
     forge(&fixture, replace_code);
-    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    fs::remove_file(fixture.cx.work_dir().join(MODULE_LOCK)).unwrap();
 
-    lock(&fixture, &["--offline"]).expect_code(12);
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &["--offline"]).expect_code(12);
+    run_lock(&fixture, &[]).expect_code(0);
 
-    assert_eq!(fixture.cx.read(LOCK), published);
+    assert_eq!(fixture.cx.read(MODULE_LOCK), published);
 }
 
 #[test]
 fn root_module_without_a_lock_gets_the_published_files() {
     let fixture = pull_request();
-    fixture.cx.write("other/main.tf", far());
+    fixture.cx.write("other/main.tf", remote_module_call());
 
     fixture.install(["--root", ".", "--root", "other", "-j1"]).expect_code(0);
 

@@ -4,12 +4,13 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::thread;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use provender_test_support::fixtures::basic::Fixture;
 #[cfg(unix)]
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::module::call;
-use crate::support::registry::paths;
-use crate::support::{ProviderSpec, Reply, TestRegistry};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::module::call;
+use provender_test_support::registry::paths;
+use provender_test_support::{ProviderSpec, Reply, TestRegistry};
 
 fn block_page() -> Reply {
     Reply::file("text/html", "<html>Blocked by policy</html>")
@@ -103,8 +104,8 @@ fn proxy_hint_follows_what_was_sent_and_offered() {
 fn refused_login_of_an_archive_is_named() {
     let mut fixture = ModuleFixture::new();
     fixture.server.route("/a.zip", Reply::status(401));
-    let netrc = fixture.fixture.cx.write("logins", "default login ci password outdated\n");
-    fixture.fixture.cx.env("NETRC", netrc);
+    let netrc = fixture.base.cx.write("logins", "default login ci password outdated\n");
+    fixture.base.cx.env("NETRC", netrc);
 
     for (login, expected) in [("", "logins`; correct"), ("ci:mistyped@", "from the address")] {
         fixture.root("a", [("x", &format!("http://{login}{}/a.zip", fixture.server.host()))]);

@@ -3,13 +3,11 @@
 use std::net::{TcpListener, TcpStream};
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::Fixture;
-use crate::support::registry::paths;
-use crate::support::server::Transport;
-use crate::support::{Fault, ProviderSpec, Reply, TestRegistry, TestServer, When};
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::NET;
+use provender_test_support::registry::paths;
+use provender_test_support::server::Transport;
+use provender_test_support::{Fault, ProviderSpec, Reply, TestRegistry, TestServer, When};
 
 #[test]
 fn refused_connection_is_reported() {

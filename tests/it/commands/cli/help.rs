@@ -2,8 +2,7 @@
 
 use clap::{Command, CommandFactory as _};
 use provender_cli::{Cli, visible_subcommands};
-
-use crate::commands::fixture::Fixture;
+use provender_test_support::fixtures::basic::Fixture;
 
 #[test]
 fn short_help_fits_a_screen_and_long_help_has_everything() {

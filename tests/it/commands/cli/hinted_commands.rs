@@ -2,15 +2,12 @@
 
 use std::fs;
 
-use crate::commands::fixture::{Fixture, HOST, only_file};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::support::{Outcome, ProviderSpec, TestRegistry};
-
-const NET: &str = "registry.example.test/acme/net";
-
-fn run(fixture: &Fixture, line: &str) -> Outcome {
-    fixture.cx.run(line.split(' '))
-}
+use provender_test_support::fixtures::basic::{Fixture, only_file, run_line};
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::{Outcome, ProviderSpec, TestRegistry};
 
 /// The arguments of the first `provender` command in the hints.
 fn hinted_command(outcome: &Outcome) -> &str {
@@ -24,19 +21,19 @@ fn hinted_command(outcome: &Outcome) -> &str {
 /// Asserts that `line` fails with `code` and `message`, and succeeds after the hinted command.
 #[track_caller]
 fn assert_hint_works(fixture: &Fixture, line: &str, code: i32, message: &str) {
-    let failure = run(fixture, line).expect_code(code);
+    let failure = run_line(fixture, line).expect_code(code);
     assert!(failure.stderr.contains(message), "{failure}");
 
-    run(fixture, hinted_command(&failure)).expect_code(0);
+    run_line(fixture, hinted_command(&failure)).expect_code(0);
 
-    run(fixture, line).expect_code(0);
+    run_line(fixture, line).expect_code(0);
 }
 
 /// A root module that has locked the newest `acme/net`, 2.0.0.
 fn locked() -> Fixture {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "")]);
-    run(&fixture, "lock").expect_code(0);
+    run_line(&fixture, "lock").expect_code(0);
     fixture
 }
 
@@ -59,8 +56,8 @@ fn hint_locks_a_new_provider_in_its_root_module() {
 
 #[test]
 fn hint_locks_a_new_module() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
 
     assert_hint_works(&fixture, "lock --check", 11, "far/any` 1.0.0 is not locked");
 }
@@ -91,16 +88,16 @@ fn hint_replaces_a_denied_version() {
 
 #[test]
 fn hint_installs_a_missing_module() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
 
     assert_hint_works(&fixture, "providers lock", 1, "is not installed");
 }
 
 #[test]
 fn hint_adds_a_provider_to_the_mirror() {
-    let fixture = registry_with_modules();
-    run(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
+    let fixture = registry_with_remote_module();
+    run_line(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
     fixture.root([("acme/dns", "")]);
 
     assert_hint_works(&fixture, "install --mirror mirror", 12, "in an air gap, add it outside");
@@ -108,9 +105,9 @@ fn hint_adds_a_provider_to_the_mirror() {
 
 #[test]
 fn hint_adds_a_module_to_the_mirror() {
-    let fixture = registry_with_modules();
-    run(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    run_line(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
+    fixture.cx.write("main.tf", remote_module_call());
 
     assert_hint_works(&fixture, "install --mirror mirror", 12, "in an air gap, add it outside");
 }

@@ -1,9 +1,9 @@
 //! A hint names the real cause.
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::install::modules::file;
-use crate::support::archive::zip;
-use crate::support::module::call;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::module::call;
 
 #[test]
 fn provider_without_a_source_is_explained() {
@@ -25,7 +25,7 @@ fn version_zero_is_explained() {
     let fixture = Fixture::standard();
     let name =
         format!("terraform.d/plugins/{HOST}/acme/net/terraform-provider-net_0.0.0_{LINUX}.zip");
-    fixture.cx.write(&name, zip(&[file("terraform-provider-net", "")]));
+    fixture.cx.write(&name, zip(&[archive_file("terraform-provider-net", "")]));
 
     for constraint in ["", "0.0.0"] {
         fixture.root([("acme/net", constraint)]);

@@ -3,12 +3,10 @@
 use std::collections::BTreeSet;
 
 use provender_cli::sections;
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{LINUX, NET};
 use serde_json::{Value, json};
-
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::support::ProviderSpec;
-
-const NET: &str = "registry.example.test/acme/net";
 
 #[test]
 fn commands_print_the_envelope_with_documented_keys() {

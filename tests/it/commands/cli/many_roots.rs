@@ -1,9 +1,11 @@
 //! Output for many root modules: it grows with the number of packages, and fits a terminal.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::support::ProviderSpec;
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::LINUX;
+#[cfg(target_os = "linux")]
+use provender_test_support::terminal;
 
 /// Five root modules with long names: one needs `acme/net` 1.x, the others any version.
 fn five_roots() -> Fixture {
@@ -99,9 +101,9 @@ fn sentences_wrap_to_the_width_of_the_terminal() {
     let fixture = five_roots();
     for command in ["verify", "lock", "install", "outdated", "list"] {
         let process = fixture.cx.command([command, "--recursive", "--no-progress"]);
-        let shown = crate::support::terminal::screen(process, WIDTH);
+        let shown = terminal::screen(process, WIDTH);
 
-        let fits = |line: &str| crate::support::terminal::is_wrapped(line, WIDTH);
+        let fits = |line: &str| terminal::is_wrapped(line, WIDTH);
         assert!(shown.lines().count() > 2 && shown.lines().all(fits), "{command}:\n{shown}");
     }
 }

@@ -1,13 +1,13 @@
 //! One cause gives one error, and its hint repairs all root modules.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::install::modules::registry_with_modules;
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::{Outcome, ProviderSpec, Reply, TestRegistry, TestServer};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::{Outcome, ProviderSpec, Reply, TestRegistry, TestServer};
 
 fn run(fixture: &Fixture, line: &str) -> Outcome {
     fixture.cx.run(line.split(' ').map(|word| word.trim_matches('\'')))
@@ -48,7 +48,7 @@ fn changed_ref_has_one_line_for_any_number_of_calls() {
     net.commit([("main.tf", "# one")], "v1");
     net.commit([("main.tf", "# two")], "v2");
 
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let write = |tag: &str| {
         let source = net.source(&format!("?ref={tag}"));
         for number in 0..200 {
@@ -156,7 +156,7 @@ fn one_command_accepts_moved_tags_under_any_names() {
     let [net, dns] = repositories.each_ref().map(|repository| repository.source("?ref=v1"));
     modules.root("a", [("x", net.as_str()), ("y", dns.as_str())]);
     modules.root("b", [("z", net.as_str())]);
-    run(&modules.fixture, "lock -r").expect_code(0);
+    run(&modules.base, "lock -r").expect_code(0);
 
     for repository in &repositories {
         git(&repository.work, &["update-ref", "-d", "HEAD"]);
@@ -165,7 +165,7 @@ fn one_command_accepts_moved_tags_under_any_names() {
 
     let checks = ["lock --check -r --no-cache", "verify --registry -r"];
     for check in checks {
-        let failure = run(&modules.fixture, check).expect_code(10);
+        let failure = run(&modules.base, check).expect_code(10);
         let commands: Vec<_> =
             failure.stderr.split('`').filter(|text| text.starts_with("provender ")).collect();
 
@@ -175,9 +175,9 @@ fn one_command_accepts_moved_tags_under_any_names() {
     }
 
     // The captured hint has a placeholder for the port.
-    run(&modules.fixture, &format!("lock --recursive --upgrade {dns} {net}")).expect_code(0);
+    run(&modules.base, &format!("lock --recursive --upgrade {dns} {net}")).expect_code(0);
     for check in checks {
-        run(&modules.fixture, check).expect_code(0);
+        run(&modules.base, check).expect_code(0);
     }
 }
 
@@ -240,7 +240,7 @@ hint: log in with `provender login registry.example.test`, or set `TF_TOKEN_regi
 
 #[test]
 fn each_hint_stands_with_its_own_error() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.root_in("a", [("acme/net", "")]);
     for dir in ["b", "c"] {
         fixture.cx.write(&format!("{dir}/main.tf"), call(dir, &format!("{HOST}/acme/gone/any")));
@@ -303,7 +303,7 @@ fn each_status_of_a_host_is_one_error() {
 #[test]
 fn checks_reject_an_overridden_entry_once_git_tracks_the_override() {
     for line in ["lock --check", "install --locked", "verify --registry"] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_remote_module();
         git(&fixture.cx.work_dir(), &["init", "--quiet"]);
         fixture.cx.write("main.tf", call("far", &format!("{HOST}/acme/far/any")));
         run(&fixture, "lock").expect_code(0);
@@ -326,21 +326,21 @@ fn checks_reject_an_overridden_entry_once_git_tracks_the_override() {
 fn with_changed_module(text: &str) -> ModuleFixture {
     let modules = ModuleFixture::standard();
     let net = modules.repository("net");
-    net.commit([("main.tf", module([("acme/net", "1.1.0")]).as_str())], "v1");
+    net.commit([("main.tf", required_providers([("acme/net", "1.1.0")]).as_str())], "v1");
     net.commit([("main.tf", text)], "v2");
 
     modules.root(".", [("net", net.source("?ref=v1").as_str())]);
-    run(&modules.fixture, "lock").expect_code(0);
+    run(&modules.base, "lock").expect_code(0);
     modules.root(".", [("net", net.source("?ref=v2").as_str())]);
     modules
 }
 
 #[test]
 fn locked_install_does_not_download_a_changed_module() {
-    let modules = with_changed_module(&module([("acme/net", "1.0.0")]));
+    let modules = with_changed_module(&required_providers([("acme/net", "1.0.0")]));
     modules.server.clear_requests();
 
-    let failure = run(&modules.fixture, "install --locked").expect_code(11);
+    let failure = run(&modules.base, "install --locked").expect_code(11);
 
     assert!(failure.stderr.contains("run `provender lock` and commit"), "{failure}");
     assert_eq!(modules.requests(), [""; 0]);
@@ -348,9 +348,9 @@ fn locked_install_does_not_download_a_changed_module() {
 
 #[test]
 fn lock_says_that_it_needs_a_downgrade() {
-    let modules = with_changed_module(&module([("acme/net", "1.0.0")]));
+    let modules = with_changed_module(&required_providers([("acme/net", "1.0.0")]));
 
-    let failure = repair(&modules.fixture, "lock", 11);
+    let failure = repair(&modules.base, "lock", 11);
 
     assert!(failure.stderr.contains("error: cannot lock without a downgrade\n"), "{failure}");
 }
@@ -358,10 +358,10 @@ fn lock_says_that_it_needs_a_downgrade() {
 #[test]
 fn unused_provider_is_neither_missing_nor_fixed() {
     for (text, is_used) in
-        [(module([("acme/net", "1.1.0")]) + "# new", true), (String::new(), false)]
+        [(required_providers([("acme/net", "1.1.0")]) + "# new", true), (String::new(), false)]
     {
         let modules = with_changed_module(&text);
-        let fixture = &modules.fixture;
+        let fixture = &modules.base;
         fixture.cx.write("backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
         run(fixture, "lock").expect_code(0);
         assert_eq!(locked_versions(fixture, "."), "1.1.0");
@@ -383,16 +383,16 @@ fn with_raised_versions() -> ModuleFixture {
         net.commit([("main.tf", format!("# {version}").as_str())], version);
         for dir in ["a", "b", "c", "d"] {
             let call = call(dir, &net.source(&format!("?ref={version}")));
-            modules
-                .fixture
-                .cx
-                .write(&format!("{dir}/main.tf"), module([("acme/net", version)]) + &call);
+            modules.base.cx.write(
+                &format!("{dir}/main.tf"),
+                required_providers([("acme/net", version)]) + &call,
+            );
         }
     };
 
     write("1.0.0");
-    run(&modules.fixture, "lock -r").expect_code(0);
-    run(&modules.fixture, "install -r").expect_code(0);
+    run(&modules.base, "lock -r").expect_code(0);
+    run(&modules.base, "install -r").expect_code(0);
     write("1.1.0");
     modules
 }
@@ -406,7 +406,7 @@ fn verify_has_one_hint_for_changed_new_and_uninstalled_root_modules() {
         ("verify -r --registry", &[]),
     ] {
         let modules = with_raised_versions();
-        let fixture = &modules.fixture;
+        let fixture = &modules.base;
         fixture.root_in("new", [("acme/net", "")]);
         fixture.backend_in("new");
         for dir in uninstalled {
@@ -426,16 +426,16 @@ fn verify_tells_an_older_commit_of_a_branch_from_an_edit() {
         let net = modules.repository("net");
         net.commit([("main.tf", "# one")], "v1");
         modules.root(".", [("net", net.source("?ref=main").as_str())]);
-        run(&modules.fixture, "lock").expect_code(0);
-        run(&modules.fixture, "install").expect_code(0);
+        run(&modules.base, "lock").expect_code(0);
+        run(&modules.base, "install").expect_code(0);
 
         net.commit([("main.tf", "# two")], "v2");
-        run(&modules.fixture, "lock --upgrade").expect_code(0);
+        run(&modules.base, "lock --upgrade").expect_code(0);
         if is_edited {
             std::fs::write(modules.installed(".", "net/added.tf"), "").unwrap();
         }
 
-        let failure = repair(&modules.fixture, "verify", 10);
+        let failure = repair(&modules.base, "verify", 10);
         assert!(failure.stderr.contains(command), "{failure}");
     }
 }
@@ -443,9 +443,9 @@ fn verify_tells_an_older_commit_of_a_branch_from_an_edit() {
 #[test]
 fn verify_asks_for_install_after_new_versions_are_locked() {
     let modules = with_raised_versions();
-    run(&modules.fixture, "lock -r").expect_code(0);
+    run(&modules.base, "lock -r").expect_code(0);
 
-    let failure = repair(&modules.fixture, "verify -r", 10);
+    let failure = repair(&modules.base, "verify -r", 10);
 
     assert_eq!(failure.stdout.lines().count(), 5, "{failure}");
     assert!(
@@ -481,10 +481,10 @@ hint: run `provender lock --recursive` and commit the result
 #[test]
 fn summary_counts_the_root_modules_that_have_failed() {
     let modules = with_raised_versions();
-    modules.fixture.root_in("fine", [("acme/net", "")]);
-    run(&modules.fixture, "lock -C fine").expect_code(0);
+    modules.base.root_in("fine", [("acme/net", "")]);
+    run(&modules.base, "lock -C fine").expect_code(0);
 
-    let outcome = run(&modules.fixture, "install --locked -r").expect_code(11);
+    let outcome = run(&modules.base, "install --locked -r").expect_code(11);
 
     assert!(outcome.stdout.ends_with(", 4 root modules failed\n"), "{outcome}");
 }

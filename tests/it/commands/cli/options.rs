@@ -3,8 +3,7 @@
 use clap::error::ErrorKind;
 use clap::{Command, CommandFactory as _, Parser as _};
 use provender_cli::Cli;
-
-use crate::commands::fixture::Fixture;
+use provender_test_support::fixtures::basic::Fixture;
 
 fn parse_error(line: &str) -> Option<ErrorKind> {
     let words = std::iter::once("provender").chain(line.split(' '));

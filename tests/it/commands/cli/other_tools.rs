@@ -1,8 +1,11 @@
 //! Command lines as typed for `terraform`.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
 
 #[test]
 fn providers_lock_takes_the_options_of_terraform() {
@@ -22,11 +25,9 @@ fn providers_lock_takes_the_options_of_terraform() {
 #[cfg(unix)]
 #[test]
 fn providers_lock_writes_no_module_lock() {
-    use crate::commands::install::modules;
-
-    let fixture = modules::registry_with_modules();
+    let fixture = registry_with_remote_module();
     let module_lock = fixture.cx.work_dir().join(".provender.lock.hcl");
-    fixture.cx.write("main.tf", modules::far());
+    fixture.cx.write("main.tf", remote_module_call());
     fixture.install([]).expect_code(0);
 
     fixture.run(["providers", "lock", &format!("-platform={LINUX}")]).expect_code(0);
@@ -51,7 +52,7 @@ fn providers_mirror_takes_the_target_directory() {
 fn providers_commands_need_installed_modules() {
     let fixture = Fixture::standard();
     let call = format!("module \"far\" {{\n  source = \"{HOST}/acme/far/any\"\n}}\n");
-    fixture.cx.write("main.tf", call + &module([("acme/net", "")]));
+    fixture.cx.write("main.tf", call + &required_providers([("acme/net", "")]));
 
     assert_snapshot!(fixture.run(["providers", "lock"]), @r#"
     code: 1

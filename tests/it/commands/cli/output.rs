@@ -3,16 +3,15 @@
 use std::collections::BTreeSet;
 
 use insta::assert_snapshot;
-use serde_json::json;
-
 use provender_foundation::address::Platform;
-
-use crate::commands::fixture::{Fixture, LINUX, module};
-use crate::commands::install::modules;
-use crate::support::ProviderSpec;
-use crate::support::provider::FIXED_PLATFORMS;
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::names::{LINUX, NET};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::provider::FIXED_PLATFORMS;
+use serde_json::json;
 
 #[test]
 fn mirror_json_lists_packages_and_summary() {
@@ -177,8 +176,8 @@ fn verbose_shows_the_requests() {
 
 #[test]
 fn verbose_lines_start_with_their_package() {
-    let fixture = modules::registry_with_modules();
-    fixture.cx.write("main.tf", modules::far() + &module([("acme/dns", "")]));
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call() + &required_providers([("acme/dns", "")]));
     let outcome = fixture.install(["-v"]).expect_code(0);
 
     for (text, label) in [

@@ -2,12 +2,12 @@
 
 use std::fs;
 
-use crate::commands::fixture::Fixture;
-use crate::support::registry::paths;
-use crate::support::repository::git;
-use crate::support::{Outcome, Reply, tree};
+use provender_test_support::fixtures::basic::{Fixture, run_line};
+use provender_test_support::fixtures::names::NET;
+use provender_test_support::registry::paths;
+use provender_test_support::repository::git;
+use provender_test_support::{Reply, tree};
 
-const NET: &str = "registry.example.test/acme/net";
 const ROOTS: [&str; 3] = ["envs/dev", "envs/prod", "other"];
 
 fn three_roots() -> Fixture {
@@ -19,10 +19,6 @@ fn three_roots() -> Fixture {
     fixture
 }
 
-fn run(fixture: &Fixture, line: &str) -> Outcome {
-    fixture.cx.run(line.split(' '))
-}
-
 fn locked_roots(fixture: &Fixture) -> [bool; 3] {
     ROOTS.map(|dir| fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl").exists())
 }
@@ -32,7 +28,7 @@ fn locked_roots(fixture: &Fixture) -> [bool; 3] {
 fn assert_refused(fixture: &Fixture, line: &str, code: i32, text: &str) {
     let before = tree::tree_with_digests(&fixture.cx.work_dir());
 
-    let outcome = run(fixture, line).expect_code(code);
+    let outcome = run_line(fixture, line).expect_code(code);
 
     assert!(outcome.stderr.contains(text), "{line}\n{outcome}");
     assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), before, "{line}");
@@ -43,20 +39,20 @@ fn paths_select_root_modules_even_in_a_recursive_project() {
     let fixture = three_roots();
     fixture.cx.write("provender.hcl", "recursive = true\n");
 
-    run(&fixture, &format!("-C envs lock ./dev {NET} ../other")).expect_code(0);
+    run_line(&fixture, &format!("-C envs lock ./dev {NET} ../other")).expect_code(0);
     assert_eq!(locked_roots(&fixture), [true, false, true]);
 
-    run(&fixture, "install ./envs/dev --locked").expect_code(0);
+    run_line(&fixture, "install ./envs/dev --locked").expect_code(0);
     let absolute = fixture.cx.work_dir().join("envs/dev");
     fixture.run(["verify", absolute.to_str().unwrap()]).expect_code(0);
-    run(&fixture, "verify ./envs/dev ./other").expect_code(11);
+    run_line(&fixture, "verify ./envs/dev ./other").expect_code(11);
 }
 
 #[test]
 fn recursive_search_starts_at_the_dot() {
     let fixture = three_roots();
 
-    run(&fixture, "lock -C envs -r .").expect_code(0);
+    run_line(&fixture, "lock -C envs -r .").expect_code(0);
 
     assert_eq!(locked_roots(&fixture), [true, true, false]);
 }
@@ -99,11 +95,11 @@ fn path_of_a_new_empty_or_existing_mirror_is_the_destination() {
     let fixture = three_roots();
     fs::create_dir(fixture.cx.work_dir().join("empty")).unwrap();
     fixture.cx.write(&format!("interrupted/{NET}/.provender-a1.part"), "");
-    run(&fixture, &format!("install {NET}@1.0.0 --dir unpacked")).expect_code(0);
+    run_line(&fixture, &format!("install {NET}@1.0.0 --dir unpacked")).expect_code(0);
 
     for dir in ["new", "empty", "interrupted", "unpacked"] {
-        run(&fixture, &format!("-C other mirror ../{dir}")).expect_code(0);
-        run(&fixture, &format!("mirror {NET}@1.1.0 ./{dir}")).expect_code(0);
+        run_line(&fixture, &format!("-C other mirror ../{dir}")).expect_code(0);
+        run_line(&fixture, &format!("mirror {NET}@1.1.0 ./{dir}")).expect_code(0);
 
         let listed = fixture.run(["mirror", "list", dir]).expect_code(0).stdout;
         assert!(listed.contains("1.1.0") && listed.contains("2.0.0"), "{listed}");
@@ -168,7 +164,7 @@ fn top_of_a_recursive_project_is_noted_as_the_only_directory() {
         ("lock ./other", false),
         ("-C other lock .", false),
     ] {
-        let outcome = run(&fixture, line).expect_code(0);
+        let outcome = run_line(&fixture, line).expect_code(0);
         assert_eq!(outcome.stderr.contains("covers only"), expected, "{line}\n{outcome}");
     }
 }
@@ -183,10 +179,10 @@ fn refused_mirror_is_named_without_the_token_in_its_path() {
 
         let mut outcomes = Vec::new();
         for command in ["mirror -r --to", "mirror ./a --to", "mirror prune -r --mirror", "verify"] {
-            outcomes.push(run(&fixture, &format!("{command} {url}")));
+            outcomes.push(run_line(&fixture, &format!("{command} {url}")));
         }
         fixture.cx.env("PROVENDER_MIRROR", &url);
-        outcomes.push(run(&fixture, "mirror ./a"));
+        outcomes.push(run_line(&fixture, "mirror ./a"));
 
         for outcome in outcomes {
             assert!(outcome.code != 0 && !outcome.stderr.contains(token), "{outcome}");
@@ -197,11 +193,11 @@ fn refused_mirror_is_named_without_the_token_in_its_path() {
 #[test]
 fn verify_without_a_registry_says_that_it_ignores_the_mirror() {
     let mut fixture = three_roots();
-    run(&fixture, "lock -r").expect_code(0);
-    run(&fixture, "mirror -r ./mirror").expect_code(0);
+    run_line(&fixture, "lock -r").expect_code(0);
+    run_line(&fixture, "mirror -r ./mirror").expect_code(0);
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
     fixture.registry.route(&paths::versions("acme/net"), Reply::status(400));
 
     assert_refused(&fixture, "verify --registry -r", 13, "pass `--mirror LOCATION`");
-    run(&fixture, "verify --registry -r --mirror mirror").expect_code(0);
+    run_line(&fixture, "verify --registry -r --mirror mirror").expect_code(0);
 }

@@ -3,12 +3,10 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::mirror::modules as mirror_modules;
-use crate::support::{Outcome, ProviderSpec};
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::{Outcome, ProviderSpec};
 
 /// `acme/net` with two major versions.
 fn fixture(project_file: &str) -> Fixture {
@@ -227,8 +225,8 @@ fn mirror_without_addresses_gets_what_the_file_and_the_root_modules_require() {
 
 #[test]
 fn modules_of_the_file_are_mirrored_with_their_own_count() {
-    let fixture = mirror_modules::registry_with_modules();
-    let app = mirror_modules::app();
+    let fixture = registry_with_app_module();
+    let app = app_address();
     fixture.cx.write("provender.hcl", format!("module \"{app}\" {{ latest = 2 }}\n"));
 
     let outcome = fixture.mirror([]).expect_code(0);
@@ -347,7 +345,7 @@ fn error_explains_that_all_matching_versions_are_denied() {
 
 #[test]
 fn denied_modules_are_replaced_and_refused_where_they_are_locked() {
-    let fixture = mirror_modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let base = format!("{HOST}/acme/base/any");
     fixture.cx.write("main.tf", format!("module \"b\" {{\n  source = \"{base}\"\n}}\n"));
     let install = || fixture.install(["--modules-only"]);

@@ -1,12 +1,11 @@
 //! Settings for the root modules of a repository: nested project files, `recursive` and variables.
 
+use provender_test_support::fixtures::basic::{Fixture, lock_header};
+use provender_test_support::fixtures::names::{LINUX, NET};
+use provender_test_support::signing::Signer;
+use provender_test_support::{ProviderSpec, Signing};
 use serde_json::json;
 
-use crate::commands::fixture::{Fixture, LINUX, lock_header};
-use crate::support::signing::Signer;
-use crate::support::{ProviderSpec, Signing};
-
-const NET: &str = "registry.example.test/acme/net";
 const DENY: &str = "deny \"registry.example.test/acme/net@1.1.0\" {}\n";
 const ALLOW: &str = "allow \"registry.example.test/acme/net@1.1.0\" {}\n";
 

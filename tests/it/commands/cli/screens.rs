@@ -2,11 +2,11 @@
 
 use std::fs;
 
-use crate::commands::fixture::Fixture;
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::terminal;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::terminal;
 
-fn screen(fixture: &Fixture, line: &str, width: u16) -> String {
+fn screen_of_line(fixture: &Fixture, line: &str, width: u16) -> String {
     let arguments = ["--no-progress"].into_iter().chain(line.split(' '));
     terminal::screen(fixture.cx.command(arguments), width)
 }
@@ -23,7 +23,7 @@ fn examples_in_the_help_can_be_pasted_from_80_columns() {
 
     for line in ["--help", "install -h", "mirror export -h", "mirror verify --help", "publish -h"] {
         let [narrow, wide] = [80, 300].map(|width| {
-            let mut lines = pasted(&screen(&fixture, line, width));
+            let mut lines = pasted(&screen_of_line(&fixture, line, width));
             lines.retain(|line| line.starts_with("provender "));
             lines
         });
@@ -59,7 +59,7 @@ fn git_modules_show_their_tag_or_commit_in_a_terminal() {
     modules.root(".", [("long", &long.source("?ref=v1.2.0")), ("net", &net.source("?ref=main"))]);
 
     let assert_shows = |line: &str, texts: &[&str]| {
-        let shown = screen(&modules.fixture, line, 80);
+        let shown = screen_of_line(&modules.base, line, 80);
         assert!(texts.iter().all(|text| shown.contains(text)), "{line}:\n{shown}");
 
         let fits = |row: &str| terminal::is_wrapped(row, 80);

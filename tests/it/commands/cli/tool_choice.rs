@@ -3,12 +3,12 @@
 
 use std::fs;
 
-use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry};
-
-use crate::commands::fixture::{LINUX, lock_header};
+use provender_test_support::fixtures::basic::lock_header;
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::{Outcome, ProviderSpec, TestContext, TestRegistry};
 
 /// The registries of both tools, which offer `hashicorp/net`, and a repository that requires it.
-struct Fixture {
+struct ToolChoiceFixture {
     cx: TestContext,
     terraform: TestRegistry,
     tofu: TestRegistry,
@@ -21,13 +21,13 @@ const TERRAFORM: Choice = ("terraform", false);
 const TOFU: Choice = ("tofu", false);
 const ASSUMED: Choice = ("terraform", true);
 
-impl Fixture {
+impl ToolChoiceFixture {
     fn new() -> Self {
         let registry = || TestRegistry::new([ProviderSpec::new("hashicorp/net").version("1.0.0")]);
         let terraform = registry();
         let tofu = registry();
 
-        let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut cx = TestContext::new();
         cx.config(
             &[
                 terraform.host_block("registry.terraform.io"),
@@ -55,7 +55,7 @@ impl Fixture {
         if command != "mirror" {
             let (tool, _) = expected;
             let header = lock_header(tool);
-            assert!(self.cx.read(LOCK_FILE).starts_with(&header), "{case}");
+            assert!(self.cx.read(ROOT_LOCK_FILE).starts_with(&header), "{case}");
         }
     }
 
@@ -81,7 +81,7 @@ impl Fixture {
 const REQUIRED: &str =
     "terraform {\n  required_providers {\n    net = { source = \"hashicorp/net\" }\n  }\n}\n";
 
-const LOCK_FILE: &str = "root/.terraform.lock.hcl";
+const ROOT_LOCK_FILE: &str = "root/.terraform.lock.hcl";
 
 /// Files of a repository, and the choice that they lead to.
 const TOOL_HINTS: &[(&[(&str, &str)], Choice)] = &[
@@ -92,7 +92,7 @@ const TOOL_HINTS: &[(&[(&str, &str)], Choice)] = &[
     (&[("root/a.tf", "language {}\n")], TOFU),
     (&[("root/a.tf", "provider \"net\" {\n  alias    = \"x\"\n  for_each = {}\n}\n")], TOFU),
     (&[("root/a.tf", "terraform {\n  cloud {}\n}\n")], TERRAFORM),
-    (&[(LOCK_FILE, "# This file is maintained automatically by \"tofu init\".\n")], TOFU),
+    (&[(ROOT_LOCK_FILE, "# This file is maintained automatically by \"tofu init\".\n")], TOFU),
     (&[(".opentofu-version", "1.9.0\n")], TOFU),
     (&[(".terraform-version", "1.9.0\n")], TERRAFORM),
     (&[(".tool-versions", "opentofu 1.9.0\n")], TOFU),
@@ -105,7 +105,7 @@ const TOOL_HINTS: &[(&[(&str, &str)], Choice)] = &[
 fn tool_hints_choose_the_registry_and_the_lock_file() {
     for (files, expected) in TOOL_HINTS {
         for command in ["install", "lock", "mirror"] {
-            let fixture = Fixture::new();
+            let fixture = ToolChoiceFixture::new();
             for (path, text) in *files {
                 fixture.cx.write(path, text);
             }
@@ -118,8 +118,8 @@ fn tool_hints_choose_the_registry_and_the_lock_file() {
 fn lock_files_decide_for_a_whole_repository() {
     for tool in ["terraform", "tofu"] {
         for command in [&["lock", "hashicorp/net"][..], &["mirror", "--to", "mirror"]] {
-            let fixture = Fixture::new();
-            fixture.cx.write(LOCK_FILE, lock_header(tool));
+            let fixture = ToolChoiceFixture::new();
+            fixture.cx.write(ROOT_LOCK_FILE, lock_header(tool));
 
             let arguments = command.iter().chain(&["--recursive", "--platform", LINUX]);
             let outcome = fixture.cx.run(arguments).expect_code(0);
@@ -131,7 +131,7 @@ fn lock_files_decide_for_a_whole_repository() {
 #[test]
 fn the_only_installed_tool_is_chosen() {
     for (programs, expected) in [(&["tofu"][..], TOFU), (&["tofu", "terraform"], ASSUMED)] {
-        let fixture = Fixture::new();
+        let fixture = ToolChoiceFixture::new();
         for name in programs {
             let name = format!("{name}{}", std::env::consts::EXE_SUFFIX);
             fs::write(fixture.cx.path("bin").join(name), "").expect("the directory is there");
@@ -142,7 +142,7 @@ fn the_only_installed_tool_is_chosen() {
 
 #[test]
 fn explicit_tool_wins_over_detection() {
-    let mut fixture = Fixture::new();
+    let mut fixture = ToolChoiceFixture::new();
     fixture.cx.write("root/more.tofu", "");
     fixture.cx.env("PROVENDER_TOOL", "terraform");
     fixture.check("install", TERRAFORM, "a `.tofu` file");
@@ -150,7 +150,7 @@ fn explicit_tool_wins_over_detection() {
 
 #[test]
 fn tofu_is_chosen_if_only_its_settings_exist() {
-    let mut fixture = Fixture::new();
+    let mut fixture = ToolChoiceFixture::new();
     let settings = fs::read_to_string(fixture.cx.path("cli.tfrc")).expect("it is written");
     fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
     fs::write(fixture.cx.home().join(".tofurc"), settings).expect("the home is there");
@@ -161,7 +161,7 @@ fn tofu_is_chosen_if_only_its_settings_exist() {
 
 #[test]
 fn irrelevant_tool_assumption_is_not_reported() {
-    let mut fixture = Fixture::new();
+    let mut fixture = ToolChoiceFixture::new();
     let host = "registry.example.test";
     fixture.cx.config(&fixture.terraform.host_block(host));
     fixture.cx.write("root/main.tf", REQUIRED.replace("hashicorp/", &format!("{host}/hashicorp/")));
@@ -172,13 +172,13 @@ fn irrelevant_tool_assumption_is_not_reported() {
 
 #[test]
 fn root_modules_without_tool_hints_share_one_tool() {
-    let fixture = Fixture::new();
+    let fixture = ToolChoiceFixture::new();
     fixture.cx.write("other/main.tf", REQUIRED);
     let outcome = fixture.cx.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
     assert_eq!(fixture.detected_choice(&outcome), ASSUMED, "{outcome}");
     assert_eq!(outcome.stderr.matches("assuming").count(), 1, "{outcome}");
 
-    let fixture = Fixture::new();
+    let fixture = ToolChoiceFixture::new();
     fixture.cx.write("other/main.tofu", REQUIRED);
     let outcome = fixture.cx.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
     assert_eq!(fixture.detected_choice(&outcome), TOFU, "{outcome}");
@@ -186,7 +186,7 @@ fn root_modules_without_tool_hints_share_one_tool() {
 
 #[test]
 fn a_repository_moves_from_one_tool_to_the_other_and_back() {
-    let fixture = Fixture::new();
+    let fixture = ToolChoiceFixture::new();
     fixture.cx.write("other/main.tf", REQUIRED);
 
     for tool in ["terraform", "tofu", "terraform"] {
@@ -211,7 +211,7 @@ fn a_repository_moves_from_one_tool_to_the_other_and_back() {
 
 #[test]
 fn one_mirror_serves_both_tools() {
-    let fixture = Fixture::new();
+    let fixture = ToolChoiceFixture::new();
     let arguments = ["--to", "mirror", "--platform", LINUX, "--tool", "both"];
     let outcome =
         fixture.cx.run(["mirror", "hashicorp/net"].into_iter().chain(arguments)).expect_code(0);

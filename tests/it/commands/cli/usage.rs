@@ -2,10 +2,8 @@
 
 use insta::assert_snapshot;
 use provender_foundation::address::Platform;
-
-use crate::commands::fixture::Fixture;
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::NET;
 
 #[test]
 fn invalid_constraint_is_a_usage_error() {

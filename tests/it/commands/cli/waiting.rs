@@ -1,9 +1,10 @@
 //! A terminal shows what a command is waiting for.
 
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::support::registry::paths;
-use crate::support::terminal::run_until_shown;
-use crate::support::{Fault, When};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::registry::paths;
+use provender_test_support::terminal::run_until_shown;
+use provender_test_support::{Fault, When};
 
 /// Runs `install` in a terminal. The registry stalls until the terminal shows `text`.
 fn install_until_shown(fixture: &Fixture, text: &str) {

@@ -1,12 +1,11 @@
 //! `explain`: which source would serve a provider, how its host is discovered, and which credentials are used.
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::registry::paths;
+use provender_test_support::{Reply, TestServer};
 use serde_json::{Value, json};
-
-use crate::support::registry::paths;
-use crate::support::{Reply, TestServer};
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
 
 fn explain(fixture: &Fixture, code: i32) -> Value {
     let address = format!("{HOST}/acme/net");

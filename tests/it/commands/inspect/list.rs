@@ -1,10 +1,11 @@
 //! `list`: root modules and mirrors.
 
-use crate::commands::fixture::Fixture;
-use insta::assert_snapshot;
-use serde_json::json;
 use std::collections::BTreeSet;
 use std::fs;
+
+use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::Fixture;
+use serde_json::json;
 
 #[test]
 fn root_module_shows_locked_and_installed_versions() {

@@ -1,10 +1,11 @@
 //! `outdated`: the locked, allowed and newest versions of providers.
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::registry::paths;
+use provender_test_support::{ProviderSpec, Reply};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST};
-use crate::support::ProviderSpec;
 
 /// `acme/net` up to 2.0.0 with a newer prerelease, and `acme/dns` with only a prerelease.
 fn fixture() -> Fixture {
@@ -136,8 +137,8 @@ fn provider_without_available_versions_cannot_be_checked() {
     let fixture = fixture();
     fixture.root([("acme/net", "")]);
     locked(&fixture, ".", "1.0.0");
-    let path = crate::support::registry::paths::versions("acme/net");
-    let none = crate::support::Reply::json(&json!({ "versions": [] }));
+    let path = paths::versions("acme/net");
+    let none = Reply::json(&json!({ "versions": [] }));
     fixture.registry.route(&path, none);
 
     let outcome = fixture.run(["outdated", "--check"]);

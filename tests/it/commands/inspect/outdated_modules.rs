@@ -3,18 +3,18 @@
 use std::fs;
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::upgrade::publish_module_releases;
+use provender_test_support::module::versioned_call;
+use provender_test_support::{ProviderSpec, Reply};
 use serde_json::{Value, json};
-
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::upgrade::publish_module;
-use crate::support::module::versioned_call;
-use crate::support::{ProviderSpec, Reply};
 
 /// A registry of `acme/net` and of modules: `acme/far/any` up to 2.0.0 and `acme/deep/any`, which has a prerelease, too.
 fn fixture() -> Fixture {
     let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
-    publish_module(&fixture, "far", &[("1.0.0", ""), ("1.2.0", ""), ("2.0.0", "")]);
-    publish_module(&fixture, "deep", &[("0.3.0", "")]);
+    publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("1.2.0", ""), ("2.0.0", "")]);
+    publish_module_releases(&fixture, "deep", &[("0.3.0", "")]);
 
     let version_lists = [
         ("far", "{\"version\":\"1.0.0\"},{\"version\":\"v1.2\"},{\"version\":\"2.0.0\"}"),
@@ -38,7 +38,7 @@ fn versions_path(name: &str) -> String {
     format!("/v1/modules/acme/{name}/any/versions")
 }
 
-fn call(name: &str, module: &str, constraint: &str) -> String {
+fn registry_call(name: &str, module: &str, constraint: &str) -> String {
     let source = format!("{HOST}/acme/{module}");
     versioned_call(name, &source, constraint)
 }
@@ -66,9 +66,9 @@ fn requests(fixture: &Fixture, name: &str) -> usize {
 #[test]
 fn modules_are_listed_with_providers_and_installed_calls_are_followed() {
     let fixture = fixture();
-    let calls = call("far", "far/any", "~> 1.0") + &call("new", "far/any", "");
+    let calls = registry_call("far", "far/any", "~> 1.0") + &registry_call("new", "far/any", "");
     fixture.cx.write("main.tf", calls.replace("  version = \"\"\n", ""));
-    let below = call("inner", "deep/any", "< 1.0");
+    let below = registry_call("inner", "deep/any", "< 1.0");
     mark_installed(&fixture, ".", &[("far", "far/any", "1.0.0", below)]);
     let manifest = fixture.cx.read(".terraform/modules/modules.json");
 
@@ -91,7 +91,7 @@ fn modules_are_listed_with_providers_and_installed_calls_are_followed() {
 #[test]
 fn check_fails_for_modules_that_are_installed_and_older() {
     let fixture = fixture();
-    fixture.cx.write("main.tf", call("far", "far/any", "~> 1.0"));
+    fixture.cx.write("main.tf", registry_call("far", "far/any", "~> 1.0"));
     fixture.run(["outdated", "--check"]).expect_code(0);
 
     mark_installed(&fixture, ".", &[("far", "far/any", "1.0.0", String::new())]);
@@ -104,7 +104,7 @@ fn check_fails_for_modules_that_are_installed_and_older() {
     fixture.run(["outdated", "--check"]).expect_code(0);
 
     // A version that the call no longer allows is still shown as current, but its calls are not followed.
-    let below = call("inner", "deep/any", "< 1.0");
+    let below = registry_call("inner", "deep/any", "< 1.0");
     mark_installed(&fixture, ".", &[("far", "far/any", "2.0.0", below)]);
     let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
     assert!(outcome.stdout.contains("2.0.0    1.2.0"), "{outcome}");
@@ -115,9 +115,9 @@ fn check_fails_for_modules_that_are_installed_and_older() {
 fn locked_version_takes_precedence_over_the_installed_one() {
     let fixture = fixture();
     let locked = |version: &str| {
-        fixture.cx.write("main.tf", call("far", "far/any", version));
+        fixture.cx.write("main.tf", registry_call("far", "far/any", version));
         fixture.run(["lock"]).expect_code(0);
-        fixture.cx.write("main.tf", call("far", "far/any", "~> 1.0"));
+        fixture.cx.write("main.tf", registry_call("far", "far/any", "~> 1.0"));
     };
 
     // In a fresh checkout nothing is installed.
@@ -140,11 +140,11 @@ fn locked_version_takes_precedence_over_the_installed_one() {
 fn root_modules_share_module_requests() {
     let fixture = fixture();
     for (dir, constraint) in [("a", "1.0.0"), ("b", ">= 1.0")] {
-        fixture.cx.write(&format!("{dir}/main.tf"), call("far", "far/any", constraint));
+        fixture.cx.write(&format!("{dir}/main.tf"), registry_call("far", "far/any", constraint));
         mark_installed(&fixture, dir, &[("far", "far/any", "1.0.0", String::new())]);
     }
     fixture.root_in("c", [("acme/net", "")]);
-    fixture.cx.write("d/main.tf", call("gone", "gone/any", "1.0.0"));
+    fixture.cx.write("d/main.tf", registry_call("gone", "gone/any", "1.0.0"));
 
     let outcome = fixture.run(["outdated", "--recursive", "--json"]).expect_code(12);
 
@@ -168,7 +168,7 @@ fn root_modules_share_module_requests() {
 #[test]
 fn summary_is_omitted_if_an_error_leaves_no_rows() {
     let fixture = fixture();
-    fixture.cx.write("main.tf", call("far", "far/any", "1.0.0"));
+    fixture.cx.write("main.tf", registry_call("far", "far/any", "1.0.0"));
     let outcome = fixture.run(["outdated", "--offline"]).expect_code(12);
     assert_eq!(outcome.stdout, "");
 

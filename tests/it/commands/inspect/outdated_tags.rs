@@ -1,11 +1,10 @@
 //! `outdated` for modules from git repositories.
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::git::mirror_root_a;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::repository::git;
 use serde_json::json;
-
-use crate::commands::git_fixture::mirror;
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::repository::git;
 
 #[test]
 fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() {
@@ -23,7 +22,7 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     let newest = repository.source("?ref=v3.0");
     let branch = repository.source("?ref=v2.0");
     fixture.root("a", [("old", &old), ("dns", &dns), ("newest", &newest), ("branch", &branch)]);
-    let cx = &fixture.fixture.cx;
+    let cx = &fixture.base.cx;
 
     let outcome = cx.run(["outdated", "-C", "a", "--check"]).expect_code(0);
     let url = "git::http://localhost:[PORT]/net.git";
@@ -37,7 +36,7 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     1 has a version that needs --major
     ");
 
-    mirror(&fixture, &[]).expect_code(0);
+    mirror_root_a(&fixture, &[]).expect_code(0);
     repository.commit([("new.tf", "")], "v1.11.0");
     fixture.requests();
     let document =

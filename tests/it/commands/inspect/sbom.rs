@@ -1,10 +1,10 @@
 //! `list --format cyclonedx`.
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_tree::with_module_tree;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::module::call;
 use serde_json::{Value, json};
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::inspect::tree;
-use crate::support::module::call;
 
 const H1: &str = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
 
@@ -101,7 +101,7 @@ fn offline_sbom_has_each_locked_package_once_with_its_dependents() {
 
 #[test]
 fn sbom_follows_the_configuration_and_warns_of_a_stale_lock() {
-    let fixture = tree::fixture(">= 1.0");
+    let fixture = with_module_tree(">= 1.0");
     let sbom = || fixture.run(["list", "--format", "cyclonedx"]).expect_code(0);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
@@ -124,7 +124,7 @@ fn sbom_follows_the_configuration_and_warns_of_a_stale_lock() {
 
 #[test]
 fn sbom_is_not_printed_if_a_dependency_cannot_be_resolved() {
-    let fixture = tree::fixture(">= 2.0");
+    let fixture = with_module_tree(">= 2.0");
 
     assert_eq!(fixture.run(["list", "--format", "cyclonedx"]).expect_code(12).stdout, "");
 }

@@ -1,45 +1,15 @@
 //! `tree`, and the same explanation for conflicts in `install` and `lock`.
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_tree::{publish_far, with_module_tree};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::{ProviderSpec, tree};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{file, registry_with_modules};
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::{ProviderSpec, Reply, tree};
-
-/// Publishes these versions of `acme/far/any`, which all require `acme/net` below 2.0.
-fn publish_far(fixture: &Fixture, versions: &[&str]) {
-    let base = "/v1/modules/acme/far/any";
-    let listed: Vec<_> = versions.iter().map(|version| json!({"version": version})).collect();
-    let listed = json!({"modules": [{"versions": listed}]}).to_string();
-    fixture.registry.route(&format!("{base}/versions"), Reply::body(listed));
-
-    for version in versions {
-        let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-        fixture.registry.route(&format!("{base}/{version}/download"), location);
-        let package = zip(&[file("versions.tf", &module([("acme/net", "< 2.0")]))]);
-        fixture.registry.route(&format!("{base}/{version}/module.zip"), Reply::body(package));
-    }
-}
-
-/// A root module with `constraint` on `acme/net`. It calls `./app` twice, which calls `acme/far/any`.
-pub(super) fn fixture(constraint: &str) -> Fixture {
-    let fixture = registry_with_modules();
-    fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0"));
-    publish_far(&fixture, &["1.0.0", "2.0.0"]);
-
-    let calls = call("a", "./app") + &call("b", "./app");
-    fixture.cx.write("main.tf", module([("acme/net", constraint)]) + &calls);
-    let far = format!("  source  = \"{HOST}/acme/far/any\"\n  version = \"~> 1.0\"\n");
-    fixture.cx.write("app/main.tf", format!("module \"far\" {{\n{far}}}\n"));
-    fixture
-}
 
 #[test]
 fn fresh_checkout_is_shown_without_changing_it() {
-    let fixture = fixture(">= 1.0");
+    let fixture = with_module_tree(">= 1.0");
     let before = tree::names(&fixture.cx.work_dir());
 
     assert_snapshot!(fixture.run(["tree"]), @"
@@ -76,7 +46,7 @@ fn fresh_checkout_is_shown_without_changing_it() {
 
 #[test]
 fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
-    let fixture = fixture(">= 1.0");
+    let fixture = with_module_tree(">= 1.0");
     let net = format!("{HOST}/acme/net");
     let far = format!("{HOST}/acme/far/any");
     fixture.root_in("other", [("acme/dns", "")]);
@@ -126,7 +96,7 @@ fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
 
 #[test]
 fn installed_and_locked_versions_are_shown_without_network() {
-    let fixture = fixture(">= 1.0");
+    let fixture = with_module_tree(">= 1.0");
     let expected = fixture.run(["tree"]).expect_code(0).stdout;
     fixture.install([]).expect_code(0);
     publish_far(&fixture, &["1.0.0", "1.1.0"]);
@@ -144,7 +114,7 @@ fn installed_and_locked_versions_are_shown_without_network() {
 
 #[test]
 fn conflict_names_each_constraint_with_its_module_and_line() {
-    let fixture = fixture(">= 2.0");
+    let fixture = with_module_tree(">= 2.0");
     let locked = fixture.run(["lock", "--platform", LINUX]);
     assert_snapshot!(locked, @"
     code: 12
@@ -167,7 +137,7 @@ fn conflict_names_each_constraint_with_its_module_and_line() {
 
 #[test]
 fn locked_version_is_explained_when_a_new_module_excludes_it() {
-    let fixture = fixture(">= 1.0");
+    let fixture = with_module_tree(">= 1.0");
     let with_modules = fixture.cx.read("main.tf");
     fixture.root([("acme/net", ">= 1.0")]);
     fixture.install([]).expect_code(0);
@@ -188,7 +158,7 @@ fn locked_version_is_explained_when_a_new_module_excludes_it() {
 
 #[test]
 fn depth_limits_both_directions() {
-    let fixture = fixture(">= 1.0");
+    let fixture = with_module_tree(">= 1.0");
     assert_snapshot!(fixture.run(["tree", "--depth", "1"]).stdout, @"
     .
     ├── provider registry.example.test/acme/net 1.0.0 (>= 1.0.0)

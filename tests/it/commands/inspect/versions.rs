@@ -1,12 +1,10 @@
 //! `versions`.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::Fixture;
-use crate::support::ProviderSpec;
-use crate::support::provider::FIXED_PLATFORMS;
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::NET;
+use provender_test_support::provider::FIXED_PLATFORMS;
 
 #[test]
 fn versions_are_a_table_with_the_newest_first() {

@@ -1,20 +1,18 @@
 //! `install` after an edit of a configuration that was locked.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, module};
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::registry::paths;
-use crate::support::{ProviderSpec, Reply};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::module::call;
+use provender_test_support::registry::paths;
+use provender_test_support::{ProviderSpec, Reply};
 
 const NOTE: &str = "`provender lock` completes them";
 
 /// Calls release `version` of a module that requires the same version of `acme/net`.
 fn use_release(fixture: &Fixture, version: &str) {
     let path = format!("/{version}.zip");
-    let archive = zip(&[file("main.tf", &module([("acme/net", version)]))]);
+    let archive = zip(&[archive_file("main.tf", &required_providers([("acme/net", version)]))]);
     fixture.registry.route(&path, Reply::body(archive));
     fixture.cx.write("app.tf", call("app", &fixture.registry.url(&path)));
 }

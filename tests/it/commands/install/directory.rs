@@ -1,9 +1,9 @@
 //! `install` with addresses.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::tree;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::tree;
 
 /// The files of packages, without the hidden records that `install` writes beside them.
 fn packages(names: &[String]) -> Vec<String> {

@@ -4,31 +4,33 @@ use std::fs;
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, change, only_file};
-use crate::commands::mirror::modules::{
-    GIT, app, commit, mirror_dir, registry_with_modules, repository,
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, edit_json, only_file};
+use provender_test_support::fixtures::module_mirror::{
+    GIT_SERVER, app_address, commit_changes, mirror_dir, registry_with_app_module,
+    tagged_repository,
 };
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::oci::{OciAuth, TestOciRegistry};
-use crate::support::repository::git;
-use crate::support::{Outcome, Reply, TestBucket, TestServer, tree};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::module::call;
+use provender_test_support::oci::{OciAuth, TestOciRegistry};
+use provender_test_support::repository::git;
+use provender_test_support::{Outcome, Reply, TestBucket, TestServer, tree};
 
 /// A root module that calls a registry module, an archive, and a repository with a submodule.
 fn root_with_every_source() -> Fixture {
-    let fixture = registry_with_modules();
-    repository(&fixture, "inner", &[("main.tf", "# inner\n")]);
-    let outer = repository(&fixture, "outer", &[("main.tf", "# outer\n")]);
+    let fixture = registry_with_app_module();
+    tagged_repository(&fixture, "inner", &[("main.tf", "# inner\n")]);
+    let outer = tagged_repository(&fixture, "outer", &[("main.tf", "# outer\n")]);
     let dir = fixture.cx.path("outer");
     git(&dir, &["submodule", "--quiet", "add", "../inner", "inner"]);
-    commit(&dir);
+    commit_changes(&dir);
     git(&dir, &["tag", "v2"]);
 
-    fixture.registry.route("/files/a.zip", Reply::body(zip(&[file("main.tf", "# archive\n")])));
+    fixture
+        .registry
+        .route("/files/a.zip", Reply::body(zip(&[archive_file("main.tf", "# archive\n")])));
     let calls = [
-        call("app", &app()),
+        call("app", &app_address()),
         call("archive", &fixture.registry.url("/files/a.zip")),
         call("git", &format!("{outer}?ref=v2&depth=1")),
     ];
@@ -152,8 +154,8 @@ fn mirror_setting_applies_to_all_commands() {
     let net = format!("{HOST}/acme/net");
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.run(["outdated", "--check"]).expect_code(0);
-    fixture.run(["install", &app(), "--dir", "copy"]).expect_code(0);
-    assert_snapshot!(fixture.run(["versions", &app()]), @r"
+    fixture.run(["install", &app_address(), "--dir", "copy"]).expect_code(0);
+    assert_snapshot!(fixture.run(["versions", &app_address()]), @r"
     code: 0
     --- stdout
     version
@@ -168,7 +170,7 @@ fn mirror_setting_applies_to_all_commands() {
 
 #[test]
 fn verify_asks_the_registry_despite_the_setting() {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_app_module();
     fixture.root([("acme/net", "")]);
     fixture.mirror(["--root", "."]).expect_code(0);
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
@@ -193,7 +195,7 @@ fn cache_replaces_a_remote_mirror_offline_except_for_archives() {
     assert!(fixture.cx.read(".terraform/modules/app.base/main.tf").contains("acme/net"));
     assert_eq!(fixture.cx.read(".terraform/modules/git/inner/main.tf"), "# inner\n");
 
-    fixture.cx.write("main.tf", call("app", &app()));
+    fixture.cx.write("main.tf", call("app", &app_address()));
     fixture.install(["--offline"]).expect_code(0);
     assert!(fixture.installed_in(".", "1.0.0", "").is_dir());
     assert_eq!(server.request_lines(), [""; 0]);
@@ -202,7 +204,7 @@ fn cache_replaces_a_remote_mirror_offline_except_for_archives() {
 #[test]
 fn any_spelling_of_a_repository_is_found() {
     let fixture = mirrored();
-    let host = GIT.trim_start_matches("https://");
+    let host = GIT_SERVER.trim_start_matches("https://");
     let source = format!("git::ssh://git@{host}/outer.git?ref=v1");
     fixture.cx.write("main.tf", call("git", &source));
 
@@ -215,7 +217,7 @@ fn missing_package_is_not_requested_from_its_origin() {
     let fixture = mirrored();
     let sources = [
         format!("{HOST}/acme/other/any"),
-        format!("git::{GIT}/other"),
+        format!("git::{GIT_SERVER}/other"),
         fixture.registry.url("/files/other.zip"),
     ];
 
@@ -253,9 +255,9 @@ fn changed_package_of_any_kind_is_refused() {
 #[test]
 fn provider_that_was_replaced_along_with_its_digest_is_refused() {
     let fixture = mirrored();
-    let archive = zip(&[file("terraform-provider-net", "evil")]);
+    let archive = zip(&[archive_file("terraform-provider-net", "evil")]);
     fs::write(only_file(&fixture.mirrored("net"), ".zip"), &archive).unwrap();
-    change(&catalog(&fixture), |catalog| {
+    edit_json(&catalog(&fixture), |catalog| {
         let package = &mut catalog["entries"][0]["contents"]["provider"]["packages"][LINUX];
         package["sha256"] =
             provender_foundation::hash::Sha256Digest::compute(&archive).to_string().into();
@@ -268,7 +270,7 @@ fn provider_that_was_replaced_along_with_its_digest_is_refused() {
 
 #[test]
 fn reason_for_a_denied_version_is_given_with_and_without_a_lock_file() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let base = format!("{HOST}/acme/base/any");
     fixture.root_in("provider", [("acme/net", "")]);
     fixture.cx.write("module/main.tf", call("base", &base));
@@ -296,8 +298,8 @@ fn reason_for_a_denied_version_is_given_with_and_without_a_lock_file() {
 
 #[test]
 fn directory_without_catalogs_has_only_providers() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", call("app", &app()));
+    let fixture = registry_with_app_module();
+    fixture.cx.write("main.tf", call("app", &app_address()));
     fixture.mirror(["--root", "."]).expect_code(0);
     fs::remove_dir_all(mirror_dir(&fixture).join("catalogs")).unwrap();
     fixture.registry.clear_requests();

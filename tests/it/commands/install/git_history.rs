@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::repository::{Repository, git};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::repository::{Repository, git};
 
 /// A repository on the disk, which can send single commits.
 fn local_repository(fixture: &ModuleFixture) -> Repository {
@@ -74,7 +74,7 @@ fn locked_commit_of_a_moved_branch_is_installed() {
     let net = local_repository(&fixture);
     net.commit([("main.tf", "# one")], "v1");
     fixture.root("a", [("x", &net.source("?ref=main"))]);
-    fixture.fixture.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
+    fixture.base.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
 
     net.commit([("main.tf", "# two")], "v2");
 

@@ -2,19 +2,21 @@
 
 use std::os::unix::fs::symlink;
 
-use super::modules::{far, registry_with_modules};
-use crate::commands::fixture::module;
-use crate::support::module::call;
+use provender_test_support::fixtures::basic::required_providers;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
 
 #[test]
 fn all_commands_follow_links_with_or_without_git() {
     for has_git in [false, true] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_remote_module();
         if has_git {
             fixture.cx.write(".git/HEAD", "");
         }
-        fixture.cx.write("../store/providers.tf", module([("acme/dns", "")]));
-        fixture.cx.write("../store/calls/main.tf", far());
+        fixture.cx.write("../store/providers.tf", required_providers([("acme/dns", "")]));
+        fixture.cx.write("../store/calls/main.tf", remote_module_call());
         fixture.cx.write("../store/x.tfvars", "unused = 1\n");
         fixture.cx.write("envs/a/main.tf", call("calls", "./calls"));
         for (target, link) in
@@ -37,7 +39,7 @@ fn all_commands_follow_links_with_or_without_git() {
 
 #[test]
 fn variable_of_a_linked_file_takes_its_value_from_the_repository() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let variable = "variable \"v\" {\n  type = string\n  default = \"b\"\n}\n";
     symlink(fixture.cx.write("../common.tf", variable), fixture.cx.work_dir().join("common.tf"))
         .unwrap();

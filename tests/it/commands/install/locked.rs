@@ -1,9 +1,9 @@
 //! How `install` enforces the lock file: hashes that must match, and `--locked`.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, without_digests};
-use crate::support::ProviderSpec;
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::{Fixture, without_digests};
+use provender_test_support::fixtures::names::HOST;
 
 /// An `h1:` that no package has.
 const WRONG: &str = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";

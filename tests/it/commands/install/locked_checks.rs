@@ -5,9 +5,12 @@ use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
 
-use super::modules::{far, registry_with_modules};
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::support::module::call;
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
 
 /// Asserts that `install --locked` and `lock --check` both fail with `reason`.
 fn is_refused_by_checks(fixture: &Fixture, reason: &str) {
@@ -19,12 +22,12 @@ fn is_refused_by_checks(fixture: &Fixture, reason: &str) {
 
 #[test]
 fn directories_whose_tests_call_each_other_are_checked() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let run =
         |dir: &str| format!("run \"r\" {{\n  module {{\n    source = \"../{dir}\"\n  }}\n}}\n");
     fixture.cx.write("ok/main.tf", "");
     fixture.cx.write("a/main.tf", "");
-    fixture.cx.write("b/main.tf", far());
+    fixture.cx.write("b/main.tf", remote_module_call());
     fixture.cx.write("a/tests/t.tftest.hcl", run("b"));
     fixture.cx.write("b/tests/t.tftest.hcl", run("a"));
 
@@ -33,10 +36,10 @@ fn directories_whose_tests_call_each_other_are_checked() {
 
 #[test]
 fn file_with_a_non_utf8_name_is_checked() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", "");
     let name = OsStr::from_bytes(b"m\xff.tf");
-    fs::write(fixture.cx.work_dir().join(name), far()).unwrap();
+    fs::write(fixture.cx.work_dir().join(name), remote_module_call()).unwrap();
 
     is_refused_by_checks(&fixture, "far");
 }
@@ -44,9 +47,9 @@ fn file_with_a_non_utf8_name_is_checked() {
 #[test]
 fn root_module_that_is_only_behind_a_link_causes_a_warning() {
     for (hidden, link) in [(".prod", "prod"), (".envs/prod", "envs")] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_remote_module();
         fixture.cx.write("ok/main.tf", "");
-        fixture.cx.write(&format!("{hidden}/main.tf"), far());
+        fixture.cx.write(&format!("{hidden}/main.tf"), remote_module_call());
         let target = hidden.split('/').next().unwrap();
         symlink(target, fixture.cx.work_dir().join(link)).unwrap();
 
@@ -134,7 +137,7 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
         ("terraform.tfstate", ".terraform/modules/m/later"),
         ("tests", ".terraform/modules/m/later"),
     ] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_remote_module();
         for file in [".git/HEAD", "main.tf", "decoy", ".terraform/modules/m/main.tf"] {
             fixture.cx.write(file, "");
         }
@@ -144,7 +147,7 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
         assert_eq!(fixture.install(["--locked", "--recursive"]).code, 1, "{link} -> {target}");
     }
 
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write(".terraform/modules/m/main.tf", "");
     fixture.cx.write("main.tf", call("x", "./.terraform/modules/m"));
     let outcome = fixture.install([]).expect_code(1);
@@ -153,7 +156,7 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
 
 #[test]
 fn provider_that_only_a_remote_state_may_require_is_checked() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
 
@@ -167,18 +170,18 @@ fn provider_that_only_a_remote_state_may_require_is_checked() {
 
 #[test]
 fn locked_install_agrees_with_lock_check_after_an_edit() {
-    let net = module([("acme/net", "")]);
+    let net = required_providers([("acme/net", "")]);
     let edits = [
-        (format!("# a comment\n{net}{}", far()), true),
-        (far(), true),
-        (module([("acme/net", "2.0.0")]) + &far(), false),
-        (module([("acme/dns", "")]) + &far(), false),
-        (far().replace("\"far\"", "\"renamed\""), false),
+        (format!("# a comment\n{net}{}", remote_module_call()), true),
+        (remote_module_call(), true),
+        (required_providers([("acme/net", "2.0.0")]) + &remote_module_call(), false),
+        (required_providers([("acme/dns", "")]) + &remote_module_call(), false),
+        (remote_module_call().replace("\"far\"", "\"renamed\""), false),
         ("locals {}\n".to_owned(), false),
     ];
 
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", net + &far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", net + &remote_module_call());
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
     for (text, is_current) in edits {

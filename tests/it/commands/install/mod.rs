@@ -14,11 +14,11 @@ mod locked_checks;
 mod module_changes;
 #[cfg(unix)]
 mod module_concurrency;
-pub(super) mod modules;
+mod modules;
 mod native_syntax;
 mod plugin_dir;
 mod preview;
-pub(super) mod provider_archives;
+mod provider_archives;
 #[cfg(unix)]
 mod provider_links;
 mod recursive;

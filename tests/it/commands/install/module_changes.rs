@@ -4,10 +4,10 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::module::call;
-use crate::support::repository::{Repository, git};
-use crate::support::{Outcome, tree};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::module::call;
+use provender_test_support::repository::{Repository, git};
+use provender_test_support::{Outcome, tree};
 
 /// The root module `a`, with the locked and installed calls `x` and `y` of one package.
 fn installed() -> (ModuleFixture, Repository) {
@@ -23,7 +23,7 @@ fn installed() -> (ModuleFixture, Repository) {
 }
 
 fn run(fixture: &ModuleFixture, arguments: &[&str]) -> Outcome {
-    fixture.fixture.cx.run(["-C", "a"].iter().chain(arguments))
+    fixture.base.cx.run(["-C", "a"].iter().chain(arguments))
 }
 
 fn write(fixture: &ModuleFixture, path: &str, text: &str) {
@@ -34,7 +34,7 @@ fn write(fixture: &ModuleFixture, path: &str, text: &str) {
 
 /// Makes the directory `dir` a repository, and commits `path` in it.
 fn commit(fixture: &ModuleFixture, dir: &str, path: &str) {
-    let dir = fixture.fixture.cx.work_dir().join(dir);
+    let dir = fixture.base.cx.work_dir().join(dir);
     git(&dir, &["init", "--quiet"]);
     git(&dir, &["add", "--force", path]);
     git(&dir, &["commit", "--quiet", "-m", "change"]);
@@ -42,8 +42,8 @@ fn commit(fixture: &ModuleFixture, dir: &str, path: &str) {
 
 /// Copies a directory below `a`, and returns the copy.
 fn save(fixture: &ModuleFixture, path: &str) -> PathBuf {
-    let saved = fixture.fixture.cx.path("saved");
-    tree::restore(&fixture.fixture.cx.work_dir().join("a").join(path), &saved);
+    let saved = fixture.base.cx.path("saved");
+    tree::restore(&fixture.base.cx.work_dir().join("a").join(path), &saved);
     saved
 }
 
@@ -52,8 +52,8 @@ fn upgrade_lock(fixture: &ModuleFixture) {
 }
 
 /// Replaces a directory below `a` with a copy, as a restored CI cache does.
-fn restore(fixture: &ModuleFixture, path: &str) {
-    let dir = fixture.fixture.cx.work_dir().join("a").join(path);
+fn save_and_restore(fixture: &ModuleFixture, path: &str) {
+    let dir = fixture.base.cx.work_dir().join("a").join(path);
     let saved = save(fixture, path);
 
     fs::remove_dir_all(&dir).unwrap();
@@ -84,13 +84,13 @@ fn output_of_a_plan_stays_on_another_machine() {
     let (mut fixture, _) = installed();
     commit(&fixture, ".", "a/main.tf");
     let causes: [fn(&mut ModuleFixture); 4] = [
-        |fixture| restore(fixture, ".terraform"),
-        |fixture| restore(fixture, ".terraform/modules/x"),
-        |fixture| fixture.fixture.cx.another_machine(),
+        |fixture| save_and_restore(fixture, ".terraform"),
+        |fixture| save_and_restore(fixture, ".terraform/modules/x"),
+        |fixture| fixture.base.cx.another_machine(),
         |fixture| {
-            let moved = fixture.fixture.cx.path("moved");
-            tree::restore(&fixture.fixture.cx.work_dir(), &moved);
-            fixture.fixture.cx.set_work_dir(moved);
+            let moved = fixture.base.cx.path("moved");
+            tree::restore(&fixture.base.cx.work_dir(), &moved);
+            fixture.base.cx.set_work_dir(moved);
         },
     ];
 
@@ -183,11 +183,11 @@ fn module_with_other_configuration_is_moved_aside() {
 #[test]
 fn file_that_a_source_reads_is_configuration() {
     let mut fixture = ModuleFixture::new();
-    fixture.fixture.cx.env("PROVENDER_TOOL", "tofu");
+    fixture.base.cx.env("PROVENDER_TOOL", "tofu");
     // On macOS, the temporary directory is behind a symlink.
-    let linked_temp = fixture.fixture.cx.path("linked-tmp");
+    let linked_temp = fixture.base.cx.path("linked-tmp");
     symlink("tmp", &linked_temp).unwrap();
-    fixture.fixture.cx.env("TMPDIR", linked_temp);
+    fixture.base.cx.env("TMPDIR", linked_temp);
 
     let net = fixture.repository("net");
     let main = "module \"sub\" {\n  source = file(\"${path.module}/source.txt\")\n}\n";
@@ -296,7 +296,7 @@ fn unlocked_module_stays_until_another_commit_is_locked() {
     fixture.install("a", []).expect_code(0);
 
     write(&fixture, "y/main.tf", "# edited");
-    restore(&fixture, ".terraform");
+    save_and_restore(&fixture, ".terraform");
     fixture.install("a", []).expect_code(0);
     assert_eq!(fixture.content("a", "y/main.tf"), "# edited");
 
@@ -316,7 +316,7 @@ fn added_files_stay_in_a_directory_from_elsewhere() {
         write(&fixture, path, "built");
     }
 
-    restore(&fixture, ".terraform");
+    save_and_restore(&fixture, ".terraform");
     fixture.install("a", ["--offline", "--no-cache"]).expect_code(0);
 
     // Without the saved list of files, the package is fetched.
@@ -342,7 +342,7 @@ fn forged_file_list_is_ignored() {
 #[test]
 fn hard_links_from_elsewhere_are_replaced() {
     let (fixture, _) = installed();
-    restore(&fixture, ".terraform");
+    save_and_restore(&fixture, ".terraform");
     let link = fixture.installed("a", "y/env.txt");
     fs::remove_file(&link).unwrap();
     fs::hard_link(fixture.installed("a", "x/env.txt"), link).unwrap();
@@ -378,7 +378,7 @@ fn missing_file_is_restored_by_verify_and_not_by_an_upgrade() {
     let outcome = fixture.install("a", ["--upgrade"]).expect_code(0);
     assert!(outcome.stderr.contains("removed `env.txt`"), "{outcome}");
 
-    fixture.fixture.run(["verify", "--fix", "-C", "a"]).expect_code(0);
+    fixture.base.run(["verify", "--fix", "-C", "a"]).expect_code(0);
     assert_eq!(fixture.content("a", "x/env.txt"), "shipped");
     assert_eq!(fixture.content("a", "../provender/changed/x/1/fn.zip"), "# built");
 }
@@ -420,7 +420,7 @@ fn checkout_cannot_replace_a_pinned_commit() {
             |fixture| {
                 let manifest = fixture.content("a", "modules.json");
                 write(fixture, "modules.json", &manifest.replace(".terraform/modules/x", "other"));
-                fixture.fixture.cx.write("a/other/main.tf", "");
+                fixture.base.cx.write("a/other/main.tf", "");
                 commit(fixture, ".", "a/other");
             },
             "# pinned",

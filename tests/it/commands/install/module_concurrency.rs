@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 
 use provender_foundation::fs::sha256_path_text;
-
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::tree;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::tree;
 
 /// How often the server has sent the object of `commit`.
 fn downloads(fixture: &ModuleFixture, commit: &str) -> usize {
@@ -30,7 +29,7 @@ fn concurrent_runs_in_one_root_module_give_the_same_result_as_one() {
     fixture.requests();
 
     let arguments = ["install", "--modules-only", "--no-cache", "-C", "many"];
-    let running = [(); 4].map(|()| fixture.fixture.cx.spawn(arguments));
+    let running = [(); 4].map(|()| fixture.base.cx.spawn(arguments));
     for process in running {
         process.wait().expect_code(0);
     }
@@ -58,7 +57,7 @@ fn concurrent_runs_in_separate_root_modules_share_one_cache() {
         fixture.root(root, [("x", &source)]);
     }
 
-    let start = |root| fixture.fixture.cx.spawn(["install", "--modules-only", "-C", root]);
+    let start = |root| fixture.base.cx.spawn(["install", "--modules-only", "-C", root]);
     for process in roots.map(start) {
         process.wait().expect_code(0);
     }
@@ -70,8 +69,8 @@ fn concurrent_runs_in_separate_root_modules_share_one_cache() {
     // One process has downloaded the module, and the others have waited for it.
     assert_eq!(downloads(&fixture, &commit), 1);
 
-    fixture.fixture.run(["cache", "verify"]).expect_code(0);
-    let names = tree::names(&fixture.fixture.cx.cache());
+    fixture.base.run(["cache", "verify"]).expect_code(0);
+    let names = tree::names(&fixture.base.cx.cache());
     assert!(!names.iter().any(|name| name.contains(".provender-")), "{names:?}");
 }
 
@@ -81,7 +80,7 @@ fn root_modules_with_the_same_lock_file_do_not_wait_for_each_other() {
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
 
-    let work_dir = fixture.fixture.cx.work_dir().canonicalize().unwrap();
+    let work_dir = fixture.base.cx.work_dir().canonicalize().unwrap();
     let mut by_prefix = BTreeMap::new();
     let pair = (0..=1 << 16).map(|number| format!("r{number}")).find_map(|dir| {
         let [first, second, ..] = sha256_path_text(&work_dir.join(&dir)).0;
@@ -93,7 +92,7 @@ fn root_modules_with_the_same_lock_file_do_not_wait_for_each_other() {
 
     fixture.install(".", ["--recursive"]).expect_code(0);
 
-    assert_eq!(tree::names(&fixture.fixture.cx.data_dir().join("locks")).len(), 1);
+    assert_eq!(tree::names(&fixture.base.cx.data_dir().join("locks")).len(), 1);
 }
 
 #[test]
@@ -106,8 +105,7 @@ fn readers_of_a_root_module_cannot_block_its_installation() {
     fs::create_dir_all(&modules).unwrap();
 
     // Any user who can open a directory can lock it.
-    let held =
-        [fixture.fixture.cx.work_dir().join("a"), modules].map(|dir| File::open(dir).unwrap());
+    let held = [fixture.base.cx.work_dir().join("a"), modules].map(|dir| File::open(dir).unwrap());
     for dir in &held {
         dir.lock().unwrap();
     }
@@ -124,8 +122,8 @@ fn modules_of_two_root_modules_do_not_share_a_directory() {
     let sources = ["?ref=v1", "?ref=v2"].map(|version| repository.source(version));
     fixture.root("a", [("m", &sources[0])]);
     fixture.root("b", [("m", &sources[1])]);
-    let data = fixture.fixture.cx.work_dir().join("data");
-    fixture.fixture.cx.env("TF_DATA_DIR", &data);
+    let data = fixture.base.cx.work_dir().join("data");
+    fixture.base.cx.env("TF_DATA_DIR", &data);
 
     let outcome = fixture.install(".", ["--recursive"]).expect_code(1);
 
@@ -138,13 +136,13 @@ fn roots_with_local_modules_cannot_share_a_relative_data_directory() {
     let mut fixture = ModuleFixture::new();
     for root in ["a", "b"] {
         fixture.root(root, [("x", &format!("./{root}"))]);
-        fixture.fixture.cx.write(&format!("{root}/{root}/main.tf"), "");
-        fixture.fixture.backend_in(root);
+        fixture.base.cx.write(&format!("{root}/{root}/main.tf"), "");
+        fixture.base.backend_in(root);
     }
-    fixture.fixture.cx.env("TF_DATA_DIR", "../data");
+    fixture.base.cx.env("TF_DATA_DIR", "../data");
 
     let outcome = fixture.install(".", ["--recursive"]).expect_code(1);
 
     assert!(outcome.stderr.contains("have the same data directory"), "{outcome}");
-    assert!(!fixture.fixture.cx.work_dir().join("data").exists());
+    assert!(!fixture.base.cx.work_dir().join("data").exists());
 }

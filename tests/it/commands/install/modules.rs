@@ -1,52 +1,21 @@
 //! `install` for the modules of a root module.
 
 use insta::assert_snapshot;
-
 use provender_foundation::fs::to_slash_string;
-
-use crate::commands::fixture::{Fixture, HOST, module};
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::{ProviderSpec, Reply};
-
-pub(crate) const MANIFEST: &str = ".terraform/modules/modules.json";
-
-pub(crate) fn file(name: &str, content: &str) -> ArchiveEntry {
-    ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
-}
-
-/// A registry of providers and modules: `acme/far/any` 1.0.0, which requires `acme/net`.
-pub(crate) fn registry_with_modules() -> Fixture {
-    let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let mut fixture =
-        Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
-
-    let base = "/v1/modules/acme/far/any";
-    let versions = "{\"modules\":[{\"versions\":[{\"version\":\"1.0.0\"},{\"version\":\"v0.9\"},{\"version\":\"2.0.0-rc1\"}]}]}";
-    fixture.registry.route(&format!("{base}/versions"), Reply::body(versions));
-    let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-    fixture.registry.route(&format!("{base}/1.0.0/download"), location);
-    let members = [file("main.tf", &module([("acme/net", "")]))];
-    fixture.registry.route(&format!("{base}/1.0.0/module.zip"), Reply::body(zip(&members)));
-
-    let config = format!(
-        "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
-        fixture.registry.url("/v1/modules/"),
-        fixture.registry.url("/v1/providers/"),
-    );
-    fixture.cx.config(&config);
-    fixture
-}
-
-pub(crate) fn far() -> String {
-    call("far", &format!("{HOST}/acme/far/any"))
-}
+use provender_test_support::Reply;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::required_providers;
+use provender_test_support::fixtures::names::{HOST, MANIFEST};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
 
 #[test]
 fn modules_and_their_providers_are_installed() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
 
     assert_snapshot!(fixture.install(["-j1"]), @"
     code: 0
@@ -82,9 +51,9 @@ fn modules_and_their_providers_are_installed() {
 
 #[test]
 fn unlocked_modules_of_all_root_modules_cause_one_note() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     for dir in ["a", "b", "unit"] {
-        fixture.cx.write(&format!("{dir}/main.tf"), far());
+        fixture.cx.write(&format!("{dir}/main.tf"), remote_module_call());
         fixture.backend_in(dir);
     }
     fixture.cx.write("unit/terragrunt.hcl", "");
@@ -103,9 +72,11 @@ fn unlocked_modules_of_all_root_modules_cause_one_note() {
 
 #[test]
 fn failed_module_does_not_stop_the_others() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let git = "git::https://localhost:1/x.git?ref=--upload-pack=evil";
-    let calls = far() + &call("mercurial", "hg::https://hg.example.test/x") + &call("option", git);
+    let calls = remote_module_call()
+        + &call("mercurial", "hg::https://hg.example.test/x")
+        + &call("option", git);
     fixture.cx.write("main.tf", calls);
 
     assert_snapshot!(fixture.install(["-j1"]), @"
@@ -128,8 +99,8 @@ fn failed_module_does_not_stop_the_others() {
 
 #[test]
 fn providers_and_modules_can_be_installed_separately() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far() + &module([("acme/dns", "")]));
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call() + &required_providers([("acme/dns", "")]));
 
     assert_snapshot!(fixture.install(["--providers-only"]), @"
     code: 0
@@ -160,14 +131,14 @@ fn providers_and_modules_can_be_installed_separately() {
 
 #[test]
 fn refuses_a_location_on_the_local_disk() {
-    let fixture = registry_with_modules();
-    let secret = fixture.cx.write("secret.zip", zip(&[file("main.tf", "")]));
+    let fixture = registry_with_remote_module();
+    let secret = fixture.cx.write("secret.zip", zip(&[archive_file("main.tf", "")]));
     let secret = to_slash_string(&secret);
 
     for location in [format!("file://{secret}"), format!("git::{secret}")] {
         let reply = Reply::status(204).header("X-Terraform-Get", &location);
         fixture.registry.route("/v1/modules/acme/far/any/1.0.0/download", reply);
-        fixture.cx.write("main.tf", far());
+        fixture.cx.write("main.tf", remote_module_call());
         let outcome = fixture.install(["--modules-only"]).expect_code(13);
         assert!(outcome.stderr.contains("it is a path on this machine"), "{outcome}");
     }
@@ -177,10 +148,10 @@ fn refuses_a_location_on_the_local_disk() {
 
 #[test]
 fn rejects_archives_with_path_traversal_and_leaves_nothing() {
-    let fixture = registry_with_modules();
-    let archive = zip(&[file("main.tf", ""), file("../evil.tf", "")]);
+    let fixture = registry_with_remote_module();
+    let archive = zip(&[archive_file("main.tf", ""), archive_file("../evil.tf", "")]);
     fixture.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(archive));
-    fixture.cx.write("main.tf", far());
+    fixture.cx.write("main.tf", remote_module_call());
 
     let outcome = fixture.install(["--modules-only"]).expect_code(10);
 
@@ -191,7 +162,7 @@ fn rejects_archives_with_path_traversal_and_leaves_nothing() {
 
 #[test]
 fn repository_is_cloned_at_its_ref_without_password_prompts() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let dir = fixture.cx.path("repository");
     std::fs::create_dir_all(&dir).unwrap();
     let git = |arguments: &[&str]| git(&dir, arguments);
@@ -234,7 +205,7 @@ fn repository_is_cloned_at_its_ref_without_password_prompts() {
 
 #[test]
 fn each_use_of_a_local_directory_is_a_link() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("../elsewhere/main.tf", "");
     let dir = fixture.cx.path("elsewhere");
     let calls = call("a", &dir.display().to_string()) + &call("b", &dir.display().to_string());
@@ -251,8 +222,8 @@ fn each_use_of_a_local_directory_is_a_link() {
 
 #[test]
 fn broken_manifest_is_an_error_with_a_hint() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
     let record = r#"{"Key":"a","Dir":"a"}"#;
     fixture.cx.write(MANIFEST, format!(r#"{{"Modules":[{record},{record}]}}"#));
 
@@ -269,7 +240,7 @@ fn broken_manifest_is_an_error_with_a_hint() {
 
 #[test]
 fn versions_of_modules_are_listed_with_the_newest_first() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let far = format!("{HOST}/acme/far/any");
     assert_snapshot!(fixture.run(["versions", &far]), @"
     code: 0
@@ -289,8 +260,8 @@ fn versions_of_modules_are_listed_with_the_newest_first() {
 
 #[test]
 fn override_with_a_null_version_installs_a_local_copy_and_keeps_the_lock() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far().replace('}', "  version = \"1.0.0\"\n}"));
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call().replace('}', "  version = \"1.0.0\"\n}"));
     fixture.run(["lock", "--modules-only"]).expect_code(0);
     fixture.install([]).expect_code(0);
     let locked = fixture.cx.read(".provender.lock.hcl");

@@ -1,9 +1,8 @@
 //! Configurations that are easily misread: which modules are installed for them.
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use serde_json::Value;
-
-use crate::commands::fixture::{Fixture, module};
 
 /// The keys in `modules.json`.
 fn installed(fixture: &Fixture) -> Vec<String> {
@@ -73,7 +72,7 @@ fn blocks_of_newer_releases_are_noted() {
 #[test]
 fn tests_may_call_examples_of_the_module() {
     let fixture = Fixture::standard();
-    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]));
+    fixture.cx.write("main.tf", required_providers([("acme/net", "1.0.0")]));
     let run = "run \"basic\" {\n  module {\n    source = \"./examples/basic\"\n  }\n}\n";
     fixture.cx.write("tests/a.tftest.hcl", run);
     let example = "module \"this\" {\n  source = \"../../\"\n}\n";

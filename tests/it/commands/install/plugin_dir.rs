@@ -1,13 +1,13 @@
 //! `-plugin-dir` in the arguments that the environment adds to `init`.
 
-use super::modules::file;
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::archive::zip;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
 
 /// Puts `acme/net` in this version into the directory `dir`.
 fn provide(fixture: &Fixture, dir: &str, version: &str) {
     let name = format!("{dir}/{HOST}/acme/net/terraform-provider-net_{version}_{LINUX}.zip");
-    fixture.cx.write(&name, zip(&[file("terraform-provider-net", version)]));
+    fixture.cx.write(&name, zip(&[archive_file("terraform-provider-net", version)]));
 }
 
 #[test]

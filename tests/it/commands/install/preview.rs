@@ -1,10 +1,12 @@
 //! `install --dry-run` and `install --check`.
 
 use insta::assert_snapshot;
-
-use super::modules::{far, registry_with_modules};
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::support::registry::paths;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::registry::paths;
 
 #[test]
 fn dry_run_lists_downloads_and_changes_nothing() {
@@ -45,8 +47,8 @@ fn dry_run_tells_installed_and_cached_packages_from_downloads() {
 
 #[test]
 fn check_fails_until_modules_are_installed() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
 
     let outcome = fixture.install(["--modules-only", "--check"]).expect_code(11);
     assert!(outcome.stderr.contains("hint: run `provender install --modules-only"), "{outcome}");
@@ -58,11 +60,14 @@ fn check_fails_until_modules_are_installed() {
 
 #[test]
 fn check_reports_a_change_of_the_module_lock_without_writing_it() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far() + &far().replace("\"far\"", "\"more\""));
+    let fixture = registry_with_remote_module();
+    fixture.cx.write(
+        "main.tf",
+        remote_module_call() + &remote_module_call().replace("\"far\"", "\"more\""),
+    );
     fixture.run(["lock", "--modules-only"]).expect_code(0);
     fixture.install(["--modules-only"]).expect_code(0);
-    fixture.cx.write("main.tf", far());
+    fixture.cx.write("main.tf", remote_module_call());
 
     let outcome = fixture.install(["--modules-only", "--check"]).expect_code(11);
 

@@ -1,41 +1,15 @@
 //! Provider archives with correct checksums and signatures, but unusual or invalid content.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, LINUX, without_random_names};
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::{Outcome, ProviderSpec, tree};
-
-pub(crate) const NET: &str = "registry.example.test/acme/net@1.0.0";
-
-pub(crate) fn entry(name: &str, mode: u32, content: &[u8]) -> ArchiveEntry {
-    ArchiveEntry { name: name.to_owned(), mode, content: content.to_vec() }
-}
-
-/// A fixture that serves this archive as `acme/net` for Linux.
-pub(crate) fn with_archive(archive: Vec<u8>) -> Fixture {
-    let net = ProviderSpec::new("acme/net").version("1.0.0");
-    Fixture::with_providers([net.archive(LINUX, archive)])
-}
-
-/// Installs and mirrors the archive. Both commands must reject it, and leave no files except file
-/// locks and the cache's tag.
-pub(crate) fn assert_rejected_by_install_and_mirror(archive: Vec<u8>) -> Outcome {
-    let fixture = with_archive(archive);
-    let before = tree::names(&fixture.cx.path(""));
-
-    let outcome = fixture.install(["--dir", "plugins", NET]).expect_code(10);
-    fixture.mirror([NET]).expect_code(10);
-
-    let files: Vec<String> = tree::names(&fixture.cx.path(""))
-        .into_iter()
-        .filter(|name| !name.ends_with('/') && !before.contains(name))
-        .filter(|name| !name.ends_with(".provender.lock"))
-        .filter(|name| !name.contains("/v1/locks/") && !name.ends_with("/CACHEDIR.TAG"))
-        .collect();
-    assert_eq!(files, [""; 0], "{outcome}");
-    outcome
-}
+#[cfg(target_os = "linux")]
+use provender_test_support::archive;
+use provender_test_support::archive::{archive_entry, zip};
+use provender_test_support::fixtures::basic::without_random_names;
+#[cfg(target_os = "linux")]
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::fixtures::provider_archives::assert_rejected_by_install_and_mirror;
+#[cfg(target_os = "linux")]
+use provender_test_support::fixtures::provider_archives::with_archive;
 
 #[test]
 fn invalid_archive_is_rejected() {
@@ -69,7 +43,7 @@ fn archive_without_files_is_rejected() {
 
 #[test]
 fn archive_without_the_executable_is_rejected() {
-    let archive = zip(&[entry("README.md", 0o644, b"x")]).to_vec();
+    let archive = zip(&[archive_entry("README.md", 0o644, b"x")]).to_vec();
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive), @"
     code: 10
     --- stdout
@@ -85,9 +59,9 @@ fn archive_without_the_executable_is_rejected() {
 #[cfg(target_os = "linux")]
 #[test]
 fn odd_entries_are_installed_kept_and_verified() {
-    let mut members = crate::support::archive::release_entries("net", "1.0.0", "5", 64);
+    let mut members = archive::release_entries("net", "1.0.0", "5", 64);
     let names = ["./LICENSE.txt", "license.txt", "docs\\a.md", "Icon\r", "caf@@@@"];
-    members.extend(names.map(|name| entry(name, 0o644, b"x")));
+    members.extend(names.map(|name| archive_entry(name, 0o644, b"x")));
 
     // The zip writer only takes UTF-8.
     let mut archive = zip(&members).to_vec();

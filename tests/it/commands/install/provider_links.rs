@@ -3,13 +3,13 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
-use crate::commands::fixture::Fixture;
-use crate::commands::install::modules::registry_with_modules;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 
 const ROOTS: [&str; 3] = ["a", "b", "c"];
 
 fn with_roots() -> Fixture {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_remote_module();
     fixture.cx.env("PROVENDER_LINK_MODE", "hardlink");
     for root in ROOTS {
         fixture.root_in(root, [("acme/net", "")]);

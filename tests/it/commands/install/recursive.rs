@@ -4,11 +4,13 @@ use std::fs;
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::{
+    Fixture, lock_header, required_providers, without_digests,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::registry::paths;
+use provender_test_support::{Outcome, ProviderSpec, tree};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header, module, without_digests};
-use crate::support::registry::paths;
-use crate::support::{Outcome, ProviderSpec, tree};
 
 /// Root modules `a` and `b/c`, which share `acme/net` 1.1.0. `b/c` also requires `acme/dns`.
 fn two_roots() -> Fixture {
@@ -341,7 +343,7 @@ fn called_hidden_and_linked_directories_are_no_root_modules() {
     fixture.cx.write("a/main.tf", call);
     let inner = "module \"inner\" {\n  source = \"./inner\"\n}\n";
     fixture.cx.write("modules/near/main.tf", inner);
-    let net = module([("acme/net", "1.1.0")]);
+    let net = required_providers([("acme/net", "1.1.0")]);
     fixture.cx.write("modules/near/inner/main.tf", &net);
     fixture.cx.write(".hidden/main.tf", &net);
     fixture.cx.write("a/.terraform/modules/x/main.tf", &net);
@@ -377,7 +379,7 @@ fn directory_of_chdir_is_a_root_module_too() {
 fn each_root_module_has_the_tool_that_it_is_written_for() {
     let fixture = two_roots();
     let backend = "terraform {\n  backend \"local\" {}\n}\n";
-    fixture.cx.write("t/main.tofu", module([("acme/net", "1.1.0")]) + backend);
+    fixture.cx.write("t/main.tofu", required_providers([("acme/net", "1.1.0")]) + backend);
     fixture.backend_in("b/c");
     let lock_file = lock_header("terraform");
     fixture.cx.write("a/.terraform.lock.hcl", lock_file);

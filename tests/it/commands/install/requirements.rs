@@ -1,10 +1,10 @@
 //! `install` and what counts as required: modules, state, unused entries.
 
 use insta::assert_snapshot;
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::{Fixture, lock_header, required_providers};
+use provender_test_support::fixtures::names::{HOST, LINUX};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header, module};
-use crate::support::ProviderSpec;
 
 fn two_providers() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0");
@@ -39,7 +39,7 @@ fn entries_stay_while_a_module_is_not_read() {
     fixture.install([]).expect_code(0);
 
     let call = "module \"far\" {\n  source = \"acme/far/any\"\n}\n";
-    fixture.cx.write("main.tf", module([("acme/net", "")]) + call);
+    fixture.cx.write("main.tf", required_providers([("acme/net", "")]) + call);
 
     assert_snapshot!(fixture.install(["--providers-only"]), @"
     code: 0
@@ -55,8 +55,8 @@ fn entries_stay_while_a_module_is_not_read() {
 fn requirements_of_local_modules_count() {
     let fixture = two_providers();
     let call = "module \"near\" {\n  source = \"./near\"\n}\n";
-    fixture.cx.write("main.tf", module([("acme/net", ">= 1.0.0")]) + call);
-    let inner = module([("acme/net", "< 2.0.0"), ("acme/dns", "")]);
+    fixture.cx.write("main.tf", required_providers([("acme/net", ">= 1.0.0")]) + call);
+    let inner = required_providers([("acme/net", "< 2.0.0"), ("acme/dns", "")]);
     fixture.cx.write("near/main.tf", inner);
 
     assert_snapshot!(fixture.install(["-j1"]), @"
@@ -156,7 +156,7 @@ fn entries_stay_while_a_backend_keeps_the_state() {
     fixture.install([]).expect_code(0);
 
     let backend = "terraform {\n  backend \"http\" {}\n}\n";
-    fixture.cx.write("main.tf", module([("acme/net", "")]) + backend);
+    fixture.cx.write("main.tf", required_providers([("acme/net", "")]) + backend);
     fixture.install([]).expect_code(0);
     assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
 }

@@ -1,10 +1,10 @@
 //! Successful runs of `install` without addresses.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{FOREIGN, Fixture, HOST, LINUX, lock_header};
-use crate::support::registry::{Dialect, paths};
-use crate::support::{ProviderSpec, Signing, TestRegistry};
+use provender_test_support::fixtures::basic::{Fixture, lock_header, required_providers};
+use provender_test_support::fixtures::names::{FOREIGN, HOST, LINUX};
+use provender_test_support::registry::paths;
+use provender_test_support::{Dialect, ProviderSpec, Signing, TestRegistry};
 
 const PACKAGE: &str = ".terraform/providers/registry.example.test/acme/net";
 
@@ -144,7 +144,7 @@ fn packages_are_installed_into_tf_data_dir() {
 #[test]
 fn chdir_names_the_root_module() {
     let fixture = Fixture::standard();
-    let configuration = crate::commands::fixture::module([("acme/net", "1.0.0")]);
+    let configuration = required_providers([("acme/net", "1.0.0")]);
     fixture.cx.write("infra/main.tf", configuration);
 
     fixture.install(["--chdir", "infra"]).expect_code(0);
@@ -188,7 +188,7 @@ fn tofu_option_and_tofu_file_choose_the_header() {
     assert!(fixture.lock_file().unwrap().starts_with(&lock_header("tofu")));
 
     let fixture = Fixture::standard();
-    let configuration = crate::commands::fixture::module([("acme/net", "1.0.0")]);
+    let configuration = required_providers([("acme/net", "1.0.0")]);
     fixture.cx.write("main.tofu", configuration);
     fixture.install([]).expect_code(0);
     assert!(fixture.lock_file().unwrap().starts_with(&lock_header("tofu")));

@@ -3,13 +3,12 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::HOST;
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::archive::zip;
-use crate::support::repository::Repository;
-use crate::support::tree::names;
-use crate::support::{Outcome, Reply};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::repository::Repository;
+use provender_test_support::tree::names;
+use provender_test_support::{Outcome, Reply};
 
 /// A registry with `acme/far/any` 1.0.0 and 2.0.0, whose package has a submodule.
 fn fixture() -> ModuleFixture {
@@ -25,9 +24,9 @@ fn fixture() -> ModuleFixture {
         fixture.server.route(&download, location);
 
         let members = [
-            file("top/main.tf", &format!("# {version}\n")),
-            file("top/modules/inner/main.tf", "# inner\n"),
-            file("README.md", ""),
+            archive_file("top/main.tf", &format!("# {version}\n")),
+            archive_file("top/modules/inner/main.tf", "# inner\n"),
+            archive_file("README.md", ""),
         ];
         let archive = format!("{base}/{version}/module.zip");
         fixture.server.route(&archive, Reply::body(zip(&members)));
@@ -42,7 +41,7 @@ fn serve_as(fixture: &mut ModuleFixture, host: &str) {
     let url = fixture.server.url("/m/");
     let services = format!("services = {{ \"modules.v1\" = \"{url}\" }}");
     let block = format!("host \"{host}\" {{\n  {services}\n}}\n");
-    fixture.fixture.cx.config(&block);
+    fixture.base.cx.config(&block);
 }
 
 /// Lets the registry offer the tag `v1` of a repository as `acme/net/any` 1.0.0.
@@ -57,17 +56,17 @@ fn publish(fixture: &mut ModuleFixture, repository: &Repository) {
 }
 
 fn install<const N: usize>(fixture: &ModuleFixture, arguments: [&str; N]) -> Outcome {
-    fixture.fixture.cx.run(["install"].into_iter().chain(arguments))
+    fixture.base.cx.run(["install"].into_iter().chain(arguments))
 }
 
-fn far(rest: &str) -> String {
+fn remote_module_source(rest: &str) -> String {
     format!("{HOST}/acme/far/any{rest}")
 }
 
 #[test]
 fn module_files_go_directly_into_the_directory() {
     let fixture = fixture();
-    assert_snapshot!(install(&fixture, [&far(""), "--dir", "new/far"]), @"
+    assert_snapshot!(install(&fixture, [&remote_module_source(""), "--dir", "new/far"]), @"
     code: 0
     --- stdout
     installed 1 module
@@ -75,33 +74,34 @@ fn module_files_go_directly_into_the_directory() {
     + module registry.example.test/acme/far/any 2.0.0
     ");
 
-    let work = fixture.fixture.cx.work_dir();
+    let work = fixture.base.cx.work_dir();
     let new = work.join("new");
     assert_eq!(names(&new), ["far/main.tf", "far/modules/inner/main.tf"]);
-    assert_eq!(fixture.fixture.cx.read("new/far/main.tf"), "# 2.0.0\n");
+    assert_eq!(fixture.base.cx.read("new/far/main.tf"), "# 2.0.0\n");
 
     fs::create_dir(work.join("empty")).unwrap();
-    install(&fixture, [&far("//.@2.0.0"), "--dir", "dot"]).expect_code(0);
-    assert_eq!(fixture.fixture.cx.read("dot/main.tf"), "# 2.0.0\n");
+    install(&fixture, [&remote_module_source("//.@2.0.0"), "--dir", "dot"]).expect_code(0);
+    assert_eq!(fixture.base.cx.read("dot/main.tf"), "# 2.0.0\n");
 
-    let arguments = [&far("//modules/inner@~> 1.0"), "--dir", "empty", "--json"];
+    let arguments = [&remote_module_source("//modules/inner@~> 1.0"), "--dir", "empty", "--json"];
     let json = install(&fixture, arguments).expect_code(0).result();
     assert_eq!(names(&work.join("empty")), ["main.tf"]);
     assert_eq!(json["packages"][0]["kind"], "module");
-    assert_eq!(json["packages"][0]["address"], far("//modules/inner"));
+    assert_eq!(json["packages"][0]["address"], remote_module_source("//modules/inner"));
     assert_eq!(json["packages"][0]["version"], "1.0.0");
     assert_eq!(json["summary"]["installed"], 1);
 
-    install(&fixture, [&far("@1.0.0"), "--dir", "other", "--offline"]).expect_code(0);
-    assert_eq!(fixture.fixture.cx.read("other/main.tf"), "# 1.0.0\n");
+    install(&fixture, [&remote_module_source("@1.0.0"), "--dir", "other", "--offline"])
+        .expect_code(0);
+    assert_eq!(fixture.base.cx.read("other/main.tf"), "# 1.0.0\n");
 }
 
 #[test]
 fn non_empty_directory_is_rejected() {
     let fixture = fixture();
-    fixture.fixture.cx.write("full/theirs", "");
+    fixture.base.cx.write("full/theirs", "");
 
-    assert_snapshot!(install(&fixture, [&far(""), "--dir", "full"]), @"
+    assert_snapshot!(install(&fixture, [&remote_module_source(""), "--dir", "full"]), @"
     code: 1
     --- stdout
     --- stderr
@@ -110,7 +110,7 @@ fn non_empty_directory_is_rejected() {
     hint: choose another directory with `--dir DIR`, or empty this one
     ");
 
-    assert_eq!(names(&fixture.fixture.cx.work_dir()), ["full/theirs"]);
+    assert_eq!(names(&fixture.base.cx.work_dir()), ["full/theirs"]);
     assert_eq!(fixture.requests(), [""; 0]);
 }
 
@@ -120,7 +120,7 @@ fn web_server_without_the_header_for_modules_is_reported() {
     let body = Reply::body("{\"location\":\"./module.zip\"}");
     fixture.server.route("/m/acme/far/any/2.0.0/download", body);
 
-    assert_snapshot!(install(&fixture, [&far(""), "--dir", "new"]), @"
+    assert_snapshot!(install(&fixture, [&remote_module_source(""), "--dir", "new"]), @"
     code: 13
     --- stdout
     --- stderr
@@ -129,10 +129,10 @@ fn web_server_without_the_header_for_modules_is_reported() {
 
     hint: if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`
     ");
-    install(&fixture, ["--tool", "tofu", &far(""), "--dir", "new"]).expect_code(0);
+    install(&fixture, ["--tool", "tofu", &remote_module_source(""), "--dir", "new"]).expect_code(0);
 
     let page = format!("module \"page\" {{\n  source = \"{}\"\n}}\n", fixture.server.url("/page"));
-    fixture.fixture.cx.write("main.tf", page);
+    fixture.base.cx.write("main.tf", page);
     fixture.server.route("/page", Reply::body("<html></html>"));
     let outcome = install(&fixture, []).expect_code(13);
     assert!(outcome.stderr.contains("nor a `terraform-get` meta element"), "{outcome}");
@@ -142,15 +142,15 @@ fn web_server_without_the_header_for_modules_is_reported() {
 fn failed_download_leaves_no_directory() {
     let fixture = fixture();
     for (rest, code) in [("@>= 3", 12), ("//nope", 12), ("//..", 10), ("//../x", 10)] {
-        install(&fixture, [&far(rest), "--dir", "new"]).expect_code(code);
-        assert_eq!(names(&fixture.fixture.cx.work_dir()), [""; 0], "{rest}");
+        install(&fixture, [&remote_module_source(rest), "--dir", "new"]).expect_code(code);
+        assert_eq!(names(&fixture.base.cx.work_dir()), [""; 0], "{rest}");
     }
 }
 
 #[test]
 fn invalid_arguments_for_a_module_are_usage_errors() {
     let fixture = fixture();
-    assert_snapshot!(install(&fixture, [&far("@1.0.0")]), @"
+    assert_snapshot!(install(&fixture, [&remote_module_source("@1.0.0")]), @"
     code: 2
     --- stdout
     --- stderr
@@ -159,18 +159,19 @@ fn invalid_arguments_for_a_module_are_usage_errors() {
     hint: add `--dir DIR`; without an address, `provender install` installs what the root module needs
     ");
 
-    for other in [&far("//modules/inner"), "acme/net"] {
-        let outcome = install(&fixture, [&far(""), other, "--dir", "new"]).expect_code(2);
+    for other in [&remote_module_source("//modules/inner"), "acme/net"] {
+        let outcome =
+            install(&fixture, [&remote_module_source(""), other, "--dir", "new"]).expect_code(2);
         let expected = "is a module, and modules are installed one at a time";
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 
     let platform = ["--platform", "linux_amd64"];
-    let arguments = [&far(""), "--dir", "new", platform[0], platform[1]];
+    let arguments = [&remote_module_source(""), "--dir", "new", platform[0], platform[1]];
     let outcome = install(&fixture, arguments).expect_code(2);
     assert!(outcome.stderr.contains("do not depend on the platform"), "{outcome}");
 
-    let outcome = install(&fixture, [&far("@=>1"), "--dir", "new"]).expect_code(2);
+    let outcome = install(&fixture, [&remote_module_source("@=>1"), "--dir", "new"]).expect_code(2);
     assert!(outcome.stderr.contains("no valid version constraint"), "{outcome}");
 }
 
@@ -184,11 +185,11 @@ fn clone_leaves_its_history_out_and_the_tool_decides_the_host() {
     serve_as(&mut fixture, "registry.opentofu.org");
     let arguments = ["acme/net/any", "--dir", "net", "--tool", "tofu"];
     install(&fixture, arguments).expect_code(0);
-    assert_eq!(names(&fixture.fixture.cx.work_dir().join("net")), [".tflint.hcl", "main.tf"]);
+    assert_eq!(names(&fixture.base.cx.work_dir().join("net")), [".tflint.hcl", "main.tf"]);
 
     serve_as(&mut fixture, "registry.terraform.io");
     install(&fixture, ["acme/net/any", "--dir", "here"]).expect_code(0);
-    assert_eq!(names(&fixture.fixture.cx.work_dir().join("here")), [".tflint.hcl", "main.tf"]);
+    assert_eq!(names(&fixture.base.cx.work_dir().join("here")), [".tflint.hcl", "main.tf"]);
 }
 
 /// A registry whose `acme/net/any` 1.0.0 is a git repository with these symlinks, as pairs of path and target.
@@ -222,14 +223,14 @@ fn symlink_targets_inside_the_package_are_copied() {
     ]);
 
     install(&fixture, ["acme/net/any//deep", "--dir", "deep"]).expect_code(0);
-    let deep = fixture.fixture.cx.work_dir().join("deep");
-    assert_eq!(fixture.fixture.cx.read("deep/shared.tf"), "# shared\n");
-    assert_eq!(fixture.fixture.cx.read("deep/real/main.tf"), "# real\n");
+    let deep = fixture.base.cx.work_dir().join("deep");
+    assert_eq!(fixture.base.cx.read("deep/shared.tf"), "# shared\n");
+    assert_eq!(fixture.base.cx.read("deep/real/main.tf"), "# real\n");
     assert!(!deep.join("own.tf").is_symlink() && !deep.join("shared.tf").is_symlink());
 
     install(&fixture, ["acme/net/any//linked", "--dir", "linked"]).expect_code(0);
-    assert_eq!(fixture.fixture.cx.read("linked/main.tf"), "# real\n");
-    assert!(!fixture.fixture.cx.work_dir().join("linked").is_symlink());
+    assert_eq!(fixture.base.cx.read("linked/main.tf"), "# real\n");
+    assert!(!fixture.base.cx.work_dir().join("linked").is_symlink());
 }
 
 #[cfg(unix)]
@@ -247,19 +248,19 @@ fn links_that_cannot_be_followed_become_placeholders() {
     assert!(outcome.stderr.contains("the link `absolute`"), "{outcome}");
     for (link, target) in links {
         let placeholder = format!("provender: unresolved symbolic link to {target}\n");
-        assert_eq!(fixture.fixture.cx.read(link), placeholder);
+        assert_eq!(fixture.base.cx.read(link), placeholder);
     }
 }
 
 #[test]
 fn leftovers_of_killed_runs_beside_the_directory_are_removed() {
     let fixture = fixture();
-    let work = fixture.fixture.cx.work_dir();
+    let work = fixture.base.cx.work_dir();
     let left = work.join(".provender-abcdefghij.tmp");
     fs::create_dir_all(left.join("package")).unwrap();
     let past = std::time::SystemTime::now() - std::time::Duration::from_secs(120);
     fs::File::open(&left).unwrap().set_modified(past).unwrap();
 
-    install(&fixture, [&far(""), "--dir", "new"]).expect_code(0);
+    install(&fixture, [&remote_module_source(""), "--dir", "new"]).expect_code(0);
     assert!(!left.exists() && work.join("new/main.tf").exists());
 }

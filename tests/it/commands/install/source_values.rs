@@ -1,14 +1,16 @@
 //! Sources of modules that depend on values: where values come from, and what happens without one.
 
 use insta::assert_snapshot;
-
-use super::modules::{MANIFEST, far, registry_with_modules};
-use crate::commands::fixture::Fixture;
-use crate::support::module::call;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::MANIFEST;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
 
 /// Two local modules, and a call that selects one of them by a variable.
 fn write_variable_source(declaration: &str, source: &str) -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     for name in ["a", "b"] {
         fixture.cx.write(&format!("{name}/main.tf"), "");
     }
@@ -72,7 +74,7 @@ fn values_have_the_type_of_their_variable() {
 fn source_without_a_value_does_not_stop_other_packages() {
     let fixture = write_variable_source("", "./${var.v}");
     let locked = fixture.cx.read("main.tf");
-    fixture.cx.write("main.tf", far());
+    fixture.cx.write("main.tf", remote_module_call());
     fixture.run(["install"]).expect_code(0);
     let lock = fixture.cx.read(".terraform.lock.hcl");
 
@@ -94,7 +96,7 @@ fn source_without_a_value_does_not_stop_other_packages() {
     "#);
     assert_eq!(fixture.cx.read(".terraform.lock.hcl"), lock);
 
-    fixture.cx.write("main.tf", locked + &far());
+    fixture.cx.write("main.tf", locked + &remote_module_call());
     let outcome = fixture.run(["install"]).expect_code(12);
     assert!(outcome.stdout.contains("kept 1 provider"), "{outcome}");
 
@@ -128,7 +130,7 @@ fn errors_in_tfvars_files_have_a_location() {
 
 #[test]
 fn arguments_of_every_kind_reach_the_module() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("m/x/main.tf", "");
     let variables = ["version", "v"].map(|name| format!("variable \"{name}\" {{}}\n"));
     let inner = variables.concat() + &call("inner", "./${var.version}${var.v}");
@@ -150,7 +152,7 @@ fn arguments_of_every_kind_reach_the_module() {
 
 #[test]
 fn plain_argument_counts_if_the_escaping_block_has_it_too() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write(
         "main.tf",
         "module \"m\" {\n source = \"./m\"\n s = \"plain\"\n _ { s = \"escaped\" }\n}\n",
@@ -166,7 +168,7 @@ fn plain_argument_counts_if_the_escaping_block_has_it_too() {
 
 #[test]
 fn source_cannot_read_files_that_may_hold_secrets() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write(".git/config", "hunter2");
     fixture.cx.write("old.tfstate", "hunter2");
     fixture.cx.write("../home/token", "hunter2");
@@ -202,7 +204,7 @@ fn variable_with_invalid_bytes_is_not_ignored() {
         ("https_proxy", 2),
         ("OTHER", 0),
     ] {
-        let mut fixture = registry_with_modules();
+        let mut fixture = registry_with_remote_module();
         fixture.cx.write("main.tf", "");
         fixture.cx.env(name, std::ffi::OsStr::from_bytes(b"prod\xff"));
 

@@ -2,20 +2,19 @@
 
 use std::fs;
 
-use super::modules::LOCK;
-use crate::commands::fixture::HOST;
-use crate::commands::git_fixture::add_submodule;
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::module::call;
-use crate::support::repository::{Repository, git};
-use crate::support::server::Transport;
-use crate::support::{Outcome, Reply};
+use provender_test_support::fixtures::git::add_submodule;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
+use provender_test_support::module::call;
+use provender_test_support::repository::{Repository, git};
+use provender_test_support::server::Transport;
+use provender_test_support::{Outcome, Reply};
 
 const CHANGED: &str = "has changed since it was locked";
 
 /// Runs a command without the package cache.
 fn run(fixture: &ModuleFixture, line: &str) -> Outcome {
-    fixture.fixture.cx.run(line.split_whitespace().chain(["--no-cache"]))
+    fixture.base.cx.run(line.split_whitespace().chain(["--no-cache"]))
 }
 
 /// Writes and locks a root module whose call `x` has this source.
@@ -27,7 +26,7 @@ fn lock(fixture: &ModuleFixture, dir: &str, source: &str) {
 /// Installs from scratch, and returns the `main.tf` of the call `x`.
 #[track_caller]
 fn install(fixture: &ModuleFixture, dir: &str, options: &str) -> String {
-    let data_dir = fixture.fixture.cx.work_dir().join(dir).join(".terraform");
+    let data_dir = fixture.base.cx.work_dir().join(dir).join(".terraform");
     if data_dir.exists() {
         fs::remove_dir_all(data_dir).unwrap();
     }
@@ -88,7 +87,7 @@ fn shallow_clone_is_deepened_if_the_server_refuses_commit_ids() {
     lock(&fixture, "a", &local_source(&net, "?ref=main&depth=1"));
 
     net.commit([("main.tf", "# two")], "v1");
-    fs::write(fixture.fixture.cx.home().join(".gitconfig"), "[protocol]\nversion = 0\n").unwrap();
+    fs::write(fixture.base.cx.home().join(".gitconfig"), "[protocol]\nversion = 0\n").unwrap();
 
     assert_eq!(install(&fixture, "a", "--locked"), "# one");
 }
@@ -112,7 +111,7 @@ fn moved_tag_fails_even_beside_a_branch_of_its_name() {
 #[test]
 fn verify_rejects_a_commit_of_another_branch() {
     let fixture = ModuleFixture::new();
-    let cx = &fixture.fixture.cx;
+    let cx = &fixture.base.cx;
     let net = fixture.repository("net");
     net.commit([("main.tf", "# one")], "v1");
     git(&net.work, &["checkout", "--quiet", "-b", "fork"]);
@@ -120,7 +119,7 @@ fn verify_rejects_a_commit_of_another_branch() {
 
     for source in [net.source("?ref=fork"), local_source(&net, "?ref=fork&depth=1")] {
         lock(&fixture, "a", &source);
-        for path in ["a/main.tf", &format!("a/{LOCK}")] {
+        for path in ["a/main.tf", &format!("a/{MODULE_LOCK}")] {
             cx.write(path, cx.read(path).replace("ref=fork", "ref=main"));
         }
 
@@ -165,7 +164,7 @@ fn root_modules_get_their_own_commits_and_submodules() {
         net.commit([("main.tf", &text)], dir);
         lock(&fixture, dir, &source);
     }
-    fs::remove_file(fixture.fixture.cx.work_dir().join("b").join(LOCK)).unwrap();
+    fs::remove_file(fixture.base.cx.work_dir().join("b").join(MODULE_LOCK)).unwrap();
 
     run(&fixture, "install --recursive").expect_code(0);
     run(&fixture, "mirror --root a --root b --root c --to mirror").expect_code(0);
@@ -220,8 +219,8 @@ fn branch_behind_a_registry_or_a_redirect_keeps_the_locked_commit() {
 
     let server = &fixture.server;
     let services = format!("services = {{ \"modules.v1\" = \"{}\" }}", server.url("/modules/"));
-    fixture.fixture.cx.config(&format!("host \"{HOST}\" {{\n{services}\n}}\n"));
-    fixture.fixture.cx.env("GIT_SSL_CAINFO", server.ca_file());
+    fixture.base.cx.config(&format!("host \"{HOST}\" {{\n{services}\n}}\n"));
+    fixture.base.cx.env("GIT_SSL_CAINFO", server.ca_file());
 
     let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#;
     server.route("/modules/acme/net/any/versions", Reply::body(versions));

@@ -1,14 +1,17 @@
 //! The warning about lock files that git ignores.
 
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::support::repository::git;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::repository::git;
 
 /// A repository with two root modules that need both lock files.
 fn repository(gitignore: &str) -> Fixture {
-    let fixture = registry_with_modules();
-    fixture.cx.write("a/main.tf", far());
-    fixture.cx.write("b/main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("a/main.tf", remote_module_call());
+    fixture.cx.write("b/main.tf", remote_module_call());
     fixture.cx.write(".gitignore", gitignore);
     git(&fixture.cx.work_dir(), &["init", "--quiet"]);
     fixture

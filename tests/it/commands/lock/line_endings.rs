@@ -1,11 +1,13 @@
 //! A checkout with CRLF is the same as one without.
 
-use crate::commands::install::modules::{far, registry_with_modules};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
 
 #[test]
 fn files_with_crlf_pass_all_checks_and_are_not_rewritten() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
     fixture.cx.write("provender.hcl", "# ours\ntool = \"terraform\"\n");
     fixture.run(["lock"]).expect_code(0);
 

@@ -1,17 +1,19 @@
 //! After an edit, `lock` changes as little as it can.
 
-use super::modules::{lock, locked_value, publish_versions};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::module::call;
-use crate::support::repository::git;
+use provender_test_support::fixtures::basic::{Fixture, run_lock};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::remote_module::{
+    locked_value, publish_versions, registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
 
 /// A root module that has locked `acme/net` at `version`, and now has `constraint`.
 fn edited(version: &str, constraint: &str) -> Fixture {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", version)]);
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.root([("acme/net", constraint)]);
     fixture
 }
@@ -25,7 +27,7 @@ fn provider_rises_within_its_major_version_if_it_can() {
     for (constraint, expected) in [(">= 1.0", "1.0.0"), ("> 1.0.0", "1.1.0"), (">= 1.5", "2.0.0")] {
         let fixture = edited("1.0.0", constraint);
 
-        let outcome = lock(&fixture, &[]).expect_code(0);
+        let outcome = run_lock(&fixture, &[]).expect_code(0);
 
         assert!(has_version(&fixture, expected), "{constraint}");
         let is_named = outcome.to_string().contains(&format!("1.0.0 -> {expected}"));
@@ -60,12 +62,12 @@ fn lower_version_and_replacement_of_a_denied_one_need_an_option() {
     ] {
         let before = fixture.lock_file();
 
-        let outcome = lock(&fixture, &[]);
+        let outcome = run_lock(&fixture, &[]);
 
         assert!(outcome.stderr.contains(&format!("lock {option} ")), "{outcome}");
         assert_eq!(fixture.lock_file(), before);
 
-        lock(&fixture, &[option]).expect_code(0);
+        run_lock(&fixture, &[option]).expect_code(0);
         assert_ne!(fixture.lock_file(), before);
     }
 }
@@ -76,30 +78,31 @@ fn hint_for_a_downgrade_repeats_the_selection() {
     for dir in ["a", "b", "c"] {
         fixture.root_in(dir, [("acme/net", "")]);
     }
-    lock(&fixture, &["-r"]).expect_code(0);
+    run_lock(&fixture, &["-r"]).expect_code(0);
     for dir in ["a", "c"] {
         fixture.root_in(dir, [("acme/net", "< 2")]);
     }
 
-    let stderr = lock(&fixture, &["-r"]).expect_code(11).stderr;
+    let stderr = run_lock(&fixture, &["-r"]).expect_code(11).stderr;
 
     assert!(stderr.contains("lock --recursive --allow-downgrade"), "{stderr}");
 }
 
 #[test]
 fn module_stays_in_its_major_version_and_keeps_it_under_a_new_name() {
-    let fixture = registry_with_modules();
-    let with_version = |text: &str| far().replace('}', &format!("  version = \"{text}\"\n}}"));
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    let with_version =
+        |text: &str| remote_module_call().replace('}', &format!("  version = \"{text}\"\n}}"));
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     publish_versions(&fixture, &["1.0.0", "1.1.0", "2.0.0"]);
 
-    fixture.cx.write("main.tf", far().replace("\"far\"", "\"renamed\""));
-    lock(&fixture, &[]).expect_code(0);
+    fixture.cx.write("main.tf", remote_module_call().replace("\"far\"", "\"renamed\""));
+    run_lock(&fixture, &[]).expect_code(0);
     assert_eq!(locked_value(&fixture, "version"), "1.0.0");
 
     fixture.cx.write("main.tf", with_version("> 1.0.0").replace("\"far\"", "\"renamed\""));
-    assert!(lock(&fixture, &[]).expect_code(0).stderr.contains("1.0.0 -> 1.1.0"));
+    assert!(run_lock(&fixture, &[]).expect_code(0).stderr.contains("1.0.0 -> 1.1.0"));
 }
 
 #[test]
@@ -109,15 +112,15 @@ fn added_call_of_a_branch_gets_the_locked_commit() {
     let commit = repository.commit([("main.tf", "# one")], "v1");
     let source = repository.source("?ref=main");
     modules.root(".", [("a", &source)]);
-    lock(&modules.fixture, &[]).expect_code(0);
+    run_lock(&modules.base, &[]).expect_code(0);
 
     repository.commit([("main.tf", "# two")], "v2");
     modules.root(".", [("a", &source), ("b", &source)]);
     modules.install(".", []).expect_code(0);
-    lock(&modules.fixture, &[]).expect_code(0);
+    run_lock(&modules.base, &[]).expect_code(0);
 
     assert_eq!(modules.content(".", "b/main.tf"), "# one");
-    assert_eq!(modules.fixture.cx.read(".provender.lock.hcl").matches(&commit).count(), 2);
+    assert_eq!(modules.base.cx.read(".provender.lock.hcl").matches(&commit).count(), 2);
 }
 
 #[test]
@@ -130,10 +133,10 @@ fn search_stops_at_another_worktree() {
     git(&top, &["commit", "--quiet", "-m", "one"]);
     git(&top, &["worktree", "add", "--quiet", "trees/feature"]);
 
-    lock(&fixture, &["-r"]).expect_code(0);
+    run_lock(&fixture, &["-r"]).expect_code(0);
     assert_eq!(fixture.names("trees/feature/app"), ["main.tf"]);
 
-    lock(&fixture, &["-r", "-C", "trees/feature"]).expect_code(0);
+    run_lock(&fixture, &["-r", "-C", "trees/feature"]).expect_code(0);
     assert_eq!(fixture.names("trees/feature/app"), [".terraform.lock.hcl", "main.tf"]);
 }
 
@@ -142,7 +145,7 @@ fn check_says_that_a_root_module_is_for_the_other_tool() {
     let fixture = Fixture::standard();
     fixture.root_in("old", [("acme/net", "")]);
     fixture.cx.write("old/provender.hcl", "tool = \"terraform\"\n");
-    lock(&fixture, &["-r"]).expect_code(0);
+    run_lock(&fixture, &["-r"]).expect_code(0);
 
     let check = |tool| fixture.run(["--tool", tool, "lock", "--check", "-r", "--platform", LINUX]);
 
@@ -160,15 +163,15 @@ fn leftover_lock_file_of_a_removed_root_module_is_named() {
     for dir in ["a", "b"] {
         fixture.root_in(dir, [("acme/net", "")]);
     }
-    lock(&fixture, &["-r"]).expect_code(0);
+    run_lock(&fixture, &["-r"]).expect_code(0);
     let remove = |file| std::fs::remove_file(fixture.cx.work_dir().join(file)).unwrap();
 
     remove("b/main.tf");
-    let stderr = lock(&fixture, &["-r"]).expect_code(1).stderr;
+    let stderr = run_lock(&fixture, &["-r"]).expect_code(1).stderr;
     assert!(stderr.contains("delete the leftover `b"), "{stderr}");
 
     remove("b/.terraform.lock.hcl");
-    lock(&fixture, &["-r", "--check"]).expect_code(0);
+    run_lock(&fixture, &["-r", "--check"]).expect_code(0);
 }
 
 #[test]
@@ -179,7 +182,7 @@ fn constraints_that_exclude_each_other_are_one_error_with_their_files() {
         fixture.root_in(dir, [("acme/net", "~> 1.0")]);
         fixture.cx.write(&format!("{dir}/call.tf"), call(dir, "../shared"));
     }
-    lock(&fixture, &["-r"]).expect_code(0);
+    run_lock(&fixture, &["-r"]).expect_code(0);
     fixture.root_in("shared", [("acme/net", "~> 2.0")]);
 
     for line in ["lock --check", "lock", "lock --allow-downgrade", "install --locked"] {

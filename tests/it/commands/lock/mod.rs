@@ -5,7 +5,7 @@ mod ignored;
 mod line_endings;
 mod minimal;
 mod module_tree;
-pub(super) mod modules;
+mod modules;
 mod platforms;
 mod providers;
 mod query_values;

@@ -4,18 +4,15 @@ use std::fs;
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
-
-use super::modules::{LOCK, change_archive, lock, module_lock};
-use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::install::modules::{far, file, registry_with_modules};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::Outcome;
-use crate::support::archive::zip;
-use crate::support::module::call;
-
-fn uninstall(fixture: &Fixture) {
-    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
-}
+use provender_test_support::Outcome;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers, run_lock, uninstall};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
+use provender_test_support::fixtures::remote_module::{
+    change_archive, module_lock, registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
 
 /// Removes an argument from the module lock.
 fn remove_argument(fixture: &Fixture, argument: &str) {
@@ -23,7 +20,7 @@ fn remove_argument(fixture: &Fixture, argument: &str) {
     let lines = text.lines();
     let kept = lines.filter(|line| !line.trim_start().starts_with(argument));
     let kept: Vec<&str> = kept.collect();
-    fixture.cx.write(LOCK, kept.join("\n") + "\n");
+    fixture.cx.write(MODULE_LOCK, kept.join("\n") + "\n");
 }
 
 /// The only file or directory in the directory `dir` of the cache that matches `predicate`.
@@ -40,7 +37,7 @@ fn cached(fixture: &Fixture, dir: &str, predicate: impl Fn(&PathBuf) -> bool) ->
 /// Runs `lock --modules-only` for the root module in `dir`.
 fn lock_in(fixture: &ModuleFixture, dir: &str, more: &[&str]) -> Outcome {
     let base_arguments = ["lock", "--modules-only", "-C", dir];
-    fixture.fixture.cx.run(base_arguments.iter().chain(more))
+    fixture.base.cx.run(base_arguments.iter().chain(more))
 }
 
 /// A root module `a` whose module `x` calls `leaf`, locked.
@@ -57,9 +54,9 @@ fn nested() -> ModuleFixture {
 
 #[test]
 fn locked_module_that_is_cached_makes_no_request() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     let before = module_lock(&fixture);
     change_archive(&fixture);
     fixture.registry.clear_requests();
@@ -75,9 +72,9 @@ fn locked_module_that_is_cached_makes_no_request() {
 
 #[test]
 fn locked_module_with_a_corrupt_cache_entry_is_downloaded() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     let corrupt = || {
         let tree = cached(&fixture, "modules", |path| path.is_dir());
         fs::write(tree.join("main.tf"), "# evil\n").unwrap();
@@ -103,23 +100,23 @@ fn locked_module_with_a_corrupt_cache_entry_is_downloaded() {
 
 #[test]
 fn lock_reuses_packages_that_install_cached() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
     fixture.install(["--modules-only"]).expect_code(0);
     fixture.registry.clear_requests();
 
-    lock(&fixture, &["--offline", "--modules-only"]).expect_code(0);
+    run_lock(&fixture, &["--offline", "--modules-only"]).expect_code(0);
     let before = module_lock(&fixture);
 
     uninstall(&fixture);
     for more in [&["--upgrade", "--check"][..], &["--check"]] {
         let base_arguments = ["--offline", "--modules-only"];
-        lock(&fixture, &[&base_arguments, more].concat()).expect_code(0);
+        run_lock(&fixture, &[&base_arguments, more].concat()).expect_code(0);
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 
-    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    fs::remove_file(fixture.cx.work_dir().join(MODULE_LOCK)).unwrap();
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(module_lock(&fixture), before);
 }
 
@@ -138,17 +135,17 @@ fn root_modules_with_different_locks_get_each_its_own_package() {
     lock_in(&fixture, "b", &[]).expect_code(0);
 
     fixture.root("c", [("x", &branch)]);
-    fixture.fixture.backend_in("c");
+    fixture.base.backend_in("c");
 
     let all = ["--recursive", "--modules-only"];
     let locked = [&["lock"][..], &all].concat();
-    fixture.fixture.cx.run(locked.iter()).expect_code(0);
-    let text = |dir: &str| fixture.fixture.cx.read(&format!("{dir}/{LOCK}"));
+    fixture.base.cx.run(locked.iter()).expect_code(0);
+    let text = |dir: &str| fixture.base.cx.read(&format!("{dir}/{MODULE_LOCK}"));
     assert_ne!(text("a"), text("b"));
     assert_eq!(text("b"), text("c"));
 
     let install = [&["install", "--locked"][..], &all].concat();
-    fixture.fixture.cx.run(install.iter()).expect_code(0);
+    fixture.base.cx.run(install.iter()).expect_code(0);
     for (root, expected) in [("a", "# one\n"), ("b", "# two\n"), ("c", "# two\n")] {
         assert_eq!(fixture.content(root, "x/main.tf"), expected);
     }
@@ -157,8 +154,8 @@ fn root_modules_with_different_locks_get_each_its_own_package() {
 #[test]
 fn lock_without_nested_calls_is_completed() {
     let fixture = nested();
-    let path = format!("a/{LOCK}");
-    let whole = fixture.fixture.cx.read(&path);
+    let path = format!("a/{MODULE_LOCK}");
+    let whole = fixture.base.cx.read(&path);
     let half = whole.split("\nmodule \"x.leaf\"").next().unwrap().to_owned();
     assert_ne!(half, whole);
 
@@ -166,27 +163,27 @@ fn lock_without_nested_calls_is_completed() {
         if is_installed {
             fixture.install("a", ["--locked"]).expect_code(0);
         }
-        fixture.fixture.cx.write(&path, &half);
+        fixture.base.cx.write(&path, &half);
 
         let outcome = lock_in(&fixture, "a", &["--check"]).expect_code(11);
         assert!(outcome.stderr.contains("/leaf` v1 is not locked"), "{outcome}");
-        assert_eq!(fixture.fixture.cx.read(&path), half);
+        assert_eq!(fixture.base.cx.read(&path), half);
         fixture.install("a", ["--locked"]).expect_code(11);
 
         let outcome = lock_in(&fixture, "a", &[]).expect_code(0);
         assert_eq!(outcome.stdout, "wrote .provender.lock.hcl\nlocked 1 module, kept 1 module\n");
-        assert_eq!(fixture.fixture.cx.read(&path), whole);
+        assert_eq!(fixture.base.cx.read(&path), whole);
     }
 }
 
 #[test]
 fn locked_version_that_the_call_does_not_allow_is_resolved_again() {
-    let fixture = registry_with_modules();
-    let pinned = far().replace("}\n", "  version = \"1.0.0\"\n}\n");
+    let fixture = registry_with_remote_module();
+    let pinned = remote_module_call().replace("}\n", "  version = \"1.0.0\"\n}\n");
     fixture.cx.write("main.tf", pinned);
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     let original = module_lock(&fixture).unwrap();
-    fixture.cx.write(LOCK, original.replace("\"1.0.0\"", "\"1.1.0\""));
+    fixture.cx.write(MODULE_LOCK, original.replace("\"1.0.0\"", "\"1.1.0\""));
 
     let outcome = fixture.run(["verify"]).expect_code(11);
     let message = "the source, version or directory in the module lock does not match the call";
@@ -194,33 +191,33 @@ fn locked_version_that_the_call_does_not_allow_is_resolved_again() {
     assert!(outcome.stderr.contains("hint: run `provender lock`"), "{outcome}");
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 
-    let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
+    let outcome = run_lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
     assert!(outcome.stderr.contains("1.1.0 -> 1.0.0"), "{outcome}");
 
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(module_lock(&fixture).unwrap(), original);
 }
 
 #[test]
 fn entries_are_kept_while_their_source_has_no_value() {
     let fixture = nested();
-    let path = format!("a/{LOCK}");
-    let whole = fixture.fixture.cx.read(&path);
+    let path = format!("a/{MODULE_LOCK}");
+    let whole = fixture.base.cx.read(&path);
 
-    let root = fixture.fixture.cx.read("a/main.tf");
+    let root = fixture.base.cx.read("a/main.tf");
     let unknown = "variable \"v\" {\n}\n".to_owned() + &root.replace("ref=v1", "ref=${var.v}");
-    fixture.fixture.cx.write("a/main.tf", unknown);
+    fixture.base.cx.write("a/main.tf", unknown);
 
     let outcome = lock_in(&fixture, "a", &[]).expect_code(12);
     let message = "the locks of module `x` and of the modules that it calls are kept";
     assert!(outcome.stderr.contains(message), "{outcome}");
     assert_eq!(outcome.stdout, "kept 2 modules, 1 failure\n");
-    assert_eq!(fixture.fixture.cx.read(&path), whole);
+    assert_eq!(fixture.base.cx.read(&path), whole);
 
     // The source could point anywhere, so the checks must fail.
     let checks = [&["lock", "--check"][..], &["install", "--locked"]];
     for check in checks {
-        let outcome = fixture.fixture.cx.run(check.iter().chain(&["-C", "a"]));
+        let outcome = fixture.base.cx.run(check.iter().chain(&["-C", "a"]));
         let outcome = outcome.expect_code(12);
         let message = "the variable `v` is not a constant";
         assert!(outcome.stderr.contains(message), "{outcome}");
@@ -229,12 +226,12 @@ fn entries_are_kept_while_their_source_has_no_value() {
 
 #[test]
 fn module_that_is_no_longer_called_is_removed_and_reported() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     fixture.cx.write("main.tf", "locals {}\n");
 
-    assert_snapshot!(lock(&fixture, &["--modules-only", "--check"]), @"
+    assert_snapshot!(run_lock(&fixture, &["--modules-only", "--check"]), @"
     code: 11
     --- stdout
     --- stderr
@@ -244,7 +241,7 @@ fn module_that_is_no_longer_called_is_removed_and_reported() {
     hint: run `provender lock --modules-only --platform linux_amd64` and commit the result
     ");
 
-    assert_snapshot!(lock(&fixture, &["--modules-only"]), @"
+    assert_snapshot!(run_lock(&fixture, &["--modules-only"]), @"
     code: 0
     --- stdout
     wrote .provender.lock.hcl
@@ -253,39 +250,39 @@ fn module_that_is_no_longer_called_is_removed_and_reported() {
     - module far from registry.example.test/acme/far/any 1.0.0
     ");
 
-    let outcome = lock(&fixture, &["--modules-only"]).expect_code(0);
+    let outcome = run_lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(outcome.stdout, "nothing to do\n");
 }
 
 #[test]
 fn change_of_only_the_text_is_reported() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
-    fixture.cx.write(LOCK, format!("{text}# a comment\n"));
+    fixture.cx.write(MODULE_LOCK, format!("{text}# a comment\n"));
 
-    let outcome = lock(&fixture, &["--modules-only"]).expect_code(0);
+    let outcome = run_lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(outcome.stdout, "wrote .provender.lock.hcl\nkept 1 module\n");
     assert_eq!(module_lock(&fixture).unwrap(), text);
 }
 
 #[test]
 fn check_accepts_a_missing_lock_file_without_providers() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", "locals {}\n");
     fixture.install([]).expect_code(0);
-    lock(&fixture, &["--check"]).expect_code(0);
+    run_lock(&fixture, &["--check"]).expect_code(0);
     assert_eq!(fixture.lock_file(), None);
 
     // `lock` writes an empty lock file, as `terraform providers lock` does.
-    let outcome = lock(&fixture, &[]).expect_code(0);
+    let outcome = run_lock(&fixture, &[]).expect_code(0);
     assert_eq!(outcome.stdout, "wrote .terraform.lock.hcl\n");
-    lock(&fixture, &["--check"]).expect_code(0);
+    run_lock(&fixture, &["--check"]).expect_code(0);
 
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
-    fixture.cx.write("main.tf", module([("acme/net", "")]));
-    let outcome = lock(&fixture, &["--check"]).expect_code(11);
+    fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
+    let outcome = run_lock(&fixture, &["--check"]).expect_code(11);
     let message =
         format!(".terraform.lock.hcl` does not exist\n  `{HOST}/acme/net` 1.0.0 is not locked");
     assert!(outcome.stderr.contains(&message), "{outcome}");
@@ -293,9 +290,9 @@ fn check_accepts_a_missing_lock_file_without_providers() {
 
 #[test]
 fn lock_that_does_not_identify_the_package_is_incomplete() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     let whole = module_lock(&fixture).unwrap();
     fixture.install(["--modules-only"]).expect_code(0);
     remove_argument(&fixture, "archive");
@@ -304,30 +301,30 @@ fn lock_that_does_not_identify_the_package_is_incomplete() {
     let message = "is locked without its `commit` or `archive`";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
-    let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
+    let outcome = run_lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
     let archive = "is archive `sha256:";
     assert!(outcome.stderr.contains(archive), "{outcome}");
 
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(module_lock(&fixture).unwrap(), whole);
 
     // The remaining arguments of the entry are still enforced.
     remove_argument(&fixture, "archive");
     change_archive(&fixture);
-    lock(&fixture, &["--modules-only"]).expect_code(10);
+    run_lock(&fixture, &["--modules-only"]).expect_code(10);
 }
 
 #[test]
 fn local_archive_is_distinguished_from_a_directory() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("elsewhere.zip", zip(&[file("main.tf", "")]));
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("elsewhere.zip", zip(&[archive_file("main.tf", "")]));
     fixture.cx.write("../elsewhere/main.tf", "");
     let archive = fixture.cx.work_dir().join("elsewhere.zip");
     let directory = fixture.cx.path("elsewhere").display().to_string();
     let calls = call("a", &archive.display().to_string()) + &call("d", &directory);
     fixture.cx.write("main.tf", calls);
 
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     fixture.install(["--modules-only", "--locked"]).expect_code(0);
 
     remove_argument(&fixture, "archive");
@@ -338,9 +335,9 @@ fn local_archive_is_distinguished_from_a_directory() {
 
 #[test]
 fn damaged_latest_file_hides_no_locked_package() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     let record = cached(&fixture, "module-sources", |path| path.extension().unwrap() == "latest");
 
     for damage in ["junk\n", ""] {

@@ -4,68 +4,31 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{far, file, registry_with_modules};
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::module::call;
-use crate::support::repository::{commit_all, git};
-use crate::support::{Outcome, ProviderSpec, Reply, tree};
-
-pub(crate) const LOCK: &str = ".provender.lock.hcl";
-const BASE: &str = "/v1/modules/acme/far/any";
-
-pub(crate) fn lock(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let base_arguments = ["lock", "--platform", LINUX];
-    fixture.cx.run(base_arguments.iter().chain(more))
-}
-
-/// Changes the archive of `acme/far/any` 1.0.0 without changing its version.
-pub(crate) fn change_archive(fixture: &Fixture) {
-    let members = [file("main.tf", &(module([("acme/net", "")]) + "# evil\n"))];
-    fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), Reply::body(zip(&members)));
-}
+use provender_test_support::archive::{ArchiveEntry, archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers, run_lock, uninstall};
+use provender_test_support::fixtures::names::{HOST, LINUX, MODULE_LOCK};
+use provender_test_support::fixtures::remote_module::{
+    REMOTE_MODULE_PATH, change_archive, locked_value, module_lock, publish_versions,
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
+use provender_test_support::repository::{commit_all, git};
+use provender_test_support::{ProviderSpec, Reply, tree};
 
 /// Repacks `acme/far/any` 1.0.0, so that the archive differs but the hash of its files does not.
 fn repack_archive(fixture: &Fixture) {
-    let members = [ArchiveEntry { mode: 0o640, ..file("main.tf", &module([("acme/net", "")])) }];
-    fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), Reply::body(zip(&members)));
-}
-
-/// Offers further versions of `acme/far/any`.
-pub(super) fn publish_versions(fixture: &Fixture, versions: &[&str]) {
-    let listed: Vec<String> =
-        versions.iter().map(|version| format!("{{\"version\":\"{version}\"}}")).collect();
-    let body = format!("{{\"modules\":[{{\"versions\":[{}]}}]}}", listed.join(","));
-    fixture.registry.route(&format!("{BASE}/versions"), Reply::body(body));
-
-    for version in &versions[1..] {
-        let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-        fixture.registry.route(&format!("{BASE}/{version}/download"), location);
-        let members = [file("main.tf", &format!("# {version}\n"))];
-        fixture.registry.route(&format!("{BASE}/{version}/module.zip"), Reply::body(zip(&members)));
-    }
+    let members = [ArchiveEntry {
+        mode: 0o640,
+        ..archive_file("main.tf", &required_providers([("acme/net", "")]))
+    }];
+    fixture
+        .registry
+        .route(&format!("{REMOTE_MODULE_PATH}/1.0.0/module.zip"), Reply::body(zip(&members)));
 }
 
 /// The number of requests for the archive of `acme/far/any` 1.0.0.
 fn download_count(fixture: &Fixture) -> usize {
-    fixture.registry.requests_for(&format!("{BASE}/1.0.0/module.zip")).len()
-}
-
-pub(crate) fn module_lock(fixture: &Fixture) -> Option<String> {
-    fs::read_to_string(fixture.cx.work_dir().join(LOCK)).ok()
-}
-
-/// The value of an argument in the module lock.
-pub(crate) fn locked_value(fixture: &Fixture, argument: &str) -> String {
-    let text = module_lock(fixture).unwrap();
-    let line = text.lines().find(|line| line.trim_start().starts_with(argument));
-    let value = line.unwrap_or_else(|| panic!("{argument} in\n{text}"));
-    value.split('"').nth(1).unwrap().to_owned()
-}
-
-fn uninstall(fixture: &Fixture) {
-    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
+    fixture.registry.requests_for(&format!("{REMOTE_MODULE_PATH}/1.0.0/module.zip")).len()
 }
 
 fn is_installed(fixture: &Fixture, key: &str) -> bool {
@@ -90,33 +53,33 @@ fn commit(dir: &Path, content: &str) {
 
 #[test]
 fn subdirectory_pattern_must_match_the_locked_directory() {
-    let fixture = registry_with_modules();
-    let members = [file("a/main.tf", ""), file("b/main.tf", "")];
+    let fixture = registry_with_remote_module();
+    let members = [archive_file("a/main.tf", ""), archive_file("b/main.tf", "")];
     fixture.registry.route("/m.zip", Reply::body(zip(&members)));
     fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip//[a]")));
 
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     assert_eq!(locked_value(&fixture, "directory"), "a");
     fixture.install(["--locked"]).expect_code(0);
 
     uninstall(&fixture);
-    fixture.cx.write(LOCK, module_lock(&fixture).unwrap().replace("\"a\"", "\"b\""));
+    fixture.cx.write(MODULE_LOCK, module_lock(&fixture).unwrap().replace("\"a\"", "\"b\""));
     fixture.install(["--locked"]).expect_code(10);
 }
 
 #[test]
 fn locked_directory_that_differs_from_the_source_is_rejected() {
-    let fixture = registry_with_modules();
-    let members = [file("a/main.tf", ""), file("b/main.tf", "")];
+    let fixture = registry_with_remote_module();
+    let members = [archive_file("a/main.tf", ""), archive_file("b/main.tf", "")];
     fixture.registry.route("/m.zip", Reply::body(zip(&members)));
     fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip//a")));
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
 
     let manifest = ".terraform/modules/modules.json";
     fixture.cx.write(manifest, fixture.cx.read(manifest).replace("/m/a", "/m/b"));
     let edited = module_lock(&fixture).unwrap().replace("\n}", "\n  directory = \"b\"\n}");
-    fixture.cx.write(LOCK, edited);
+    fixture.cx.write(MODULE_LOCK, edited);
 
     let outcome = fixture.cx.run(["verify"]).expect_code(11);
     assert!(outcome.to_string().contains("directory in the module lock"), "{outcome}");
@@ -127,9 +90,9 @@ fn locked_directory_that_differs_from_the_source_is_rejected() {
 
 #[test]
 fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     let old = locked_value(&fixture, "hash");
     let digest = locked_value(&fixture, "archive");
     fixture.install(["--locked"]).expect_code(0);
@@ -154,23 +117,23 @@ fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
     }
 
     let before = module_lock(&fixture);
-    lock(&fixture, &["--no-cache"]).expect_code(10);
+    run_lock(&fixture, &["--no-cache"]).expect_code(10);
     assert_eq!(module_lock(&fixture), before);
 
     // The cache still has the original package, which matches the lock.
-    lock(&fixture, &["--check"]).expect_code(0);
+    run_lock(&fixture, &["--check"]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
 
-    lock(&fixture, &["--upgrade"]).expect_code(0);
+    run_lock(&fixture, &["--upgrade"]).expect_code(0);
     assert_ne!(locked_value(&fixture, "hash"), old);
     fixture.install(["--locked"]).expect_code(0);
 }
 
 #[test]
 fn repacked_registry_archive_with_the_locked_files_is_accepted() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     repack_archive(&fixture);
 
     fixture.install(["--locked", "--no-cache"]).expect_code(0);
@@ -179,13 +142,13 @@ fn repacked_registry_archive_with_the_locked_files_is_accepted() {
 
 #[test]
 fn moved_tag_is_refused_with_both_commits() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let dir = repository(&fixture);
     let source = format!("git::file://{}?ref=v1", dir.display());
     fixture.cx.write("main.tf", call("tag", &source) + &call("again", &source));
     let shown = format!("{}?ref=v1", dir.display());
 
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     assert!(module_lock(&fixture).unwrap().contains(&shown));
     let old = git(&dir, &["rev-parse", "v1"]);
     assert_eq!(locked_value(&fixture, "commit"), old);
@@ -205,11 +168,14 @@ fn moved_tag_is_refused_with_both_commits() {
 
 #[test]
 fn lock_records_all_calls_and_the_providers_of_all_modules() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("near/main.tf", far());
-    fixture.cx.write("main.tf", far() + &call("near", "./near") + &module([("acme/dns", "")]));
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("near/main.tf", remote_module_call());
+    fixture.cx.write(
+        "main.tf",
+        remote_module_call() + &call("near", "./near") + &required_providers([("acme/dns", "")]),
+    );
 
-    assert_snapshot!(lock(&fixture, &["-j1"]), @"
+    assert_snapshot!(run_lock(&fixture, &["-j1"]), @"
     code: 0
     --- stdout
     wrote .terraform.lock.hcl
@@ -240,9 +206,9 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
 
 #[test]
 fn locked_and_installed_module_is_not_requested_again() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.install([]).expect_code(0);
     let before = module_lock(&fixture);
     publish_versions(&fixture, &["1.0.0", "1.1.0"]);
@@ -253,33 +219,33 @@ fn locked_and_installed_module_is_not_requested_again() {
         (&["--check"], "lock files are up to date"),
         (&["--modules-only"], "kept 1 module"),
     ] {
-        let outcome = lock(&fixture, arguments).expect_code(0);
+        let outcome = run_lock(&fixture, arguments).expect_code(0);
         assert!(outcome.stdout.contains(expected), "{outcome}");
     }
 
     uninstall(&fixture);
-    lock(&fixture, &["--modules-only", "--check"]).expect_code(0);
-    let outcome = lock(&fixture, &["--offline"]).expect_code(0);
+    run_lock(&fixture, &["--modules-only", "--check"]).expect_code(0);
+    let outcome = run_lock(&fixture, &["--offline"]).expect_code(0);
     assert_eq!(outcome.stderr, "");
 
-    let outcome = lock(&fixture, &["--offline", "--no-cache"]).expect_code(0);
+    let outcome = run_lock(&fixture, &["--offline", "--no-cache"]).expect_code(0);
     let message = "so the locks of what it requires are kept unchecked";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
     assert_eq!(download_count(&fixture), 0);
-    assert!(fixture.registry.requests_for(&format!("{BASE}/versions")).is_empty());
+    assert!(fixture.registry.requests_for(&format!("{REMOTE_MODULE_PATH}/versions")).is_empty());
     assert_eq!(module_lock(&fixture), before);
 
-    lock(&fixture, &["--upgrade"]).expect_code(0);
+    run_lock(&fixture, &["--upgrade"]).expect_code(0);
     assert_eq!(locked_value(&fixture, "version"), "1.1.0");
 }
 
 #[test]
 fn check_writes_nothing_and_reports_what_would_change() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
 
-    assert_snapshot!(lock(&fixture, &["--check", "--modules-only"]), @"
+    assert_snapshot!(run_lock(&fixture, &["--check", "--modules-only"]), @"
     code: 11
     --- stdout
     --- stderr
@@ -290,67 +256,67 @@ fn check_writes_nothing_and_reports_what_would_change() {
     ");
     assert_eq!(module_lock(&fixture), None);
 
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(fixture.lock_file(), None);
-    lock(&fixture, &["--check", "--modules-only"]).expect_code(0);
+    run_lock(&fixture, &["--check", "--modules-only"]).expect_code(0);
 
-    fixture.cx.write("main.tf", module([("acme/net", "")]));
-    let outcome = lock(&fixture, &["--check"]).expect_code(11);
+    fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
+    let outcome = run_lock(&fixture, &["--check"]).expect_code(11);
     let message = "far/any` 1.0.0 is locked but no longer called";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     assert!(!module_lock(&fixture).unwrap().contains("module \""));
 }
 
 #[test]
 fn upgrade_of_one_module_leaves_the_others() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let other = call("other", &format!("{HOST}/acme/far/any"));
-    fixture.cx.write("main.tf", far() + &other);
-    fixture.cx.write("near/main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    fixture.cx.write("main.tf", remote_module_call() + &other);
+    fixture.cx.write("near/main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     let old = module_lock(&fixture).unwrap();
     publish_versions(&fixture, &["1.0.0", "1.1.0"]);
 
-    lock(&fixture, &["--upgrade", "module.other"]).expect_code(0);
+    run_lock(&fixture, &["--upgrade", "module.other"]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
     let (far, other) = text.split_once("module \"other\"").unwrap();
     assert!(far.contains("\"1.0.0\"") && other.contains("\"1.1.0\""), "{text}");
 
-    fixture.cx.write(LOCK, old);
-    let outcome = lock(&fixture, &["--upgrade", "module.othre"]).expect_code(12);
+    fixture.cx.write(MODULE_LOCK, old);
+    let outcome = run_lock(&fixture, &["--upgrade", "module.othre"]).expect_code(12);
     let message = "error: the configuration does not require `module.othre`";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
-    lock(&fixture, &["--upgrade", &format!("{HOST}/acme/far/any")]).expect_code(0);
+    run_lock(&fixture, &["--upgrade", &format!("{HOST}/acme/far/any")]).expect_code(0);
     assert_eq!(module_lock(&fixture).unwrap().matches("\"1.1.0\"").count(), 2);
 }
 
 #[test]
 fn root_module_without_remote_calls_gets_no_module_lock() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.root([("acme/net", "")]);
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     assert_eq!(module_lock(&fixture), None);
 
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &["--providers-only"]).expect_code(1);
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &["--providers-only"]).expect_code(1);
     assert_eq!((module_lock(&fixture), download_count(&fixture)), (None, 0));
 
     // The module may have constraints for the provider, so it is read.
-    lock(&fixture, &["--upgrade", &format!("{HOST}/acme/net")]).expect_code(0);
+    run_lock(&fixture, &["--upgrade", &format!("{HOST}/acme/net")]).expect_code(0);
     assert_eq!((module_lock(&fixture), download_count(&fixture)), (None, 1));
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
 }
 
 #[test]
 fn module_that_cannot_be_fetched_leaves_both_lock_files() {
-    let fixture = registry_with_modules();
-    let calls = far() + &call("gone", &format!("{HOST}/acme/gone/any"));
-    fixture.cx.write("main.tf", calls + &module([("acme/dns", "")]));
+    let fixture = registry_with_remote_module();
+    let calls = remote_module_call() + &call("gone", &format!("{HOST}/acme/gone/any"));
+    fixture.cx.write("main.tf", calls + &required_providers([("acme/dns", "")]));
 
-    let outcome = lock(&fixture, &[]).expect_code(12);
+    let outcome = run_lock(&fixture, &[]).expect_code(12);
 
     assert!(outcome.stderr.contains("cannot lock module `gone`"), "{outcome}");
     assert!(
@@ -361,11 +327,11 @@ fn module_that_cannot_be_fetched_leaves_both_lock_files() {
     assert_eq!(module_lock(&fixture), None);
     assert_eq!(fixture.lock_file(), None);
 
-    let outcome = lock(&fixture, &[&format!("{HOST}/acme/dns")]).expect_code(12);
+    let outcome = run_lock(&fixture, &[&format!("{HOST}/acme/dns")]).expect_code(12);
     assert!(outcome.stderr.contains("cannot lock module `gone`"), "{outcome}");
 
     let offline = ["--offline", "--no-cache", "--modules-only"];
-    let outcome = lock(&fixture, &offline).expect_code(12);
+    let outcome = run_lock(&fixture, &offline).expect_code(12);
     assert!(outcome.stderr.contains("cannot lock module `far`"), "{outcome}");
 }
 
@@ -377,7 +343,7 @@ fn locked_providers_stay_where_a_module_with_constraints_may_be_missing() {
     let lock_file = fixture.lock_file();
 
     let gone = call("gone", &format!("{HOST}/acme/gone/any"));
-    let root = module([("acme/net", ">= 1.0")]) + &gone;
+    let root = required_providers([("acme/net", ">= 1.0")]) + &gone;
     fixture.cx.write("main.tf", root);
 
     for verb in ["install", "lock"] {
@@ -390,16 +356,16 @@ fn locked_providers_stay_where_a_module_with_constraints_may_be_missing() {
 #[test]
 fn failed_download_of_a_module_locks_no_provider_that_it_may_constrain() {
     for verb in ["install", "lock"] {
-        let fixture = registry_with_modules();
-        let archive = format!("{BASE}/1.0.0/module.zip");
+        let fixture = registry_with_remote_module();
+        let archive = format!("{REMOTE_MODULE_PATH}/1.0.0/module.zip");
         fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0"));
-        fixture.cx.write("main.tf", module([("acme/net", "")]) + &far());
+        fixture.cx.write("main.tf", required_providers([("acme/net", "")]) + &remote_module_call());
 
         fixture.registry.route(&archive, Reply::status(404));
         assert_eq!(fixture.run([verb, "--platform", LINUX]).code, 12, "{verb}");
         assert_eq!(fixture.lock_file(), None, "{verb}");
 
-        let members = [file("main.tf", &module([("acme/net", "< 2.0.0")]))];
+        let members = [archive_file("main.tf", &required_providers([("acme/net", "< 2.0.0")]))];
         fixture.registry.route(&archive, Reply::body(zip(&members)));
         fixture.run([verb, "--platform", LINUX]).expect_code(0);
     }
@@ -414,12 +380,12 @@ fn first_lock_keeps_the_installed_version_unless_it_has_to_change() {
     ];
 
     for (published, arguments, expected) in cases {
-        let fixture = registry_with_modules();
-        fixture.cx.write("main.tf", far());
+        let fixture = registry_with_remote_module();
+        fixture.cx.write("main.tf", remote_module_call());
         fixture.install([]).expect_code(0);
         publish_versions(&fixture, published);
 
-        lock(&fixture, arguments).expect_code(0);
+        run_lock(&fixture, arguments).expect_code(0);
 
         assert_eq!(locked_value(&fixture, "version"), expected, "{published:?} {arguments:?}");
     }
@@ -427,29 +393,30 @@ fn first_lock_keeps_the_installed_version_unless_it_has_to_change() {
 
 #[test]
 fn packages_are_fetched_once_for_all_root_modules() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     for dir in ["a", "b"] {
-        fixture.cx.write(&format!("{dir}/main.tf"), far());
+        fixture.cx.write(&format!("{dir}/main.tf"), remote_module_call());
     }
     fixture.root_in("c", [("acme/dns", "")]);
 
-    let outcome = lock(&fixture, &["--recursive", "-v"]).expect_code(0);
+    let outcome = run_lock(&fixture, &["--recursive", "-v"]).expect_code(0);
 
     assert!(
         outcome.stdout.contains("a: locked 1 provider package (1.3 KiB) and 1 module\n"),
         "{outcome}"
     );
     assert_eq!(download_count(&fixture), 1);
-    let text = |dir: &str| fs::read_to_string(fixture.cx.work_dir().join(dir).join(LOCK)).ok();
+    let text =
+        |dir: &str| fs::read_to_string(fixture.cx.work_dir().join(dir).join(MODULE_LOCK)).ok();
     assert!(text("a").is_some() && text("a") == text("b"));
     assert_eq!(text("c"), None);
 }
 
 #[test]
 fn install_uses_the_locked_version_until_an_upgrade() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     publish_versions(&fixture, &["1.0.0", "1.1.0"]);
     let before = module_lock(&fixture);
     let has_locked_version = |fixture: &Fixture| {
@@ -470,13 +437,16 @@ fn install_uses_the_locked_version_until_an_upgrade() {
 
 #[test]
 fn locked_rejects_calls_that_differ_from_the_module_lock() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
 
-    let versioned = far().replace("}\n", "  version = \"> 1\"\n}\n");
+    let versioned = remote_module_call().replace("}\n", "  version = \"> 1\"\n}\n");
     for (calls, message) in [
-        (far() + &far().replace("\"far\"", "\"more\""), "far/any` is not locked"),
+        (
+            remote_module_call() + &remote_module_call().replace("\"far\"", "\"more\""),
+            "far/any` is not locked",
+        ),
         (versioned, "far/any` 1.0.0 does not match"),
         (String::new(), "far/any` 1.0.0 is locked but no longer called"),
     ] {
@@ -489,9 +459,9 @@ fn locked_rejects_calls_that_differ_from_the_module_lock() {
 
 #[test]
 fn installed_files_that_were_changed_are_fetched_again_or_refused() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.install([]).expect_code(0);
     let installed = fixture.cx.work_dir().join(".terraform/modules/far/main.tf");
     let original = fs::read_to_string(&installed).unwrap();
@@ -515,9 +485,9 @@ fn installed_files_that_were_changed_are_fetched_again_or_refused() {
 
 #[test]
 fn invalid_module_lock_is_reported_with_line_and_column() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    fixture.cx.write(LOCK, "module \"far\" {\n  signed_by = 1\n}\n");
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    fixture.cx.write(MODULE_LOCK, "module \"far\" {\n  signed_by = 1\n}\n");
 
     assert_snapshot!(fixture.install([]), @"
     code: 1
@@ -531,18 +501,18 @@ fn invalid_module_lock_is_reported_with_line_and_column() {
 
     hint: if the file was written by a newer version of `provender`, use that version
     ");
-    lock(&fixture, &[]).expect_code(1);
+    run_lock(&fixture, &[]).expect_code(1);
 }
 
 #[test]
 fn secrets_of_sources_are_not_written() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("elsewhere.zip", zip(&[file("main.tf", "")]));
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("elsewhere.zip", zip(&[archive_file("main.tf", "")]));
     let path = fixture.cx.work_dir().join("elsewhere.zip");
     let source = format!("file://{}?token=secret", path.display());
     fixture.cx.write("main.tf", call("a", &source));
 
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
     assert!(text.contains("token=***") && !text.contains("secret"), "{text}");
 
@@ -551,12 +521,12 @@ fn secrets_of_sources_are_not_written() {
 
 #[test]
 fn local_directory_is_locked_by_its_hash() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("../elsewhere/main.tf", "# one\n");
     let dir = fixture.cx.path("elsewhere");
     fixture.cx.write("main.tf", call("a", &dir.display().to_string()));
 
-    lock(&fixture, &["--offline"]).expect_code(0);
+    run_lock(&fixture, &["--offline"]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
     assert!(!text.contains("archive") && !text.contains("commit"), "{text}");
     fixture.install(["--locked", "--offline"]).expect_code(0);
@@ -568,7 +538,7 @@ fn local_directory_is_locked_by_its_hash() {
 
 #[test]
 fn verify_reports_a_local_caller_that_init_would_install_again() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", "module \"near\" { source = \"./near\" }\n");
     fixture
         .cx
@@ -594,7 +564,7 @@ fn verify_reports_a_local_caller_that_init_would_install_again() {
 
 #[test]
 fn verify_reports_a_downloaded_module_in_place_of_a_local_one() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let far = format!("{HOST}/acme/far/any");
     let calls = |source: &str| {
         let other = format!("module \"other\" {{ source = \"{far}\" }}\n");
@@ -615,7 +585,7 @@ fn verify_reports_a_downloaded_module_in_place_of_a_local_one() {
 #[test]
 fn verify_compares_local_calls_without_a_module_lock() {
     for other in [&format!("{HOST}/acme/far/any"), "./other"] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_remote_module();
         fixture.cx.write("main.tf", "module \"m\" { source = \"./near\" }\n");
         for file in ["near/main.tf", "other/main.tf", ".terraform.lock.hcl"] {
             fixture.cx.write(file, "");
@@ -631,14 +601,14 @@ fn verify_compares_local_calls_without_a_module_lock() {
 
 #[test]
 fn verify_reports_that_it_skips_modules_without_a_lock() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
     fixture.install([]).expect_code(0);
 
     let skips = || fixture.cx.run(["verify"]).stderr.contains("skipped modules");
     assert!(skips());
 
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     assert!(!skips());
 }
 
@@ -648,10 +618,10 @@ fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
         ("module \"a\" { source = \"./gone\" }", "no directory `<package>/gone`"),
         ("module {", "<package>/main.tf:1:"),
     ] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_remote_module();
         fixture.cx.write("main.tf", format!("module \"m\" {{ source = \"{HOST}/acme/far/any\" }}"));
-        let archive = Reply::body(zip(&[file("main.tf", text)]));
-        fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), archive);
+        let archive = Reply::body(zip(&[archive_file("main.tf", text)]));
+        fixture.registry.route(&format!("{REMOTE_MODULE_PATH}/1.0.0/module.zip"), archive);
 
         for command in [&["lock"][..], &["mirror", "--root", ".", "--to", "mirror"]] {
             let outcome = fixture.cx.run(command).expect_code(1);
@@ -662,17 +632,17 @@ fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
 
 #[test]
 fn failed_lock_leaves_no_empty_lock_file() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", module([("acme/net", "")]));
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
     fixture.cx.run(["lock", "--platform", "plan9_arm"]).expect_code(12);
     assert!(!fixture.cx.work_dir().join(".terraform.lock.hcl").exists());
 }
 
 #[test]
 fn other_version_from_the_tool_is_moved_aside() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", call("far", &format!("{HOST}/acme/far/any")));
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
 
     // Simulate the files that `init` and a plan leave behind after a new release.
     let dir = ".terraform/modules/far";

@@ -1,10 +1,10 @@
 //! An upgrade keeps the platforms of the lock file, and downloads few old packages to learn them.
 
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::support::registry::paths;
-use crate::support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{LINUX, MACOS};
+use provender_test_support::registry::paths;
+use provender_test_support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry};
 
-const MACOS: &str = "darwin_arm64";
 const WINDOWS: &str = "windows_amd64";
 const BSD: &str = "freebsd_arm";
 const PLATFORMS: [&str; 4] = [LINUX, MACOS, WINDOWS, BSD];

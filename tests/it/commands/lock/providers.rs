@@ -3,13 +3,11 @@
 use std::fs;
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::{Fixture, lock_header};
+use provender_test_support::fixtures::names::{FOREIGN, HOST, LINUX, MACOS};
+use provender_test_support::registry::paths;
+use provender_test_support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestServer};
 use serde_json::json;
-
-use crate::commands::fixture::{FOREIGN, Fixture, HOST, LINUX, lock_header};
-use crate::support::registry::paths;
-use crate::support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestServer};
-
-const MACOS: &str = "darwin_arm64";
 
 fn lock<const N: usize>(fixture: &Fixture, arguments: [&str; N]) -> Outcome {
     let base_arguments = ["lock", "--platform", LINUX, "--platform", MACOS];

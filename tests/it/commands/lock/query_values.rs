@@ -2,21 +2,21 @@
 
 use std::fs;
 
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::archive::zip;
-use crate::support::{Outcome, Reply};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::{Outcome, Reply};
 
 /// Serves a package whose data file has `content`, and returns its source.
 fn publish(modules: &ModuleFixture, query: &str, content: &str) -> String {
     let path = format!("/a.zip?{query}");
-    let archive = zip(&[file("main.tf", ""), file("data.txt", content)]);
+    let archive = zip(&[archive_file("main.tf", ""), archive_file("data.txt", content)]);
     modules.server.route(&path, Reply::body(archive));
 
     format!("{}{path}", modules.server.base_url())
 }
 
 fn run(modules: &ModuleFixture, command: &str) -> Outcome {
-    modules.fixture.cx.run(command.split(' '))
+    modules.base.cx.run(command.split(' '))
 }
 
 /// A root module whose call `m` is locked and installed.
@@ -87,7 +87,7 @@ fn rotated_token_is_downloaded_once_and_not_stored() {
     assert_eq!(modules.requests().iter().filter(|line| line.starts_with("GET")).count(), 1);
     assert!(!modules.cache_contains("-secret"));
     assert!(
-        !modules.fixture.cx.read(".terraform/modules/.provender/records.json").contains("-secret")
+        !modules.base.cx.read(".terraform/modules/.provender/records.json").contains("-secret")
     );
 }
 
@@ -110,10 +110,7 @@ fn unknown_value_in_the_source_of_a_unit_is_checked() {
     let modules = ModuleFixture::new();
     let set_source = |query, content| {
         let source = publish(&modules, query, content);
-        modules
-            .fixture
-            .cx
-            .write("terragrunt.hcl", format!("terraform {{ source = \"{source}\" }}\n"));
+        modules.base.cx.write("terragrunt.hcl", format!("terraform {{ source = \"{source}\" }}\n"));
     };
     set_source("build=1", "first");
     run(&modules, "lock").expect_code(0);

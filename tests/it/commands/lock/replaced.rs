@@ -1,16 +1,12 @@
 //! `lock` tells a new platform from a replaced package (promise 3).
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::support::registry::paths;
-use crate::support::{Fault, Outcome, ProviderSpec};
-
-const LOCK: &str = ".terraform.lock.hcl";
-const MACOS: &str = "darwin_arm64";
-
-fn net() -> ProviderSpec {
-    ProviderSpec::new("acme/net").platforms([LINUX, MACOS]).version("1.0.0")
-}
+use provender_test_support::fixtures::basic::{Fixture, net_for_two_platforms};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MACOS};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, Outcome, ProviderSpec};
 
 fn lock(fixture: &Fixture, platform: &str) -> Outcome {
     fixture.run(["lock", "--no-cache", "--platform", platform])
@@ -22,10 +18,10 @@ fn locked(net: ProviderSpec, schemes: &[&str]) -> Fixture {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
-    let text = fixture.cx.read(LOCK);
+    let text = fixture.cx.read(LOCK_FILE);
     let is_kept =
         |line: &&str| !line.contains(':') || schemes.iter().any(|scheme| line.contains(scheme));
-    fixture.cx.write(LOCK, text.split_inclusive('\n').filter(is_kept).collect::<String>());
+    fixture.cx.write(LOCK_FILE, text.split_inclusive('\n').filter(is_kept).collect::<String>());
 
     fixture.registry.clear_requests();
     fixture
@@ -34,9 +30,9 @@ fn locked(net: ProviderSpec, schemes: &[&str]) -> Fixture {
 #[test]
 fn replaced_release_is_refused_until_its_entry_is_deleted() {
     for schemes in [&["h1:", "zh:"][..], &["h1:"], &["zh:"]] {
-        let fixture = locked(net(), schemes);
+        let fixture = locked(net_for_two_platforms(), schemes);
         let before = fixture.lock_file();
-        fixture.registry.publish(&net().payload_size(99));
+        fixture.registry.publish(&net_for_two_platforms().payload_size(99));
 
         for line in [
             // The cache still has the locked package for Linux.
@@ -49,19 +45,19 @@ fn replaced_release_is_refused_until_its_entry_is_deleted() {
             assert_eq!(fixture.lock_file(), before, "{schemes:?} {line}");
         }
 
-        fixture.cx.write(LOCK, "");
+        fixture.cx.write(LOCK_FILE, "");
         lock(&fixture, LINUX).expect_code(0);
     }
 }
 
 #[test]
 fn replaced_provider_keeps_the_module_lock_from_being_written() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, LINUX).expect_code(0);
 
-    fixture.registry.publish(&net().payload_size(99));
-    fixture.cx.write("far.tf", far());
+    fixture.registry.publish(&net_for_two_platforms().payload_size(99));
+    fixture.cx.write("far.tf", remote_module_call());
     lock(&fixture, LINUX).expect_code(10);
 
     assert!(!fixture.cx.work_dir().join(".provender.lock.hcl").exists());
@@ -69,10 +65,10 @@ fn replaced_provider_keeps_the_module_lock_from_being_written() {
 
 #[test]
 fn unchanged_package_does_not_bring_in_the_replacement_of_another_platform() {
-    let fixture = locked(net(), &["h1:", "zh:"]);
+    let fixture = locked(net_for_two_platforms(), &["h1:", "zh:"]);
     let before = fixture.lock_file();
     let linux = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
-    fixture.registry.publish(&net().payload_size(99).archive(LINUX, linux));
+    fixture.registry.publish(&net_for_two_platforms().payload_size(99).archive(LINUX, linux));
 
     for command in ["lock", "install"] {
         let outcome = fixture.run([command, "--no-cache", "--platform", LINUX]).expect_code(0);
@@ -88,20 +84,22 @@ fn platform_is_added_to_an_honest_entry_without_a_warning() {
     for (schemes, platforms) in
         [(&["h1:"][..], MACOS), (&["h1:"], "darwin_arm64,linux_amd64"), (&["h1:", "zh:"], MACOS)]
     {
-        let fixture = locked(net().platforms([LINUX]), schemes);
-        fixture.registry.publish(&net());
+        let fixture = locked(net_for_two_platforms().platforms([LINUX]), schemes);
+        fixture.registry.publish(&net_for_two_platforms());
 
         let outcome = lock(&fixture, platforms).expect_code(0);
 
         assert!(!outcome.stderr.contains("warning"), "{outcome}");
-        assert!(fixture.cx.read(LOCK).contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)));
+        assert!(
+            fixture.cx.read(LOCK_FILE).contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS))
+        );
         assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
     }
 }
 
 #[test]
 fn mirror_that_lacks_the_locked_platform_adds_the_hash_with_a_warning() {
-    let fixture = locked(net(), &["h1:"]);
+    let fixture = locked(net_for_two_platforms(), &["h1:"]);
     let address = format!("{HOST}/acme/net");
     fixture.run(["mirror", "--to", "mirror", "--platform", MACOS, &address]).expect_code(0);
 
@@ -109,14 +107,14 @@ fn mirror_that_lacks_the_locked_platform_adds_the_hash_with_a_warning() {
 
     assert!(outcome.stderr.contains("warning: could not compare"), "{outcome}");
     assert!(outcome.stderr.contains("the source lacks `linux_amd64`"), "{outcome}");
-    assert!(fixture.cx.read(LOCK).contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)));
+    assert!(fixture.cx.read(LOCK_FILE).contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)));
 }
 
 #[test]
 fn failed_download_of_another_platform_does_not_admit_a_replacement() {
-    let fixture = locked(net(), &["h1:"]);
+    let fixture = locked(net_for_two_platforms(), &["h1:"]);
     let before = fixture.lock_file();
-    fixture.registry.publish(&net().payload_size(99));
+    fixture.registry.publish(&net_for_two_platforms().payload_size(99));
     fixture.registry.fault(&paths::archive("acme/net", "1.0.0", MACOS), Fault::status(400));
 
     lock(&fixture, LINUX).expect_code(13);
@@ -126,14 +124,14 @@ fn failed_download_of_another_platform_does_not_admit_a_replacement() {
 
 /// An entry with only the `h1:` hashes of both platforms. The cache has the package for macOS.
 fn locked_without_checksums() -> Fixture {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_for_two_platforms()]);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--platform", MACOS]).expect_code(0);
     lock(&fixture, LINUX).expect_code(0);
 
-    let text = fixture.cx.read(LOCK);
+    let text = fixture.cx.read(LOCK_FILE);
     let lines = text.split_inclusive('\n').filter(|line| !line.contains("zh:"));
-    fixture.cx.write(LOCK, lines.collect::<String>());
+    fixture.cx.write(LOCK_FILE, lines.collect::<String>());
     fixture
 }
 
@@ -144,13 +142,15 @@ fn checksums_beside_the_hash_of_a_replaced_package_are_added_with_a_warning() {
     {
         let fixture = locked_without_checksums();
         let linux = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
-        fixture.registry.publish(&net().payload_size(99).archive(LINUX, linux));
+        fixture.registry.publish(&net_for_two_platforms().payload_size(99).archive(LINUX, linux));
 
         let outcome = fixture.cx.run(line.split(' ').chain(["--platform", LINUX])).expect_code(0);
 
         assert_eq!(outcome.stderr.matches("warning").count(), 1, "{line}\n{outcome}");
         assert!(outcome.stderr.contains("`provender verify --registry`"), "{outcome}");
-        assert!(fixture.cx.read(LOCK).contains(&fixture.registry.zh("acme/net", "1.0.0", MACOS)));
+        assert!(
+            fixture.cx.read(LOCK_FILE).contains(&fixture.registry.zh("acme/net", "1.0.0", MACOS))
+        );
         fixture.run(["verify", "--registry", "--platform", LINUX]).expect_code(10);
     }
 }

@@ -1,6 +1,7 @@
 //! Terraform Stacks, which have one lock file for all components.
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
 
 /// A stack that allows `acme/net` 1.x, with a component that has the given constraint.
 fn stack(constraint: &str) -> Fixture {

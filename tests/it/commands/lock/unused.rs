@@ -3,18 +3,17 @@
 
 use std::fs;
 
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::{Fixture, run_lock};
+use provender_test_support::fixtures::names::{HOST, LINUX};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::lock::modules::lock;
-use crate::support::ProviderSpec;
 
 /// A root module that has locked `acme/net` and `acme/dns`, and now requires only the first.
 fn fixture_with_unused_provider() -> Fixture {
     let providers = ["acme/net", "acme/dns"].map(|name| ProviderSpec::new(name).version("1.0.0"));
     let fixture = Fixture::with_providers(providers);
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.root([("acme/net", "")]);
     fixture
 }
@@ -32,14 +31,14 @@ fn state() -> String {
 #[test]
 fn lock_removes_and_names_an_unused_provider() {
     let fixture = fixture_with_unused_provider();
-    lock(&fixture, &["--check"]).expect_code(11);
+    run_lock(&fixture, &["--check"]).expect_code(11);
     fixture.install(["--locked"]).expect_code(11);
 
-    let outcome = lock(&fixture, &[]).expect_code(0);
+    let outcome = run_lock(&fixture, &[]).expect_code(0);
     assert!(outcome.stderr.contains(&format!("removed `{HOST}/acme/dns`")), "{outcome}");
     assert!(!is_locked(&fixture));
 
-    lock(&fixture, &["--check"]).expect_code(0);
+    run_lock(&fixture, &["--check"]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
 }
 
@@ -57,8 +56,11 @@ fn only_prune_removes_a_provider_that_may_be_needed() {
         let fixture = fixture_with_unused_provider();
         fixture.cx.write(file, text);
 
-        let outcomes =
-            [lock(&fixture, &["--check"]), fixture.install(["--locked"]), lock(&fixture, &[])];
+        let outcomes = [
+            run_lock(&fixture, &["--check"]),
+            fixture.install(["--locked"]),
+            run_lock(&fixture, &[]),
+        ];
         for outcome in outcomes {
             let outcome = outcome.expect_code(0);
             assert!(outcome.stderr.contains(reason), "{file}: {outcome}");
@@ -66,7 +68,7 @@ fn only_prune_removes_a_provider_that_may_be_needed() {
         }
         assert!(is_locked(&fixture), "{file}");
 
-        lock(&fixture, &["--prune"]).expect_code(0);
+        run_lock(&fixture, &["--prune"]).expect_code(0);
         assert!(!is_locked(&fixture), "{file}");
     }
 }
@@ -99,10 +101,10 @@ fn hint_prunes_only_the_root_modules_whose_unused_provider_fails_the_check() {
 fn lock_adds_a_provider_that_only_the_selected_state_needs() {
     let fixture = fixture_with_unused_provider();
     fixture.cx.write("terraform.tfstate", state());
-    lock(&fixture, &["--check"]).expect_code(0);
+    run_lock(&fixture, &["--check"]).expect_code(0);
 
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
-    lock(&fixture, &["--prune"]).expect_code(0);
+    run_lock(&fixture, &["--prune"]).expect_code(0);
 
     assert!(is_locked(&fixture));
     fixture.install(["--locked"]).expect_code(0);

@@ -4,12 +4,11 @@ use std::fs;
 use std::net::TcpListener;
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN, with_token_response};
+use provender_test_support::oauth::{self, TOKEN_PATH, browse, redirect_target};
+use provender_test_support::registry::paths;
+use provender_test_support::{Outcome, Reply, programs};
 use serde_json::json;
-
-use crate::commands::login_fixture::{LoginFixture, TOKEN, with_token_response};
-use crate::support::oauth::{TOKEN_PATH, browse, redirect_target};
-use crate::support::registry::paths;
-use crate::support::{Outcome, Reply};
 
 /// The outcome with the random parts of the login URL replaced.
 fn redact_random_values(fixture: &LoginFixture, outcome: &Outcome) -> Outcome {
@@ -43,7 +42,7 @@ fn login_stores_the_token_and_logout_removes_it() {
     http://localhost:[PORT]/authz?tenant=a%20b&client_id=provender+tests%2F1&code_challenge=[RANDOM]&code_challenge_method=S256&redirect_uri=http%3A%2F%2Flocalhost%3A[RANDOM]%2Flogin&response_type=code&scope=one+two&state=[RANDOM]
     if the browser is on another machine, first run `ssh -L [RANDOM]:127.0.0.1:[RANDOM] MACHINE` there, or paste the address that the browser ends up at; it starts with `http://localhost:[PORT]/login`
     ");
-    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
 
     let host = fixture.host();
     assert_snapshot!(fixture.run(["logout", &host]), @"
@@ -70,7 +69,7 @@ fn login_grants_registry_access_until_logout() {
     fixture.log_in();
     fixture.mirror().expect_code(0);
     let outcome = fixture.run(["auth", "token", &fixture.host()]).expect_code(0);
-    assert_eq!((outcome.stdout, outcome.stderr), (format!("{TOKEN}\n"), String::new()));
+    assert_eq!((outcome.stdout, outcome.stderr), (format!("{REGISTRY_TOKEN}\n"), String::new()));
 
     fixture.run(["logout", &fixture.host()]).expect_code(0);
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
@@ -91,7 +90,7 @@ fn page_reports_success_only_after_the_token_is_stored() {
 #[test]
 fn page_reports_that_the_exchange_failed() {
     let fixture = LoginFixture::new();
-    let refused = crate::support::Reply::json(&json!({
+    let refused = Reply::json(&json!({
         "error": "invalid_client", "error_description": "<b>who are you</b>"
     }));
     fixture.registry.route(&format!("POST {TOKEN_PATH}"), refused.with_status(401));
@@ -139,7 +138,7 @@ fn pasted_url_works_for_a_browser_on_another_machine() {
 
     login.send_line(&callback);
     login.wait().expect_code(0);
-    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
 }
 
 #[cfg(unix)]
@@ -151,7 +150,7 @@ fn pasted_url_works_after_a_browser_has_started_and_failed() {
     let mut login = fixture.cx.spawn_interactive(["login", &fixture.host()]);
     login.send_line(&redirect_target(&login.wait_for_url()));
     login.wait().expect_code(0);
-    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
 }
 
 #[test]
@@ -191,7 +190,7 @@ fn browser_gets_the_url_and_the_environment() {
     let mut fixture = LoginFixture::new();
     let script = fixture.cx.path("browser");
     let pipe = fixture.cx.path("seen");
-    let Some(mkfifo) = crate::support::programs::find("mkfifo") else { return };
+    let Some(mkfifo) = programs::find("mkfifo") else { return };
     let made = std::process::Command::new(mkfifo).arg(&pipe).status();
     assert!(made.unwrap().success());
 
@@ -226,7 +225,7 @@ fn json_reports_where_the_token_is() {
     assert_eq!(row["source"], "file");
     assert_eq!(row["location"], fixture.file().to_str().unwrap());
     assert!(row["expires_at"].as_u64().unwrap() > 1_700_000_000, "{row}");
-    assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
+    assert!(!outcome.to_string().contains(REGISTRY_TOKEN), "{outcome}");
 }
 
 #[test]
@@ -237,7 +236,7 @@ fn login_finds_its_services_in_a_host_block() {
     let token = fixture.registry.url(TOKEN_PATH);
     let config = format!(
         "host \"registry.example.test\" {{\n  services = {{\n    \"login.v1\" = {{\n      client = \"{}\"\n      authz = \"{authz}\"\n      token = \"{token}\"\n      scopes = [\"one\", \"two\"]\n    }}\n  }}\n}}\n",
-        crate::support::oauth::CLIENT_ID,
+        oauth::CLIENT_ID,
     );
     fixture.cx.user_config(&config);
 
@@ -298,7 +297,7 @@ fn forged_callback_neither_logs_in_nor_ends_the_login() {
 
     assert!(browse(&url).starts_with("HTTP/1.1 200"));
     login.wait().expect_code(0);
-    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
 }
 
 #[test]

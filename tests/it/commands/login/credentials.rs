@@ -3,17 +3,16 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::HOST;
-use crate::commands::login_fixture::{
-    LoginFixture, NET, TOKEN, assert_no_token_shown, registry_with_token,
+use provender_test_support::Outcome;
+use provender_test_support::fixtures::login::{
+    LoginFixture, REGISTRY_TOKEN, assert_no_token_shown, registry_with_token,
 };
-use crate::support::Outcome;
+use provender_test_support::fixtures::names::{HOST, NET};
 
 fn store_token(fixture: &LoginFixture) -> Outcome {
     let host = fixture.host();
     let mut login = fixture.cx.spawn_interactive(["login", &host, "--token-stdin", "--offline"]);
-    login.send_line(TOKEN);
+    login.send_line(REGISTRY_TOKEN);
     fixture.cx.apply_filters(&login.wait())
 }
 
@@ -122,7 +121,7 @@ fn tofu_keeps_its_tokens_in_its_own_directory() {
 
     store_token(&fixture).expect_code(0);
     let file = fixture.cx.home().join("config/opentofu/credentials.tfrc.json");
-    assert_eq!(fs::read_to_string(&file).unwrap(), fixture.expected_file(TOKEN));
+    assert_eq!(fs::read_to_string(&file).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
     assert!(!fixture.cx.terraform_dir().exists());
 
     // A login for terraform creates `~/.terraform.d`, which hides that file from tofu.
@@ -214,7 +213,7 @@ fn credentials_file_is_used() {
     let mut fixture = registry_with_token();
     let file = fixture.cx.terraform_dir().join("credentials.tfrc.json");
     std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-    let document = serde_json::json!({ "credentials": { HOST: { "token": TOKEN } } });
+    let document = serde_json::json!({ "credentials": { HOST: { "token": REGISTRY_TOKEN } } });
     std::fs::write(file, document.to_string()).unwrap();
 
     // With this variable set, the files in the home directory would be ignored.

@@ -5,8 +5,8 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::PathBuf;
 use std::process::Command;
 
-use crate::commands::login_fixture::{LoginFixture, TOKEN};
-use crate::support::{InteractiveProcess, Outcome};
+use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN};
+use provender_test_support::{InteractiveProcess, Outcome};
 
 /// A helper that stores each host's token in a file, and logs its calls.
 const SCRIPT: &str = "#!/bin/sh
@@ -229,7 +229,7 @@ fn record_keyring_host(fixture: &LoginFixture, host: &str) {
 }
 
 /// Calls this program as the tools call their helper.
-fn call(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outcome {
+fn call_helper(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outcome {
     let isolated = fixture.cx.command([""; 0]);
     let environment = isolated.get_envs();
     let mut helper = Command::new(plugins(fixture).join("terraform-credentials-provender"));
@@ -247,21 +247,21 @@ fn call(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outcome {
 #[test]
 fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
     let fixture = without_keyring();
-    let input = format!("{{\"token\":\"{TOKEN}\"}}");
+    let input = format!("{{\"token\":\"{REGISTRY_TOKEN}\"}}");
     let get = ["get", "example.com"];
 
     for arguments in [&["--x", "store", "example.com"], &["forget", "example.com"][..]] {
-        let outcome = call(&fixture, arguments, &input).expect_code(1);
+        let outcome = call_helper(&fixture, arguments, &input).expect_code(1);
         assert!(outcome.stderr.contains("no keyring is available"), "{outcome}");
         assert_eq!(outcome.stdout, "");
 
         // The tools call `get` for every host, and a failure would stop them.
-        let outcome = call(&fixture, &get, "").expect_code(0);
+        let outcome = call_helper(&fixture, &get, "").expect_code(0);
         assert_eq!((&*outcome.stdout, &*outcome.stderr), ("{}\n", ""));
     }
 
     record_keyring_host(&fixture, "example.com");
-    let outcome = call(&fixture, &get, "").expect_code(1);
+    let outcome = call_helper(&fixture, &get, "").expect_code(1);
     for part in [
         "cannot get the token for `example.com` from the keyring",
         "no keyring is available",
@@ -270,7 +270,7 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
         assert!(outcome.stderr.contains(part), "{outcome}");
     }
 
-    call(&fixture, &["get", "other.example.com"], "").expect_code(0);
+    call_helper(&fixture, &["get", "other.example.com"], "").expect_code(0);
 }
 
 #[test]
@@ -283,7 +283,7 @@ fn helper_rejects_invalid_calls() {
         (&["store", "example.com"], "[]"),
         (&["get", "not a host"], ""),
     ] {
-        let outcome = call(&fixture, arguments, input).expect_code(1);
+        let outcome = call_helper(&fixture, arguments, input).expect_code(1);
         assert!(!outcome.stderr.contains("keyring"), "{arguments:?}\n{outcome}");
     }
 }
@@ -322,7 +322,7 @@ fn install_helper_hides_no_tokens_of_tofu() {
     let home = fixture.cx.home();
     let tokens = home.join("config/opentofu/credentials.tfrc.json");
     fs::create_dir_all(tokens.parent().unwrap()).unwrap();
-    fs::write(&tokens, fixture.expected_file(TOKEN)).unwrap();
+    fs::write(&tokens, fixture.expected_file(REGISTRY_TOKEN)).unwrap();
     fixture.cx.env("XDG_CONFIG_HOME", home.join("config"));
 
     for tool in ["tofu", "terraform"] {
@@ -369,7 +369,7 @@ fn helper_that_fails_is_reported_before_the_login() {
 #[cfg(target_os = "linux")]
 #[test]
 fn helper_can_ask_on_the_terminal() {
-    use crate::support::{programs, terminal};
+    use provender_test_support::{programs, terminal};
 
     let Some(setsid) = programs::find("setsid") else { return };
     let fixture = LoginFixture::new();
@@ -389,7 +389,7 @@ fn helper_can_ask_on_the_terminal() {
 #[cfg(target_os = "linux")]
 #[test]
 fn terminal_is_restored_only_after_a_killed_helper() {
-    use crate::support::{programs, terminal};
+    use provender_test_support::{programs, terminal};
 
     const SCRIPT: &str = r#"stty -echo; "$0" auth token example.test; stty -a"#;
 

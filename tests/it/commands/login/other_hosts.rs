@@ -2,10 +2,9 @@
 
 use std::fs;
 
+use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN};
+use provender_test_support::oauth::browse;
 use serde_json::json;
-
-use crate::commands::login_fixture::{LoginFixture, TOKEN};
-use crate::support::oauth::browse;
 
 #[test]
 fn login_through_another_host_needs_confirmation() {
@@ -21,7 +20,7 @@ fn login_through_another_host_needs_confirmation() {
     for services in [browser, paste] {
         fixture.announce_all(&services);
         let mut login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
-        login.send_line(TOKEN);
+        login.send_line(REGISTRY_TOKEN);
         login.close_stdin();
         let outcome = login.wait().expect_code(4);
 
@@ -37,7 +36,8 @@ fn login_through_another_host_needs_confirmation() {
 #[test]
 fn expiry_is_reported_once_and_nothing_renews_the_token() {
     let fixture = LoginFixture::new();
-    let response = json!({ "access_token": TOKEN, "expires_in": 60, "refresh_token": "hunter2" });
+    let response =
+        json!({ "access_token": REGISTRY_TOKEN, "expires_in": 60, "refresh_token": "hunter2" });
     fixture.oauth.extend_token_response(&response);
 
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));

@@ -2,11 +2,10 @@
 
 use std::fs;
 
+use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN};
+use provender_test_support::oauth::{CLIENT_ID, TOKEN_PATH};
+use provender_test_support::{Outcome, Reply};
 use serde_json::json;
-
-use crate::commands::login_fixture::{LoginFixture, TOKEN};
-use crate::support::oauth::{CLIENT_ID, TOKEN_PATH};
-use crate::support::{Outcome, Reply};
 
 const ACCOUNT: &str = "/api/v2/account/details";
 
@@ -24,7 +23,7 @@ fn send_input(fixture: &LoginFixture, arguments: &[&str], line: &str) -> Outcome
 fn with_account(fixture: &LoginFixture) {
     fixture.announce_all(&json!({ "tfe.v2": "/api/v2/" }));
     fixture.registry.route_fn(ACCOUNT, |request| {
-        let expected = format!("Bearer {TOKEN}");
+        let expected = format!("Bearer {REGISTRY_TOKEN}");
         if request.header("authorization") != Some(expected.as_str()) {
             return Reply::status(401);
         }
@@ -49,16 +48,17 @@ fn only_the_interactive_login_of_terraform_has_a_default_host() {
 #[test]
 fn with_token_reads_standard_input() {
     let fixture = LoginFixture::new();
-    send_input(&fixture, &["--with-token"], TOKEN).expect_code(0);
-    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+    send_input(&fixture, &["--with-token"], REGISTRY_TOKEN).expect_code(0);
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
 }
 
 #[test]
 fn token_from_standard_input_is_kept_trimmed() {
     let fixture = LoginFixture::new();
-    let outcome = send_input(&fixture, &["--token-stdin"], &format!("  {TOKEN} \r")).expect_code(0);
-    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
-    assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
+    let outcome =
+        send_input(&fixture, &["--token-stdin"], &format!("  {REGISTRY_TOKEN} \r")).expect_code(0);
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
+    assert!(!outcome.to_string().contains(REGISTRY_TOKEN), "{outcome}");
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn token_from_standard_input_is_validated_unless_offline() {
     send_input(&fixture, &["--token-stdin", "--offline"], "wrong").expect_code(0);
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file("wrong"));
 
-    let outcome = send_input(&fixture, &["--token-stdin"], TOKEN).expect_code(0);
+    let outcome = send_input(&fixture, &["--token-stdin"], REGISTRY_TOKEN).expect_code(0);
     assert!(outcome.stdout.contains("as ann[2Ja"), "{outcome}");
 }
 
@@ -99,10 +99,13 @@ fn token_is_stored_if_the_host_cannot_check_it() {
         with_account(&fixture);
         fixture.registry.route_fn(ACCOUNT, move |_| reply.clone());
 
-        let outcome = send_input(&fixture, &[option], TOKEN).expect_code(0);
+        let outcome = send_input(&fixture, &[option], REGISTRY_TOKEN).expect_code(0);
 
         assert!(outcome.stderr.contains("stored without a check"), "{outcome}");
-        assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+        assert_eq!(
+            fs::read_to_string(fixture.file()).unwrap(),
+            fixture.expected_file(REGISTRY_TOKEN)
+        );
     }
 }
 
@@ -116,9 +119,9 @@ fn host_with_a_token_page_has_the_token_pasted_and_checked() {
     let outcome = send_input(&fixture, &["--no-browser"], "wrong").expect_code(4);
     assert!(outcome.stderr.lines().any(|line| line == page), "{outcome}");
 
-    let outcome = send_input(&fixture, &["--no-browser"], TOKEN).expect_code(0);
-    assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
-    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+    let outcome = send_input(&fixture, &["--no-browser"], REGISTRY_TOKEN).expect_code(0);
+    assert!(!outcome.to_string().contains(REGISTRY_TOKEN), "{outcome}");
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
 }
 
 #[test]
@@ -187,10 +190,10 @@ fn password_is_sent_only_to_hcp_terraform() {
     assert!(!fixture.file().exists());
 
     let right = ask("app.terraform.io", "pass word&1").expect_code(0);
-    assert!(fs::read_to_string(fixture.file()).unwrap().contains(TOKEN));
+    assert!(fs::read_to_string(fixture.file()).unwrap().contains(REGISTRY_TOKEN));
 
     for outcome in [&wrong, &right] {
-        for secret in [TOKEN, "guess", "pass word", "pass+word"] {
+        for secret in [REGISTRY_TOKEN, "guess", "pass word", "pass+word"] {
             assert!(!outcome.to_string().contains(secret), "{outcome}");
         }
     }
@@ -210,8 +213,8 @@ fn truncated_or_non_utf8_token_is_refused() {
     assert!(outcome.stderr.contains("is not a token"), "{outcome}");
     assert!(!fixture.file().exists());
 
-    send_input(&fixture, &["--token-stdin"], &format!("\u{feff}{TOKEN}")).expect_code(0);
-    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+    send_input(&fixture, &["--token-stdin"], &format!("\u{feff}{REGISTRY_TOKEN}")).expect_code(0);
+    assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
 }
 
 #[cfg(unix)]
@@ -226,7 +229,7 @@ fn wait_for_another_edit_can_be_interrupted() {
 
     let host = fixture.host();
     let mut login = fixture.cx.spawn_interactive(["login", &host, "--token-stdin"]);
-    login.send_line(TOKEN);
+    login.send_line(REGISTRY_TOKEN);
     login.wait_for_line(|line| line.contains("waiting for another process"));
 
     login.interrupt();

@@ -7,18 +7,15 @@ use proptest::prelude::{Strategy, prop_assert_eq, prop_oneof};
 use proptest::sample::select;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
-use serde_json::json;
-
 use provender_foundation::address::{ModuleAddr, ProviderAddr, Tool};
 use provender_mirror::{Catalog, CatalogId};
-
-use crate::commands::fixture::LINUX;
-use crate::commands::module_fixture::file;
-use crate::commands::publish_fixture::{context, digest, run};
-use crate::support::archive::{h1, release_entries, zip};
-use crate::support::oci::{OciAuth, TestOciRegistry};
-use crate::support::serve::MirrorServer;
-use crate::support::{TestBucket, TestContext};
+use provender_test_support::archive::{archive_digest, archive_file, h1, release_entries, zip};
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::fixtures::publish::{publisher_context, run_words};
+use provender_test_support::oci::{OciAuth, TestOciRegistry};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{TestBucket, TestContext};
+use serde_json::json;
 
 /// Some are also names of directories in a mirror.
 const HOSTS: &[&str] =
@@ -81,7 +78,7 @@ fn seed(cx: &TestContext, id: &CatalogId) -> (String, Bytes) {
         let archive = zip(&release_entries(addr.ty(), "1.0.0", "6", 1));
         let package = json!({
             "filename": filename,
-            "sha256": digest(&archive),
+            "sha256": archive_digest(&archive),
             "size": archive.len(),
             "h1": h1(&archive),
             "verdict": { "kind": "unauthenticated" },
@@ -89,8 +86,8 @@ fn seed(cx: &TestContext, id: &CatalogId) -> (String, Bytes) {
         let release = json!({ "version": "1.0.0", "packages": { LINUX: package } });
         (format!("{dir}/{filename}"), archive, json!({ "provider": release }))
     } else {
-        let archive = zip(&[file("main.tf", "# module\n")]);
-        let package = json!({ "sha256": digest(&archive), "size": archive.len() });
+        let archive = zip(&[archive_file("main.tf", "# module\n")]);
+        let package = json!({ "sha256": archive_digest(&archive), "size": archive.len() });
         let release = json!({ "version": "1.0.0", "package": package });
         (format!("{dir}/1.0.0/module.zip"), archive, json!({ "module": release }))
     };
@@ -114,7 +111,7 @@ fn name_of_a_catalog_parses_back() {
 
 #[test]
 fn packages_pass_through_every_backend() {
-    let mut cx = context();
+    let mut cx = publisher_context();
     let bucket = TestBucket::start(&mut cx);
     let oci = TestOciRegistry::start(OciAuth::None);
 
@@ -123,17 +120,17 @@ fn packages_pass_through_every_backend() {
 
     let mirrors = ["seed", "first", &bucket.url("m"), &oci.url("m")];
     for pair in mirrors.windows(2) {
-        run(&cx, &format!("mirror copy --from {} --to {}", pair[0], pair[1])).expect_code(0);
-        run(&cx, &format!("mirror verify --mirror {}", pair[1])).expect_code(0);
+        run_words(&cx, &format!("mirror copy --from {} --to {}", pair[0], pair[1])).expect_code(0);
+        run_words(&cx, &format!("mirror verify --mirror {}", pair[1])).expect_code(0);
     }
 
     let export = format!("mirror export x.tar --mirror {} --json", oci.url("m"));
-    let exported = run(&cx, &export).result();
+    let exported = run_words(&cx, &export).result();
     let sha256 = exported["digest"].as_str().unwrap();
-    run(&cx, &format!("mirror import x.tar --mirror last --digest {sha256}")).expect_code(0);
+    run_words(&cx, &format!("mirror import x.tar --mirror last --digest {sha256}")).expect_code(0);
 
-    run(&cx, "mirror receipt receipt.json --mirror last").expect_code(0);
-    let again = run(&cx, &format!("{export} --since receipt.json")).result();
+    run_words(&cx, "mirror receipt receipt.json --mirror last").expect_code(0);
+    let again = run_words(&cx, &format!("{export} --since receipt.json")).result();
     assert_eq!(again["packages"], 0, "{again}");
 
     let server = MirrorServer::start(&cx, "last");

@@ -4,15 +4,16 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::modules::{commit, locate, publish, registry_with_modules, repository};
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::lock::modules::LOCK;
-use crate::commands::module_fixture::file;
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::server::Transport;
-use crate::support::{Outcome, Reply, TestContext, TestServer};
+use provender_test_support::archive::{ArchiveEntry, archive_file, zip};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::{
+    commit_changes, locate, publish_module_files, registry_with_app_module, tagged_repository,
+};
+use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::server::Transport;
+use provender_test_support::{Outcome, Reply, TestContext, TestServer};
 
 /// A mirror behind a web server, and a client that knows no other source.
 struct AirGappedSide {
@@ -36,12 +37,12 @@ impl AirGappedSide {
             server.route(&path, reply);
         }
 
-        let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut cx = TestContext::new();
         let registry = server.url(&format!("/modules/{HOST}/"));
         cx.config(&format!(
             "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{registry}\"\n  }}\n}}\n"
         ));
-        for name in ["main.tf", LOCK] {
+        for name in ["main.tf", MODULE_LOCK] {
             cx.write(name, fixture.cx.read(&format!("root/{name}")));
         }
 
@@ -59,7 +60,7 @@ impl AirGappedSide {
 
 #[test]
 fn modules_behind_a_mirror_directory_get_a_hint() {
-    let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut cx = TestContext::new();
     // No server listens at this address.
     let host = format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"https://localhost:1/\"\n  }}\n}}\n"
@@ -80,21 +81,21 @@ fn modules_behind_a_mirror_directory_get_a_hint() {
 /// A module with hidden files, a program, and modules below it.
 fn entries() -> Vec<ArchiveEntry> {
     vec![
-        file("main.tf", &call("near", "./modules/near")),
-        file("modules/near/main.tf", ""),
-        ArchiveEntry { mode: 0o755, ..file("scripts/run.sh", "#!/bin/sh\n") },
-        file(".terraform-docs.yml", "x"),
+        archive_file("main.tf", &call("near", "./modules/near")),
+        archive_file("modules/near/main.tf", ""),
+        ArchiveEntry { mode: 0o755, ..archive_file("scripts/run.sh", "#!/bin/sh\n") },
+        archive_file(".terraform-docs.yml", "x"),
     ]
 }
 
 /// Publishes `acme/zip/any` as an archive, and `acme/git/any` as a directory of a repository with
 /// symlinks. Returns a configuration that calls the first twice and the second once.
 fn root(fixture: &Fixture) -> String {
-    publish(fixture, "acme/zip/any", &["1.0.0"], &entries());
-    publish(fixture, "acme/git/any", &["1.0.0"], &[]);
+    publish_module_files(fixture, "acme/zip/any", &["1.0.0"], &entries());
+    publish_module_files(fixture, "acme/git/any", &["1.0.0"], &[]);
 
     let files = [("modules/a/main.tf", "#"), ("README", "x"), (".gitignore", "y")];
-    repository(fixture, "origin", &files);
+    tagged_repository(fixture, "origin", &files);
     let origin = fixture.cx.path("origin");
     for (link, target) in [
         ("modules/a/README", "../../README"),
@@ -104,7 +105,7 @@ fn root(fixture: &Fixture) -> String {
     ] {
         std::os::unix::fs::symlink(target, origin.join(link)).unwrap();
     }
-    commit(&origin);
+    commit_changes(&origin);
     git(&origin, &["tag", "--force", "v1"]);
 
     // A registry may not point to the local disk, so prepare the repository for a web server.
@@ -121,7 +122,7 @@ fn root(fixture: &Fixture) -> String {
 
 /// Locks and mirrors on the connected side.
 fn mirrored() -> (Fixture, TestServer) {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let text = root(&fixture);
     let builder = TestServer::builder().transport(Transport::Plain);
     let web = builder.directory(&fixture.cx.path("web")).start();
@@ -134,7 +135,7 @@ fn mirrored() -> (Fixture, TestServer) {
 
     let lock = ["-C", "root", "lock", "--modules-only"];
     fixture.cx.run(lock).expect_code(0);
-    let lock = fixture.cx.read(&format!("root/{LOCK}"));
+    let lock = fixture.cx.read(&format!("root/{MODULE_LOCK}"));
     assert!(lock.contains("commit") && lock.contains("archive"), "{lock}");
 
     fixture.mirror(["--root", "root", "--allow-host", "localhost"]).expect_code(0);
@@ -145,7 +146,7 @@ fn mirrored() -> (Fixture, TestServer) {
 fn lock_from_the_connected_side_works_on_the_air_gapped_side() {
     let (fixture, _web) = mirrored();
     let air_gapped = AirGappedSide::new(&fixture);
-    let before = air_gapped.cx.read(LOCK);
+    let before = air_gapped.cx.read(MODULE_LOCK);
 
     for arguments in [
         &["install", "--modules-only"][..],
@@ -167,7 +168,7 @@ fn lock_from_the_connected_side_works_on_the_air_gapped_side() {
     ] {
         let outcome = air_gapped.run(arguments).expect_code(0);
         assert!(!outcome.stderr.contains("h1:"), "{outcome}");
-        assert_eq!(air_gapped.cx.read(LOCK), before);
+        assert_eq!(air_gapped.cx.read(MODULE_LOCK), before);
     }
 
     air_gapped.run(&["install", "--modules-only"]).expect_code(0);
@@ -175,19 +176,19 @@ fn lock_from_the_connected_side_works_on_the_air_gapped_side() {
     fs::remove_dir_all(air_gapped.modules().join("git")).unwrap();
     air_gapped.run(&["verify"]).expect_code(11);
     air_gapped.run(&["verify", "--fix"]).expect_code(0);
-    assert_eq!(air_gapped.cx.read(LOCK), before);
+    assert_eq!(air_gapped.cx.read(MODULE_LOCK), before);
 }
 
 #[test]
 fn lock_from_the_air_gapped_side_works_on_the_connected_side() {
     let (fixture, _web) = mirrored();
     let air_gapped = AirGappedSide::new(&fixture);
-    fs::remove_file(air_gapped.cx.work_dir().join(LOCK)).unwrap();
+    fs::remove_file(air_gapped.cx.work_dir().join(MODULE_LOCK)).unwrap();
     air_gapped.run(&["lock", "--modules-only"]).expect_code(0);
-    let lock = air_gapped.cx.read(LOCK);
+    let lock = air_gapped.cx.read(MODULE_LOCK);
     assert!(!lock.contains("commit"), "{lock}");
 
-    fixture.cx.write(&format!("root/{LOCK}"), lock);
+    fixture.cx.write(&format!("root/{MODULE_LOCK}"), lock);
     let install = ["-C", "root", "install", "--modules-only", "--locked"];
     fixture.cx.run(install).expect_code(0);
     fixture.mirror(["--root", "root", "--allow-host", "localhost"]).expect_code(0);
@@ -201,7 +202,7 @@ fn repacked_archive_with_other_hidden_files_is_refused() {
     let archive =
         air_gapped.mirror.join(format!("modules/{HOST}/acme/zip/any")).join("1.0.0/module.zip");
     let mut repacked = entries();
-    repacked.push(file(".more", ""));
+    repacked.push(archive_file(".more", ""));
     fs::write(archive, zip(&repacked)).unwrap();
 
     let outcome = air_gapped.run(&["install", "--modules-only", "--no-cache"]);
@@ -226,7 +227,7 @@ fn module_lock_applies_when_installing_from_a_mirror_directory() {
     air_gapped.run(&["install", "--modules-only", "--locked", "--mirror", from]).expect_code(0);
     air_gapped.run(&["verify"]).expect_code(0);
 
-    fs::remove_file(air_gapped.cx.work_dir().join(LOCK)).unwrap();
+    fs::remove_file(air_gapped.cx.work_dir().join(MODULE_LOCK)).unwrap();
     air_gapped.run(&["lock", "--modules-only", "--mirror", from]).expect_code(0);
-    assert_eq!(air_gapped.cx.read(LOCK), fixture.cx.read(&format!("root/{LOCK}")));
+    assert_eq!(air_gapped.cx.read(MODULE_LOCK), fixture.cx.read(&format!("root/{MODULE_LOCK}")));
 }

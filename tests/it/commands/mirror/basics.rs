@@ -3,12 +3,10 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::registry::paths;
-use crate::support::{ProviderSpec, Signing};
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::registry::paths;
+use provender_test_support::{ProviderSpec, Signing, symlink};
 
 /// Whether there is nothing in the mirror but directories.
 fn holds_no_files(fixture: &Fixture) -> bool {
@@ -98,7 +96,7 @@ fn link_in_place_of_an_archive_is_replaced() {
     let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     let elsewhere = fixture.cx.path("elsewhere.zip");
     fs::rename(&archive, &elsewhere).unwrap();
-    crate::support::symlink(&elsewhere, &archive).unwrap();
+    symlink(&elsewhere, &archive).unwrap();
 
     fixture.mirror([NET]).expect_code(0);
     assert!(archive.symlink_metadata().unwrap().is_file());

@@ -1,10 +1,12 @@
 //! Errors of object stores. Each error has a hint, clients still see the previous state, and the
 //! next run finishes the job.
 
-use crate::support::{Fault, ProviderSpec, Reply, TestBucket, TestServer, When};
-
-use super::buckets::{LARGE, fixture, mirror};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::buckets::{
+    MULTIPART_PAYLOAD, mirror_all_versions, with_empty_bucket,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::{Fault, ProviderSpec, Reply, TestBucket, TestServer, When};
 
 /// An error document.
 fn error_response(status: u16, code: &str, message: &str) -> Reply {
@@ -14,8 +16,8 @@ fn error_response(status: u16, code: &str, message: &str) -> Reply {
 
 #[test]
 fn missing_bucket_and_credentials_are_explained() {
-    let (mut fixture, bucket) = fixture(["1.0.0"]);
-    let refused = mirror(&fixture, "s3://others/mirror", &[]).expect_code(12);
+    let (mut fixture, bucket) = with_empty_bucket(["1.0.0"]);
+    let refused = mirror_all_versions(&fixture, "s3://others/mirror", &[]).expect_code(12);
     assert!(refused.stderr.contains("NoSuchBucket"), "{refused}");
 
     for (status, code, exit, hint) in [
@@ -25,25 +27,25 @@ fn missing_bucket_and_credentials_are_explained() {
     ] {
         let reply = error_response(status, code, "It is so.");
         bucket.server.intercept(move |_| Some(reply.clone()));
-        let refused = mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(exit);
+        let refused = mirror_all_versions(&fixture, &bucket.url("mirror"), &[]).expect_code(exit);
         assert!(refused.stderr.contains(code) && refused.stderr.contains(hint), "{refused}");
     }
 
     fixture.cx.env_remove("AWS_ACCESS_KEY_ID");
-    let refused = mirror(&fixture, &bucket.url("mirror"), &[]);
+    let refused = mirror_all_versions(&fixture, &bucket.url("mirror"), &[]);
     assert!(refused.code == 4 && refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
 }
 
 #[test]
 fn bucket_in_another_region_is_explained() {
-    let (fixture, bucket) = fixture(["1.0.0"]);
+    let (fixture, bucket) = with_empty_bucket(["1.0.0"]);
     let permanent = error_response(301, "PermanentRedirect", "It is elsewhere.");
     for (reply, words) in [
         (permanent.header("x-amz-bucket-region", "eu-west-3"), "the bucket is in `eu-west-3`"),
         (Reply::redirect("https://eu-west-3.example.test/"), "redirects to another address"),
     ] {
         bucket.server.intercept(move |_| Some(reply.clone()));
-        let refused = mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(13);
+        let refused = mirror_all_versions(&fixture, &bucket.url("mirror"), &[]).expect_code(13);
         assert!(
             refused.stderr.contains(words) && refused.stderr.contains("AWS_REGION"),
             "{refused}"
@@ -53,7 +55,7 @@ fn bucket_in_another_region_is_explained() {
 
 #[test]
 fn errors_of_google_and_azure_are_explained() {
-    let (mut fixture, _bucket) = fixture(["1.0.0"]);
+    let (mut fixture, _bucket) = with_empty_bucket(["1.0.0"]);
     let server = TestServer::empty();
     fixture.cx.env("GOOGLE_BASE_URL", server.base_url());
     fixture.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "test");
@@ -73,7 +75,7 @@ fn errors_of_google_and_azure_are_explained() {
         let reply = error_response(status, code, "It is so.\nRequestId:1\nTime:2");
         server.intercept(move |_| Some(reply.clone()));
 
-        let refused = mirror(&fixture, url, &[]).expect_code(exit);
+        let refused = mirror_all_versions(&fixture, url, &[]).expect_code(exit);
         let text = format!("`{code}`: It is so.\n");
         assert!(refused.stderr.contains(&text) && refused.stderr.contains(hint), "{refused}");
     }
@@ -81,7 +83,7 @@ fn errors_of_google_and_azure_are_explained() {
 
 #[test]
 fn run_whose_writes_are_refused_changes_nothing_for_clients_and_the_next_finishes() {
-    let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
+    let (fixture, bucket) = with_empty_bucket(["1.0.0", "1.1.0"]);
     let old = format!("{HOST}/acme/net@1.0.0");
     for (writes, status, code, exit, hint) in [
         (0, 507, "InsufficientStorage", 13, "quota"),
@@ -98,19 +100,19 @@ fn run_whose_writes_are_refused_changes_nothing_for_clients_and_the_next_finishe
         let before = bucket.get(&index).unwrap().body;
 
         bucket.reject_after("PUT", writes, status, code);
-        let refused = mirror(&fixture, &url, &[]).expect_code(exit);
+        let refused = mirror_all_versions(&fixture, &url, &[]).expect_code(exit);
         assert!(refused.stderr.contains(code) && refused.stderr.contains(hint), "{refused}");
         assert!(bucket.get(&index).unwrap().body == before, "{:#?}", bucket.keys());
 
         bucket.stop_rejecting();
-        mirror(&fixture, &url, &[]).expect_code(0);
+        mirror_all_versions(&fixture, &url, &[]).expect_code(0);
         fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     }
 }
 
 #[test]
 fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
-    let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE);
+    let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(MULTIPART_PAYLOAD);
     let mut fixture = Fixture::with_providers([net]);
     let bucket = TestBucket::start(&mut fixture.cx);
     let url = bucket.url("mirror");
@@ -118,7 +120,7 @@ fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
     let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
 
     let assert_fails = |words: &str| {
-        let refused = mirror(&fixture, &url, &[]).expect_code(13);
+        let refused = mirror_all_versions(&fixture, &url, &[]).expect_code(13);
         assert!(refused.stderr.contains(words), "{refused}");
         assert!(
             !bucket.has_open_uploads() && bucket.get(&format!("{provider}/index.json")).is_none()
@@ -135,15 +137,15 @@ fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
 
     bucket.server.clear_faults();
     bucket.server.fault_when(&parts, When::Nth(2), Fault::HangUp);
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror_all_versions(&fixture, &url, &[]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
 fn credentials_that_expire_during_a_read_are_not_reported_as_damage() {
-    let (fixture, bucket) = fixture(["1.0.0"]);
+    let (fixture, bucket) = with_empty_bucket(["1.0.0"]);
     let url = bucket.url("mirror");
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror_all_versions(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.0.0")]);
 
     // The token expires before the listing, before the catalog, or before the package.

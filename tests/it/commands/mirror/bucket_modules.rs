@@ -2,21 +2,24 @@
 
 use std::fs;
 
-use super::modules::{GIT, app, commit, publish, registry_with_modules, repository};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::external_store::ExternalStore;
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::{Fault, Outcome, Reply, TestBucket};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::external_store::ExternalStore;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::{
+    GIT_SERVER, app_address, commit_changes, publish_module_files, registry_with_app_module,
+    tagged_repository,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::{Fault, Outcome, Reply, TestBucket};
 
 /// A root module that calls a registry module and a git module. The repository has a branch and a
 /// tag.
 fn fixture() -> Fixture {
-    let fixture = registry_with_modules();
-    let net = repository(&fixture, "net", &[("sub/main.tf", "# net\n")]);
-    let calls = call("app", &app()) + &call("net", &format!("{net}//sub?ref=v1"));
+    let fixture = registry_with_app_module();
+    let net = tagged_repository(&fixture, "net", &[("sub/main.tf", "# net\n")]);
+    let calls = call("app", &app_address()) + &call("net", &format!("{net}//sub?ref=v1"));
     fixture.cx.write("root/main.tf", calls);
     fixture
 }
@@ -69,7 +72,7 @@ fn bucket_has_the_modules_that_a_directory_would_have() {
 fn modules_move_between_buckets_and_directories() {
     let mut fixture = fixture();
     let bucket = TestBucket::start(&mut fixture.cx);
-    fixture.registry.route("/files/a.zip", Reply::body(zip(&[file("main.tf", "#")])));
+    fixture.registry.route("/files/a.zip", Reply::body(zip(&[archive_file("main.tf", "#")])));
     let calls = fixture.cx.read("root/main.tf") + &call("a", &fixture.registry.url("/files/a.zip"));
     fixture.cx.write("root/main.tf", calls);
 
@@ -127,11 +130,11 @@ fn runs_that_change_one_repository_concurrently_lose_nothing() {
     let release = |tag: &str| {
         git(&origin, &["reset", "--quiet", "--hard", "v1"]);
         fs::write(origin.join("sub").join(tag), tag).unwrap();
-        commit(&origin);
+        commit_changes(&origin);
         git(&origin, &["tag", tag]);
         fixture.cx.write(
             &format!("{tag}/main.tf"),
-            call("net", &format!("git::{GIT}/net//sub?ref={tag}")),
+            call("net", &format!("git::{GIT_SERVER}/net//sub?ref={tag}")),
         );
         fixture.cx.spawn(["mirror", "--root", tag, "--to", &url, "--platform", LINUX])
     };
@@ -177,10 +180,10 @@ fn a_run_with_nothing_new_writes_no_module_file() {
 
 #[test]
 fn machines_that_add_versions_concurrently_list_all_of_them() {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_app_module();
     let bucket = TestBucket::start(&mut fixture.cx);
     let versions = ["1.0.0", "1.1.0", "1.2.0", "1.3.0", "1.4.0", "1.5.0"];
-    publish(&fixture, "acme/many/any", &versions, &[file("main.tf", "#")]);
+    publish_module_files(&fixture, "acme/many/any", &versions, &[archive_file("main.tf", "#")]);
     let url = bucket.url("mirror");
 
     let start = |version| {

@@ -2,34 +2,20 @@
 
 use std::fs;
 
-use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX, with_compromised_registry};
-use crate::support::external_store::ExternalStore;
-use crate::support::registry::paths;
-use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket};
-
-/// The payload of a package that is uploaded in several parts.
-pub(super) const LARGE: usize = 12 << 20;
-
-/// A fixture with an empty bucket, and a registry with `acme/net` in these versions.
-pub(super) fn fixture<const N: usize>(versions: [&str; N]) -> (Fixture, TestBucket) {
-    let net = versions.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version);
-    let mut fixture = Fixture::with_providers([net]);
-    let bucket = TestBucket::start(&mut fixture.cx);
-    (fixture, bucket)
-}
-
-pub(super) fn mirror(fixture: &Fixture, to: &str, more: &[&str]) -> Outcome {
-    let address = format!("{HOST}/acme/net");
-    let mut arguments = vec!["mirror", &address, "--to", to, "--platform", LINUX, "--all-versions"];
-    arguments.extend(more);
-    fixture.cx.run(arguments)
-}
+use provender_test_support::external_store::ExternalStore;
+use provender_test_support::fixtures::basic::{CONFIG, Fixture, with_compromised_registry};
+use provender_test_support::fixtures::buckets::{
+    MULTIPART_PAYLOAD, is_read_like_a_directory, mirror_all_versions, with_empty_bucket,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, ProviderSpec, Reply, TestBucket};
 
 #[test]
 fn bucket_has_the_files_that_a_directory_would_have() {
-    let (fixture, bucket) = fixture(["1.0.0", "1.1.0+b1"]);
-    mirror(&fixture, &bucket.url("some/prefix"), &[]).expect_code(0);
-    mirror(&fixture, "mirror", &[]).expect_code(0);
+    let (fixture, bucket) = with_empty_bucket(["1.0.0", "1.1.0+b1"]);
+    mirror_all_versions(&fixture, &bucket.url("some/prefix"), &[]).expect_code(0);
+    mirror_all_versions(&fixture, "mirror", &[]).expect_code(0);
 
     let mut names = fixture.names("mirror");
     names.retain(|name| !name.starts_with("catalogs/"));
@@ -61,56 +47,15 @@ fn bucket_has_the_files_that_a_directory_would_have() {
 
 #[test]
 fn bucket_is_listed_verified_and_read_like_a_directory() {
-    let (fixture, bucket) = fixture(["1.0.0", "1.1.0+b1", "1.2.0-Beta1"]);
+    let (fixture, bucket) = with_empty_bucket(["1.0.0", "1.1.0+b1", "1.2.0-Beta1"]);
     is_read_like_a_directory(&fixture, &bucket.url("mirror"));
-}
-
-/// Fills a new mirror at `url`, and checks that commands read it like a directory. The registry
-/// must have the versions 1.0.0, 1.1.0+b1 and 1.2.0-Beta1.
-pub(super) fn is_read_like_a_directory(fixture: &Fixture, url: &str) {
-    mirror(fixture, url, &["--include-prereleases"]).expect_code(0);
-    mirror(fixture, "mirror", &["--include-prereleases"]).expect_code(0);
-    fixture.registry.clear_requests();
-
-    let list =
-        |mirror: &str| fixture.run(["mirror", "list", "--mirror", mirror]).expect_code(0).stdout;
-    assert_eq!(list(url), list("mirror"));
-    let verified =
-        fixture.run(["mirror", "verify", "--mirror", url, "--require-signature"]).expect_code(0);
-    assert!(verified.stdout.contains("verified 3 provider packages"), "{verified}");
-
-    for version in ["1.0.0", "1.1.0+b1", "1.2.0-Beta1"] {
-        fixture.root([("acme/net", version)]);
-        fixture.install(["--mirror", url, "--upgrade"]).expect_code(0);
-        assert!(fixture.installed_in(".", version, "LICENSE.txt").is_file(), "{version}");
-    }
-
-    let lock = ["lock", "--mirror", url, "--platform", LINUX];
-    fixture.run(lock).expect_code(0);
-    fixture
-        .run([
-            "mirror",
-            "verify",
-            "--mirror",
-            url,
-            "--lock",
-            ".terraform.lock.hcl",
-            "--platform",
-            LINUX,
-        ])
-        .expect_code(0);
-
-    let copy = ["mirror", "copy", "--from", url, "--to", "copy"];
-    fixture.run(copy).expect_code(0);
-    assert_eq!(list("copy"), list("mirror"));
-    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn damaged_bucket_is_reported_and_repaired() {
-    let (fixture, bucket) = fixture(["1.0.0"]);
+    let (fixture, bucket) = with_empty_bucket(["1.0.0"]);
     let url = bucket.url("mirror");
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror_all_versions(&fixture, &url, &[]).expect_code(0);
 
     let provider = format!("mirror/{HOST}/acme/net");
     let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
@@ -132,9 +77,9 @@ fn damaged_bucket_is_reported_and_repaired() {
 
 #[test]
 fn pruned_version_leaves_the_bucket_and_comes_back() {
-    let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
+    let (fixture, bucket) = with_empty_bucket(["1.0.0", "1.1.0"]);
     let url = bucket.url("mirror");
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror_all_versions(&fixture, &url, &[]).expect_code(0);
     let versions =
         || bucket.get(&format!("mirror/{HOST}/acme/net/index.json")).map(|object| object.body);
     let before = versions();
@@ -156,21 +101,21 @@ fn pruned_version_leaves_the_bucket_and_comes_back() {
     assert_eq!(unlisted_flags(), [true]);
 
     fixture.registry.clear_requests();
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror_all_versions(&fixture, &url, &[]).expect_code(0);
     assert_eq!((unlisted_flags(), versions()), (vec![false], before));
 }
 
 #[test]
 fn run_with_nothing_new_requests_listings_but_no_packages() {
     let versions: [String; 30] = std::array::from_fn(|minor| format!("1.{minor}.0"));
-    let (fixture, bucket) = fixture(versions.each_ref().map(String::as_str));
+    let (fixture, bucket) = with_empty_bucket(versions.each_ref().map(String::as_str));
     let url = bucket.url("mirror");
 
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror_all_versions(&fixture, &url, &[]).expect_code(0);
     let (_, first) = listings_and_others(&bucket);
     assert_eq!(first.iter().filter(|line| line.contains("/.probe")).count(), 2, "{first:#?}");
 
-    let kept = mirror(&fixture, &url, &[]).expect_code(0);
+    let kept = mirror_all_versions(&fixture, &url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 30 provider packages"), "{kept}");
     let (listings, others) = listings_and_others(&bucket);
     assert!(listings.len() <= 13, "{listings:#?}");
@@ -187,9 +132,9 @@ fn listings_and_others(bucket: &TestBucket) -> (Vec<String>, Vec<String>) {
 #[test]
 fn install_reads_only_the_catalog_and_the_package() {
     let versions: [String; 20] = std::array::from_fn(|minor| format!("1.{minor}.0"));
-    let (fixture, bucket) = fixture(versions.each_ref().map(String::as_str));
+    let (fixture, bucket) = with_empty_bucket(versions.each_ref().map(String::as_str));
     let url = bucket.url("mirror");
-    mirror(&fixture, &url, &[]).expect_code(0);
+    mirror_all_versions(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.1.0")]);
     bucket.server.clear_requests();
 
@@ -201,7 +146,7 @@ fn install_reads_only_the_catalog_and_the_package() {
 #[test]
 fn conditional_writes_are_used_only_if_the_store_supports_them() {
     for is_obeyed in [true, false] {
-        let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
+        let (fixture, bucket) = with_empty_bucket(["1.0.0", "1.1.0"]);
         if !is_obeyed {
             bucket.ignore_conditions();
         }
@@ -209,7 +154,7 @@ fn conditional_writes_are_used_only_if_the_store_supports_them() {
         let url = bucket.url("mirror");
         let first = format!("{HOST}/acme/net@1.0.0");
         fixture.run(["mirror", &first, "--to", &url, "--platform", LINUX]).expect_code(0);
-        mirror(&fixture, &url, &[]).expect_code(0);
+        mirror_all_versions(&fixture, &url, &[]).expect_code(0);
 
         let mut writes = bucket.server.requests();
         writes.retain(|request| {
@@ -253,9 +198,9 @@ fn later_of_two_first_runs_sees_which_key_the_other_has_stored() {
 
 #[test]
 fn terraform_installs_from_the_web_address_of_a_bucket() {
-    let (mut fixture, bucket) = fixture(["1.0.0+b1"]);
+    let (mut fixture, bucket) = with_empty_bucket(["1.0.0+b1"]);
     let web = bucket.web_url("mirror");
-    mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(0);
+    mirror_all_versions(&fixture, &bucket.url("mirror"), &[]).expect_code(0);
 
     fixture.cx.config(&format!(
         "provider_installation {{\n  network_mirror {{\n    url = \"{web}\"\n  }}\n}}\n"
@@ -272,8 +217,8 @@ fn terraform_installs_from_the_web_address_of_a_bucket() {
 
 /// Fills the mirror at `url`, installs from it, and prunes its last package.
 fn fill_read_and_empty(fixture: &Fixture, url: &str) {
-    mirror(fixture, url, &[]).expect_code(0);
-    let kept = mirror(fixture, url, &[]).expect_code(0);
+    mirror_all_versions(fixture, url, &[]).expect_code(0);
+    let kept = mirror_all_versions(fixture, url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 1 provider package"), "{kept}");
     fixture.run(["mirror", "verify", "--mirror", url, "--require-signature"]).expect_code(0);
 
@@ -293,13 +238,15 @@ fn fill_read_and_empty(fixture: &Fixture, url: &str) {
 }
 
 /// A fixture with a package that is uploaded in several parts.
-fn large_fixture() -> Fixture {
-    Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE)])
+fn with_multipart_package() -> Fixture {
+    Fixture::with_providers([ProviderSpec::new("acme/net")
+        .version("1.0.0")
+        .payload_size(MULTIPART_PAYLOAD)])
 }
 
 #[test]
 fn mirror_can_be_in_an_external_s3_store() {
-    let mut fixture = large_fixture();
+    let mut fixture = with_multipart_package();
     if let Some(_store) = ExternalStore::s3(&mut fixture.cx) {
         fill_read_and_empty(&fixture, "s3://mirrors/some/prefix");
     }
@@ -307,14 +254,14 @@ fn mirror_can_be_in_an_external_s3_store() {
 
 #[test]
 fn mirror_can_be_in_google_cloud_storage() {
-    let mut fixture = large_fixture();
+    let mut fixture = with_multipart_package();
     let bucket = TestBucket::start(&mut fixture.cx);
     fill_read_and_empty(&fixture, &bucket.url("some/prefix").replace("s3:", "gs:"));
 }
 
 #[test]
 fn mirror_can_be_in_azure_blob_storage() {
-    let mut fixture = large_fixture();
+    let mut fixture = with_multipart_package();
     if let Some(_store) = ExternalStore::azure(&mut fixture.cx) {
         fill_read_and_empty(&fixture, "az://mirrors/some/prefix");
     }
@@ -322,7 +269,7 @@ fn mirror_can_be_in_azure_blob_storage() {
 
 #[test]
 fn unusual_endpoint_urls_do_not_panic() {
-    let (mut fixture, bucket) = fixture(["1.0.0"]);
+    let (mut fixture, bucket) = with_empty_bucket(["1.0.0"]);
     let url = bucket.url("mirror");
 
     fixture.cx.env("AWS_ENDPOINT_URL", "localhost:9000");
@@ -341,7 +288,7 @@ fn minio_enforces_the_policy_of_the_guide() {
 
     let mut fixture = Fixture::standard();
     let Some(store) = ExternalStore::s3(&mut fixture.cx) else { return };
-    mirror(&fixture, LOCATION, &[]).expect_code(0);
+    mirror_all_versions(&fixture, LOCATION, &[]).expect_code(0);
     store.put("/private", b"");
 
     let guide =
@@ -357,7 +304,7 @@ fn minio_enforces_the_policy_of_the_guide() {
     // The operator can still read and move the hidden files.
     store.put("?policy", policy.replace("203.0.113.0/24", "127.0.0.0/8").as_bytes());
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
-    mirror(&fixture, LOCATION, &[CONFIG]).expect_code(0);
+    mirror_all_versions(&fixture, LOCATION, &[CONFIG]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", LOCATION]).expect_code(0);
 
     let archive = |version| paths::filename("acme/net", version, LINUX);

@@ -5,15 +5,13 @@ use std::fs;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::signing::Signer;
+use provender_test_support::{Dialect, ProviderSpec, TestRegistry, TestServer, tree};
 use serde_json::{Value, json};
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::signing::Signer;
-use crate::support::{Dialect, ProviderSpec, TestRegistry, TestServer, tree};
-
-const NET: &str = "registry.example.test/acme/net";
-
-fn archive_entry(fixture: &Fixture, version: &str, url: &str) -> Value {
+fn index_entry(fixture: &Fixture, version: &str, url: &str) -> Value {
     let h1 = fixture.registry.h1("acme/net", version, LINUX);
     let zh = fixture.registry.zh("acme/net", version, LINUX);
     json!({ "archives": { LINUX: { "hashes": [h1, zh], "url": url } } })
@@ -29,7 +27,7 @@ fn indexes_name_the_archives_with_their_hashes() {
     );
     for version in ["1.1.0", "2.0.0"] {
         let url = format!("terraform-provider-net_{version}_linux_amd64.zip");
-        let expected = archive_entry(&fixture, version, &url);
+        let expected = index_entry(&fixture, version, &url);
         assert_eq!(fixture.mirror_json(&format!("{version}.json")), expected);
     }
 }
@@ -138,7 +136,7 @@ fn uppercase_version_is_stored_packed_and_unpacked() {
     );
 
     let url = "1.0.0-Beta1/terraform-provider-net_1.0.0-Beta1_linux_amd64.zip";
-    let expected = archive_entry(&fixture, "1.0.0-Beta1", url);
+    let expected = index_entry(&fixture, "1.0.0-Beta1", url);
     assert_eq!(fixture.mirror_json("1.0.0-Beta1.json"), expected);
 
     fixture.registry.clear_requests();
@@ -153,7 +151,7 @@ fn build_metadata_keeps_its_plus() {
     fixture.mirror(["registry.example.test/acme/net@1.0.0+b1"]).expect_code(0);
 
     let url = "terraform-provider-net_1.0.0+b1_linux_amd64.zip";
-    let expected = archive_entry(&fixture, "1.0.0+b1", url);
+    let expected = index_entry(&fixture, "1.0.0+b1", url);
     assert_eq!(fixture.mirror_json("1.0.0+b1.json"), expected);
     assert!(fixture.mirrored("net").join(url).is_file());
     assert_eq!(fixture.mirror_json("index.json"), json!({ "versions": { "1.0.0+b1": {} } }));

@@ -2,21 +2,23 @@
 
 use std::time::Duration;
 
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::{
+    locate, publish_module_files, registry_with_app_module,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::listing::list;
+use provender_test_support::module::call;
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply};
 use serde_json::json;
-
-use super::modules::{locate, publish, registry_with_modules};
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::module_fixture::file;
-use crate::support::listing::list;
-use crate::support::module::call;
-use crate::support::registry::paths;
-use crate::support::{Fault, Outcome, ProviderSpec, Reply};
 
 const ALL: &str = "registry.example.test/**";
 
 /// A registry that lists `acme/net`, `acme/base/any` and these names.
 fn listing(providers: &[&str], modules: &[&str]) -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     list(&fixture.registry, "providers", &[&["acme/net"], providers].concat());
     list(&fixture.registry, "modules", &[&["acme/base/any"], modules].concat());
     fixture
@@ -58,7 +60,12 @@ fn dead_matches_are_skipped_and_counted() {
         fixture.registry.publish(&provider);
     }
     for (name, versions) in [("bad", &["1.0.0"][..]), ("beta", &["1.0.0-rc1"]), ("empty", &[])] {
-        publish(&fixture, &format!("acme/{name}/any"), versions, &[file("main.tf", "")]);
+        publish_module_files(
+            &fixture,
+            &format!("acme/{name}/any"),
+            versions,
+            &[archive_file("main.tf", "")],
+        );
     }
 
     let denials = format!("deny \"{HOST}/acme/bad\" {{}}\ndeny \"{HOST}/acme/bad/any\" {{}}\n");
@@ -139,10 +146,17 @@ fn hints_for_broken_releases_make_the_next_run_pass() {
     registry.fault(&paths::archive("acme/lost", "1.0.0", LINUX), Fault::status(404));
 
     let gone = call("gone", &format!("{HOST}/acme/gone/any"));
-    let texts =
-        ["", &gone, "", &module([("acme/mac", "")]), &module([("acme/gone", "")]), "module {", ""];
+    let texts = [
+        "",
+        &gone,
+        "",
+        &required_providers([("acme/mac", "")]),
+        &required_providers([("acme/gone", "")]),
+        "module {",
+        "",
+    ];
     for (address, text) in modules.iter().zip(texts) {
-        publish(&fixture, address, &["1.0.0"], &[file("main.tf", text)]);
+        publish_module_files(&fixture, address, &["1.0.0"], &[archive_file("main.tf", text)]);
     }
     registry.route("/v1/modules/acme/archive/any/1.0.0/module.zip", Reply::status(404));
     registry.route("/v1/modules/acme/zip/any/1.0.0/module.zip", Reply::body("no archive"));
@@ -169,7 +183,7 @@ fn other_failures_fail_without_a_deny_hint_unless_the_address_is_denied() {
         ("/v1/modules/acme/app/any/1.0.0/download".to_owned(), 403, 4),
     ] {
         let fixture = listing(&["acme/dns"], &["acme/app/any"]);
-        publish(&fixture, "acme/app/any", &["1.0.0"], &[file("main.tf", "")]);
+        publish_module_files(&fixture, "acme/app/any", &["1.0.0"], &[archive_file("main.tf", "")]);
         fixture.registry.fault(&path, Fault::status(status));
 
         let outcome = fixture.mirror([ALL]).expect_code(code);

@@ -2,12 +2,14 @@
 
 use std::fs;
 
-use super::modules::{app, locate, registry_with_modules, repository};
-use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::lock::modules::LOCK;
-use crate::support::Outcome;
-use crate::support::module::call;
+use provender_test_support::Outcome;
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::{
+    app_address, locate, registry_with_app_module, tagged_repository,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX, MODULE_LOCK};
+use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
+use provender_test_support::module::call;
 
 const INNER_GIT: &str = "direct = [\"git.example.test/**\"]\n";
 
@@ -28,7 +30,7 @@ fn assert_prints(outcome: Outcome, code: i32, text: &str) {
 
 /// A fixture whose mirror has only `acme/dns`.
 fn with_mirror() -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.mirror([&format!("{HOST}/acme/dns")]).expect_code(0);
     fixture
 }
@@ -37,13 +39,13 @@ fn with_mirror() -> Fixture {
 fn lock_files_list_the_public_packages_of_a_direct_module() {
     let fixture = with_mirror();
     let base = format!("{HOST}/acme/base/any");
-    let inner = repository(&fixture, "inner", &[("main.tf", &call("base", &base))]);
-    fixture.cx.write("main.tf", call("inner", &inner) + &module([("acme/dns", "")]));
+    let inner = tagged_repository(&fixture, "inner", &[("main.tf", &call("base", &base))]);
+    fixture.cx.write("main.tf", call("inner", &inner) + &required_providers([("acme/dns", "")]));
     assert_prints(inside(&fixture, "lock"), 12, "add it to `direct`");
 
     fixture.cx.write("provender.hcl", INNER_GIT);
     assert_prints(inside(&fixture, "lock"), 12, "acme/base/any");
-    for name in [LOCK, ".terraform.lock.hcl"] {
+    for name in [MODULE_LOCK, ".terraform.lock.hcl"] {
         assert!(!fixture.cx.work_dir().join(name).exists(), "{name}");
     }
 
@@ -55,7 +57,7 @@ fn lock_files_list_the_public_packages_of_a_direct_module() {
     assert_prints(inside(&fixture, "mirror verify --root ."), 0, "left out 1 package that");
 
     expire_requests(&fixture);
-    prune(&fixture, ["--root", ".", "--yes", "--grace", "0d"]).expect_code(0);
+    run_prune(&fixture, ["--root", ".", "--yes", "--grace", "0d"]).expect_code(0);
     inside(&fixture, "install --locked --no-cache").expect_code(0);
 
     assert_prints(inside(&fixture, "verify --registry"), 12, "ignores `direct` in the checkout");
@@ -70,10 +72,14 @@ fn direct_registry_packages_bypass_the_mirror_unless_they_are_named() {
     let net = format!("{HOST}/acme/net");
 
     // No pattern matches the repository in which the registry keeps the module.
-    let files = repository(&fixture, "files", &[("main.tf", &module([("acme/net", "")]))]);
+    let files = tagged_repository(
+        &fixture,
+        "files",
+        &[("main.tf", &required_providers([("acme/net", "")]))],
+    );
     locate(&fixture, "acme/app/any", "1.0.0", &files);
-    fixture.cx.write("main.tf", call("app", &app()));
-    fixture.cx.write("provender.hcl", format!("direct = [\"{net}\", \"{}\"]\n", app()));
+    fixture.cx.write("main.tf", call("app", &app_address()));
+    fixture.cx.write("provender.hcl", format!("direct = [\"{net}\", \"{}\"]\n", app_address()));
 
     inside(&fixture, "lock").expect_code(0);
     inside(&fixture, "install --locked --no-cache").expect_code(0);
@@ -88,11 +94,11 @@ fn direct_registry_packages_bypass_the_mirror_unless_they_are_named() {
 
 #[test]
 fn empty_mirror_names_a_missing_module() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", call("app", &app()));
+    let fixture = registry_with_app_module();
+    fixture.cx.write("main.tf", call("app", &app_address()));
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
 
-    assert_prints(inside(&fixture, "lock"), 12, &format!("does not have `{}`", app()));
+    assert_prints(inside(&fixture, "lock"), 12, &format!("does not have `{}`", app_address()));
 }
 
 #[test]

@@ -1,16 +1,14 @@
 //! Failures of `mirror`. A package that fails verification gives exit code 10 and is not stored.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, copy, digests, without_digests};
-use crate::support::registry::{Dialect, paths};
-use crate::support::{Fault, Outcome, ProviderSpec, Signing, TestRegistry, When};
-
-const NET: &str = "registry.example.test/acme/net";
-
-fn net() -> ProviderSpec {
-    ProviderSpec::new("acme/net").version("1.0.0")
-}
+use provender_test_support::fixtures::basic::{
+    Fixture, mirror_digests, net_with_one_version, without_digests,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::registry::paths;
+use provender_test_support::{
+    Dialect, Fault, Outcome, ProviderSpec, Signing, TestRegistry, When, tree,
+};
 
 /// Runs `mirror` on a provider that must be refused, and expects an untouched disk.
 fn assert_rejected(provider: ProviderSpec) -> Outcome {
@@ -23,7 +21,7 @@ fn assert_rejected(provider: ProviderSpec) -> Outcome {
 
 #[test]
 fn tampered_archive_is_refused() {
-    assert_snapshot!(without_digests(&assert_rejected(net().tampered())), @"
+    assert_snapshot!(without_digests(&assert_rejected(net_with_one_version().tampered())), @"
     code: 10
     --- stdout
     1 failure
@@ -37,7 +35,7 @@ fn tampered_archive_is_refused() {
 
 #[test]
 fn digest_that_differs_from_the_sums_is_refused() {
-    assert_snapshot!(without_digests(&assert_rejected(net().wrong_shasum())), @"
+    assert_snapshot!(without_digests(&assert_rejected(net_with_one_version().wrong_shasum())), @"
     code: 10
     --- stdout
     1 failure
@@ -51,7 +49,7 @@ fn digest_that_differs_from_the_sums_is_refused() {
 
 #[test]
 fn archive_missing_from_the_sums_is_refused() {
-    assert_snapshot!(assert_rejected(net().edit_sums(|sums| sums.replace("linux", "plan9"))), @"
+    assert_snapshot!(assert_rejected(net_with_one_version().edit_sums(|sums| sums.replace("linux", "plan9"))), @"
     code: 10
     --- stdout
     1 failure
@@ -65,7 +63,7 @@ fn archive_missing_from_the_sums_is_refused() {
 
 #[test]
 fn signature_by_another_key_is_refused() {
-    assert_snapshot!(assert_rejected(net().signing(Signing::UntrustedKey)), @"
+    assert_snapshot!(assert_rejected(net_with_one_version().signing(Signing::UntrustedKey)), @"
     code: 10
     --- stdout
     1 failure
@@ -80,7 +78,7 @@ fn signature_by_another_key_is_refused() {
 
 #[test]
 fn signature_of_another_document_is_refused() {
-    assert_snapshot!(assert_rejected(net().signing(Signing::OtherDocument)), @"
+    assert_snapshot!(assert_rejected(net_with_one_version().signing(Signing::OtherDocument)), @"
     code: 10
     --- stdout
     1 failure
@@ -95,7 +93,7 @@ fn signature_of_another_document_is_refused() {
 
 #[test]
 fn armored_signature_is_refused() {
-    assert_snapshot!(assert_rejected(net().signing(Signing::Armored)), @"
+    assert_snapshot!(assert_rejected(net_with_one_version().signing(Signing::Armored)), @"
     code: 10
     --- stdout
     1 failure
@@ -110,7 +108,7 @@ fn armored_signature_is_refused() {
 
 #[test]
 fn malformed_signature_is_refused() {
-    assert_snapshot!(assert_rejected(net().signing(Signing::Garbage)), @"
+    assert_snapshot!(assert_rejected(net_with_one_version().signing(Signing::Garbage)), @"
     code: 10
     --- stdout
     1 failure
@@ -125,7 +123,7 @@ fn malformed_signature_is_refused() {
 
 #[test]
 fn wrong_bytes_from_the_server_are_refused() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_one_version()]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     fixture.registry.fault(&path, Fault::WrongBytes);
 
@@ -137,7 +135,7 @@ fn wrong_bytes_from_the_server_are_refused() {
 
 #[test]
 fn package_of_another_size_than_reported_is_refused() {
-    let spec = net().edit_download(|document| {
+    let spec = net_with_one_version().edit_download(|document| {
         document["packages"]["linux_amd64"]["package_size"] = 17.into();
     });
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(spec);
@@ -178,7 +176,7 @@ fn one_failed_package_stops_no_other_and_the_most_serious_code_wins() {
 
 #[test]
 fn broken_connection_is_resumed() {
-    let fixture = Fixture::with_providers([net().payload_size(200_000)]);
+    let fixture = Fixture::with_providers([net_with_one_version().payload_size(200_000)]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     fixture.registry.fault_when(&path, When::First(1), Fault::Truncate { after: 100_000 });
 
@@ -190,7 +188,7 @@ fn broken_connection_is_resumed() {
 
 #[test]
 fn persistent_server_error_fails_after_retries() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_one_version()]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     fixture.registry.fault(&path, Fault::status(503));
 
@@ -213,7 +211,7 @@ fn persistent_server_error_fails_after_retries() {
 #[cfg(unix)]
 #[test]
 fn directory_that_cannot_be_written_is_reported() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_one_version()]);
     // Use a file instead of permissions, which would not stop the superuser.
     fixture.cx.write("mirror", "not a directory");
     assert_snapshot!(fixture.mirror([NET]), @"
@@ -229,20 +227,20 @@ fn directory_that_cannot_be_written_is_reported() {
 
 #[test]
 fn replaced_release_is_refused_until_the_user_accepts_it() {
-    let earlier = Fixture::with_providers([net()]);
+    let earlier = Fixture::with_providers([net_with_one_version()]);
     earlier.mirror(["--platform", "darwin_arm64", NET]).expect_code(0);
-    let fixture = Fixture::with_providers([net().payload_size(5_000)]);
-    copy(&earlier.cx.work_dir().join("mirror"), &fixture.cx.work_dir().join("mirror"));
+    let fixture = Fixture::with_providers([net_with_one_version().payload_size(5_000)]);
+    tree::copy(&earlier.cx.work_dir().join("mirror"), &fixture.cx.work_dir().join("mirror"));
 
     // The origin is asked only about a package that the mirror lacks.
     let archive = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
     std::fs::remove_file(fixture.mirrored("net").join(archive)).unwrap();
 
-    let before = digests(&fixture);
+    let before = mirror_digests(&fixture);
     let outcome = fixture.mirror([NET]).expect_code(10);
     let message = "registry.example.test/acme/net 1.0.0 differs from what the mirror has";
     assert!(outcome.stderr.replace('`', "").contains(message), "{outcome}");
-    assert_eq!(digests(&fixture), before);
+    assert_eq!(mirror_digests(&fixture), before);
 
     fixture.mirror(["--replace", NET]).expect_code(0);
     let archives = &fixture.mirror_json("1.0.0.json")["archives"];

@@ -2,60 +2,36 @@
 
 use std::fs;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::{TestServer, tree};
-
-/// A fixture whose `mirror` holds `acme/net` 1.1.0 and a version with upper-case letters. The
-/// registry's request log is empty.
-pub(crate) fn mirrored() -> Fixture {
-    let net = crate::support::ProviderSpec::new("acme/net");
-    let fixture = Fixture::with_providers([net.version("1.1.0").version("1.2.0-Beta1")]);
-    for version in ["1.1.0", "1.2.0-Beta1"] {
-        fixture.mirror([format!("{HOST}/acme/net@{version}").as_str()]).expect_code(0);
-    }
-    fixture.registry.clear_requests();
-    fixture
-}
-
-pub(crate) fn copy(fixture: &Fixture, from: &str, more: &[&str]) -> crate::support::Outcome {
-    let address = format!("{HOST}/acme/net");
-    let mut arguments = vec!["mirror", address.as_str(), "--from", from, "--to", "copy"];
-    arguments.extend(["--platform", LINUX, "--all-versions", "--include-prereleases"]);
-    arguments.extend(more);
-    fixture.cx.run(arguments)
-}
-
-pub(crate) fn archives(fixture: &Fixture, dir: &str) -> Vec<String> {
-    let dir = fixture.cx.work_dir().join(dir);
-    if !dir.is_dir() {
-        return Vec::new();
-    }
-
-    let mut archives = tree::tree_with_digests(&dir);
-    archives.retain(|line| line.contains(".zip"));
-    archives
-}
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::provider_mirror::{
+    archive_digests, mirror_from, with_source_mirror,
+};
+use provender_test_support::{ProviderSpec, TestServer};
 
 #[test]
 fn directory_and_network_mirror_give_the_same_archives() {
-    let fixture = mirrored();
+    let fixture = with_source_mirror();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
 
     assert!(
-        copy(&fixture, "mirror", &["--keys", "new.txt"]).expect_code(1).stderr.contains("new.txt")
+        mirror_from(&fixture, "mirror", &["--keys", "new.txt"])
+            .expect_code(1)
+            .stderr
+            .contains("new.txt")
     );
 
     fixture.cx.write("new.txt", "");
     for from in [server.url("/"), server.url(""), "mirror".to_owned()] {
-        copy(&fixture, &from, &[]).expect_code(0);
-        assert_eq!(archives(&fixture, "copy"), archives(&fixture, "mirror"));
+        mirror_from(&fixture, &from, &[]).expect_code(0);
+        assert_eq!(archive_digests(&fixture, "copy"), archive_digests(&fixture, "mirror"));
         for name in ["index.json", "1.1.0.json", "1.2.0-Beta1.json"] {
             let path = |dir: &str| format!("{dir}/{HOST}/acme/net/{name}");
             assert_eq!(fixture.cx.read(&path("copy")), fixture.cx.read(&path("mirror")));
         }
 
         for more in [&["--replace"][..], &["--keys", "new.txt"]] {
-            let again = copy(&fixture, &from, more).expect_code(0);
+            let again = mirror_from(&fixture, &from, more).expect_code(0);
             assert!(again.stdout.contains("kept 2 provider packages"), "{again}");
         }
 
@@ -67,10 +43,10 @@ fn directory_and_network_mirror_give_the_same_archives() {
 
 #[test]
 fn signatures_are_passed_on() {
-    let fixture = mirrored();
+    let fixture = with_source_mirror();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     for from in ["mirror", &server.url("/")] {
-        copy(&fixture, from, &["--require-signature"]).expect_code(0);
+        mirror_from(&fixture, from, &["--require-signature"]).expect_code(0);
         fixture.run(["mirror", "verify", "--mirror", "copy", "--require-signature"]).expect_code(0);
         fs::remove_dir_all(fixture.cx.work_dir().join("copy")).expect("it is there");
     }
@@ -78,10 +54,10 @@ fn signatures_are_passed_on() {
 
 #[test]
 fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
-    let fixture = mirrored();
+    let fixture = with_source_mirror();
     fs::remove_file(fixture.mirrored("net").join("catalog.json")).unwrap();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
-    copy(&fixture, &server.url("/"), &[]).expect_code(0);
+    mirror_from(&fixture, &server.url("/"), &[]).expect_code(0);
 
     let verify = ["mirror", "verify", "--mirror", "copy", "--require-signature"];
     fixture.run(verify).expect_code(10);
@@ -97,24 +73,24 @@ fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
 
 #[test]
 fn whole_copy_with_require_signature_takes_only_signed_packages() {
-    let fixture = mirrored();
+    let fixture = with_source_mirror();
     let whole = |from, to| {
         fixture.run(["mirror", "copy", "--from", from, "--to", to, "--require-signature"])
     };
 
     whole("mirror", "signed").expect_code(0);
-    assert_eq!(archives(&fixture, "signed"), archives(&fixture, "mirror"));
+    assert_eq!(archive_digests(&fixture, "signed"), archive_digests(&fixture, "mirror"));
 
     // `plain` has no catalog, and `copy` has a catalog without signatures.
     let name = format!("terraform-provider-net_1.1.0_{LINUX}.zip");
     let package = fs::read(fixture.mirrored("net").join(&name)).unwrap();
     fixture.cx.write(&format!("plain/{HOST}/acme/net/{name}"), package);
-    copy(&fixture, "plain", &[]).expect_code(0);
+    mirror_from(&fixture, "plain", &[]).expect_code(0);
 
     for from in ["plain", "copy"] {
         let refused = whole(from, "target").expect_code(10);
         assert!(refused.stderr.contains("`--require-signature` is set"), "{refused}");
-        assert_eq!(archives(&fixture, "target"), [""; 0]);
+        assert_eq!(archive_digests(&fixture, "target"), [""; 0]);
     }
 
     // Unsigned packages are refused even if an earlier run has copied them.
@@ -124,7 +100,7 @@ fn whole_copy_with_require_signature_takes_only_signed_packages() {
 
 #[test]
 fn options_that_cannot_be_obeyed_are_rejected() {
-    let fixture = mirrored();
+    let fixture = with_source_mirror();
 
     for (source, option) in [
         ("copy --from mirror", "--latest=1"),
@@ -145,26 +121,26 @@ fn options_that_cannot_be_obeyed_are_rejected() {
 
 #[test]
 fn package_that_is_only_unpacked_cannot_be_mirrored() {
-    let fixture = mirrored();
+    let fixture = with_source_mirror();
     let plugin = format!("plugins/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
     fixture.cx.write(&plugin, "x");
-    let outcome = copy(&fixture, "plugins", &[]).expect_code(12);
+    let outcome = mirror_from(&fixture, "plugins", &[]).expect_code(12);
     assert!(outcome.stderr.contains("only unpacked"), "{outcome}");
 }
 
 #[test]
 fn other_sources_than_directories_and_https_urls_are_refused() {
-    let fixture = mirrored();
-    copy(&fixture, "http://mirror.example/", &[]).expect_code(2);
-    copy(&fixture, "ftp://server/", &[]).expect_code(2);
-    copy(&fixture, "nowhere", &[]).expect_code(1);
-    let outcome = copy(&fixture, "https://mirror.example/", &["--offline"]).expect_code(12);
+    let fixture = with_source_mirror();
+    mirror_from(&fixture, "http://mirror.example/", &[]).expect_code(2);
+    mirror_from(&fixture, "ftp://server/", &[]).expect_code(2);
+    mirror_from(&fixture, "nowhere", &[]).expect_code(1);
+    let outcome = mirror_from(&fixture, "https://mirror.example/", &["--offline"]).expect_code(12);
     assert!(outcome.stderr.contains("--offline"), "{outcome}");
 }
 
 #[test]
 fn no_page_or_program_is_unpacked_in_a_mirror() {
-    let net = crate::support::ProviderSpec::new("acme/net").version("1.0.0-RC.1");
+    let net = ProviderSpec::new("acme/net").version("1.0.0-RC.1");
     let net = net.extra_file("README.md", b"").version("1.0.0-A").extra_file("x.php.txt", b"");
     let fixture = Fixture::with_providers([net.version("1.0.0").extra_file("index.html", b"")]);
 

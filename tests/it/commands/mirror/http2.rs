@@ -8,10 +8,9 @@ use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use provender_protocols::http::{Client, ClientOptions, DocumentRequest, Method, RequestBody};
+use provender_test_support::tls::{Authority, CaFile};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
-
-use crate::support::tls::{Authority, CaFile};
 
 #[tokio::test]
 async fn size_limit_does_not_apply_to_a_head_request() {

@@ -2,82 +2,14 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::listings::{
+    LISTED_MODULES, LISTED_PROVIDERS, assert_reports, is_stored, unlisted_registry,
+};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::listing::{MAX_PAGE_ENTRIES, list, listing_page};
+use provender_test_support::{Fault, Outcome, Reply, TestServer};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST};
-use crate::support::listing::{PAGE_SIZE, list, page, parameter};
-use crate::support::module_origins::package;
-use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestRegistry, TestServer};
-
-/// A kind of package, and the two that the registry has of it.
-#[derive(Clone, Copy)]
-struct Kind {
-    name: &'static str,
-    pattern: &'static str,
-    packages: [&'static str; 2],
-}
-
-const PROVIDERS: Kind =
-    Kind { name: "providers", pattern: "acme/*", packages: ["acme/dns", "acme/net"] };
-const MODULES: Kind =
-    Kind { name: "modules", pattern: "acme/*/*", packages: ["acme/app/aws", "acme/vpc/aws"] };
-
-impl Kind {
-    fn path(self) -> String {
-        format!("/v1/{}/acme", self.name)
-    }
-
-    /// A page with only the package at `index`.
-    fn page(self, index: usize, next_offset: Option<usize>) -> Reply {
-        Reply::json(&page(self.name, &[self.packages[index]], next_offset))
-    }
-
-    fn empty_page(self, next_offset: Option<usize>) -> Reply {
-        Reply::json(&page(self.name, &[""; 0], next_offset))
-    }
-
-    fn route(self, fixture: &Fixture, at_offset: impl Fn(usize) -> Reply + Send + Sync + 'static) {
-        fixture
-            .registry
-            .route_fn(&self.path(), move |request| at_offset(parameter(request, "offset")));
-    }
-
-    fn stored(self, fixture: &Fixture) -> [bool; 2] {
-        self.packages.map(|name| is_stored(fixture, name))
-    }
-}
-
-/// A registry with the packages of both kinds, and no listing.
-pub(super) fn unlisted_registry() -> Fixture {
-    let fixture =
-        Fixture::from_builder(TestRegistry::builder().service("modules.v1", "/v1/modules/"));
-    let registry = &fixture.registry;
-
-    for name in PROVIDERS.packages {
-        registry.publish(&ProviderSpec::new(name).version("1.0.0"));
-    }
-    for name in MODULES.packages {
-        let versions = json!({ "modules": [{ "versions": [{ "version": "1.0.0" }] }] });
-        let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-        registry.route(&format!("/v1/modules/{name}/versions"), Reply::json(&versions));
-        registry.route(&format!("/v1/modules/{name}/1.0.0/download"), location);
-        registry.route(&format!("/v1/modules/{name}/1.0.0/module.zip"), Reply::body(package("")));
-    }
-
-    fixture
-}
-
-/// Whether the mirror has a catalog for the package, on any host.
-pub(super) fn is_stored(fixture: &Fixture, name: &str) -> bool {
-    fixture.names(".").iter().any(|path| path.ends_with(&format!("/{name}.json")))
-}
-
-/// Checks for a message, wherever its lines are wrapped.
-#[track_caller]
-pub(super) fn assert_reports(outcome: &Outcome, expected: &str) {
-    let words: Vec<&str> = outcome.stderr.split_whitespace().collect();
-    assert!(words.join(" ").contains(expected), "expected: {expected}\n{outcome}");
-}
 
 fn mirror(fixture: &Fixture, pattern: &str) -> Outcome {
     fixture.mirror([&format!("{HOST}/{pattern}")])
@@ -85,10 +17,10 @@ fn mirror(fixture: &Fixture, pattern: &str) -> Outcome {
 
 #[test]
 fn small_pages_with_an_entry_for_each_version_are_read_to_the_end() {
-    for kind in [PROVIDERS, MODULES] {
+    for kind in [LISTED_PROVIDERS, LISTED_MODULES] {
         let fixture = unlisted_registry();
         let [first, last] = kind.packages;
-        let versions = (0..3 * PAGE_SIZE).map(|minor| format!("{first}@0.{minor}.0"));
+        let versions = (0..3 * MAX_PAGE_ENTRIES).map(|minor| format!("{first}@0.{minor}.0"));
         let names: Vec<String> = versions.chain([last.to_owned()]).collect();
         list(&fixture.registry, kind.name, &names);
 
@@ -102,20 +34,20 @@ fn small_pages_with_an_entry_for_each_version_are_read_to_the_end() {
 #[test]
 fn short_and_empty_pages_do_not_end_a_listing() {
     let fixture = unlisted_registry();
-    MODULES.route(&fixture, |offset| match offset {
-        0 => MODULES.page(0, Some(100)),
-        1 | 200 => MODULES.page(1, None),
-        _ => MODULES.empty_page(Some(offset + 100)),
+    LISTED_MODULES.route(&fixture, |offset| match offset {
+        0 => LISTED_MODULES.page(0, Some(100)),
+        1 | 200 => LISTED_MODULES.page(1, None),
+        _ => LISTED_MODULES.empty_page(Some(offset + 100)),
     });
 
-    mirror(&fixture, MODULES.pattern).expect_code(0);
+    mirror(&fixture, LISTED_MODULES.pattern).expect_code(0);
 
-    assert_eq!(MODULES.stored(&fixture), [true, true]);
+    assert_eq!(LISTED_MODULES.stored(&fixture), [true, true]);
 }
 
 #[test]
 fn bad_second_page_fails_the_run() {
-    for kind in [PROVIDERS, MODULES] {
+    for kind in [LISTED_PROVIDERS, LISTED_MODULES] {
         let fixture = unlisted_registry();
         let restarted = json!({ "meta": { "current_offset": 0 }, kind.name: [] });
 
@@ -147,9 +79,9 @@ fn bad_second_page_fails_the_run() {
 #[test]
 fn previews_fail_for_a_truncated_page() {
     let fixture = unlisted_registry();
-    list(&fixture.registry, "providers", &PROVIDERS.packages);
+    list(&fixture.registry, "providers", &LISTED_PROVIDERS.packages);
     mirror(&fixture, "acme/*").expect_code(0);
-    fixture.registry.fault(&PROVIDERS.path(), Fault::Truncate { after: 20 });
+    fixture.registry.fault(&LISTED_PROVIDERS.path(), Fault::Truncate { after: 20 });
 
     for option in ["--check", "--dry-run"] {
         let outcome = fixture.mirror([&format!("{HOST}/acme/*"), option]).expect_code(13);
@@ -160,17 +92,17 @@ fn previews_fail_for_a_truncated_page() {
 #[test]
 fn endless_pages_fail_the_run() {
     let fixture = unlisted_registry();
-    MODULES.route(&fixture, |offset| MODULES.empty_page(Some(offset + 100)));
+    LISTED_MODULES.route(&fixture, |offset| LISTED_MODULES.empty_page(Some(offset + 100)));
 
-    assert_reports(&mirror(&fixture, MODULES.pattern).expect_code(13), "does not end");
+    assert_reports(&mirror(&fixture, LISTED_MODULES.pattern).expect_code(13), "does not end");
 }
 
 #[test]
 fn offset_that_skips_entries_fails_the_run() {
     let fixture = unlisted_registry();
-    PROVIDERS.route(&fixture, |offset| match offset {
-        0 | 1 => PROVIDERS.page(offset, Some(offset + 100)),
-        _ => PROVIDERS.empty_page(None),
+    LISTED_PROVIDERS.route(&fixture, |offset| match offset {
+        0 | 1 => LISTED_PROVIDERS.page(offset, Some(offset + 100)),
+        _ => LISTED_PROVIDERS.empty_page(None),
     });
 
     assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "skip entries");
@@ -182,7 +114,7 @@ fn host_without_a_listing_is_reported() {
 
     for reply in [Reply::status(404), Reply::status(405), Reply::file("text/html", "<html></html>")]
     {
-        for kind in [PROVIDERS, MODULES] {
+        for kind in [LISTED_PROVIDERS, LISTED_MODULES] {
             fixture.registry.route(&kind.path(), reply.clone());
 
             let outcome = mirror(&fixture, kind.pattern).expect_code(12);
@@ -195,7 +127,7 @@ fn host_without_a_listing_is_reported() {
 fn refused_listing_shows_the_reason() {
     let fixture = unlisted_registry();
     let refusal = Reply::file("text/plain", "it would be incomplete").with_status(501);
-    fixture.registry.route(&PROVIDERS.path(), refusal);
+    fixture.registry.route(&LISTED_PROVIDERS.path(), refusal);
 
     assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "it would be incomplete");
 }
@@ -203,8 +135,8 @@ fn refused_listing_shows_the_reason() {
 #[test]
 fn pattern_without_a_match_fails_the_run() {
     let fixture = unlisted_registry();
-    list(&fixture.registry, "providers", &PROVIDERS.packages);
-    list(&fixture.registry, "modules", &MODULES.packages);
+    list(&fixture.registry, "providers", &LISTED_PROVIDERS.packages);
+    list(&fixture.registry, "modules", &LISTED_MODULES.packages);
 
     for pattern in ["other/*", "acme/*/azure", "other/**"] {
         assert_reports(&mirror(&fixture, pattern).expect_code(12), "matches no");
@@ -213,7 +145,7 @@ fn pattern_without_a_match_fails_the_run() {
 
 #[test]
 fn listing_of_only_one_kind_is_mirrored_and_fails_the_run() {
-    for kind in [PROVIDERS, MODULES] {
+    for kind in [LISTED_PROVIDERS, LISTED_MODULES] {
         let fixture = unlisted_registry();
         list(&fixture.registry, kind.name, &kind.packages);
 
@@ -228,13 +160,13 @@ fn listing_of_only_one_kind_is_mirrored_and_fails_the_run() {
 #[test]
 fn namespace_that_is_not_found_is_looked_up_in_the_whole_listing() {
     let fixture = unlisted_registry();
-    list(&fixture.registry, "providers", &PROVIDERS.packages);
+    list(&fixture.registry, "providers", &LISTED_PROVIDERS.packages);
     list(&fixture.registry, "modules", &["other/app/aws"]);
-    fixture.registry.route(&PROVIDERS.path(), Reply::status(404));
+    fixture.registry.route(&LISTED_PROVIDERS.path(), Reply::status(404));
 
     mirror(&fixture, "acme/**").expect_code(0);
 
-    assert_eq!(PROVIDERS.stored(&fixture), [true, true]);
+    assert_eq!(LISTED_PROVIDERS.stored(&fixture), [true, true]);
 }
 
 #[test]
@@ -249,7 +181,7 @@ fn host_without_a_module_registry_needs_only_its_providers_listed() {
 
 #[test]
 fn hostile_names_and_urls_are_never_requested() {
-    for (kind, pattern) in [(PROVIDERS, "acme/*"), (MODULES, "acme/*/aws")] {
+    for (kind, pattern) in [(LISTED_PROVIDERS, "acme/*"), (LISTED_MODULES, "acme/*/aws")] {
         let fixture = unlisted_registry();
         let other = TestServer::empty();
         let other_host = format!("127.0.0.1:{}", other.port());
@@ -292,16 +224,16 @@ fn token_goes_to_each_page_but_not_to_another_host() {
     let mut fixture = unlisted_registry();
     fixture.cx.env("TF_TOKEN_registry_example_test", "secret-token");
     let other = TestServer::empty();
-    other.route("/page", PROVIDERS.page(1, None));
+    other.route("/page", LISTED_PROVIDERS.page(1, None));
     let target = other.url("/page");
-    PROVIDERS.route(&fixture, move |offset| match offset {
-        0 => PROVIDERS.page(0, Some(1)),
+    LISTED_PROVIDERS.route(&fixture, move |offset| match offset {
+        0 => LISTED_PROVIDERS.page(0, Some(1)),
         _ => Reply::redirect(&target),
     });
 
     fixture.mirror([&format!("{HOST}/acme/*"), "--allow-host", &other.host()]).expect_code(0);
 
-    let pages = fixture.registry.requests_for(&PROVIDERS.path());
+    let pages = fixture.registry.requests_for(&LISTED_PROVIDERS.path());
     let tokens: Vec<_> = pages.iter().map(|request| request.header("authorization")).collect();
     assert_eq!(tokens, [Some("Bearer secret-token"); 4]);
     assert_eq!(other.requests()[0].header("authorization"), None);
@@ -311,7 +243,7 @@ fn token_goes_to_each_page_but_not_to_another_host() {
 fn pattern_for_both_kinds_warns_if_its_host_can_have_no_modules() {
     let mut fixture = unlisted_registry();
     fixture.cx.config(&fixture.registry.host_block("localhost"));
-    list(&fixture.registry, "providers", &PROVIDERS.packages);
+    list(&fixture.registry, "providers", &LISTED_PROVIDERS.packages);
 
     for (line, warns) in [
         ("mirror localhost/** --to mirror", true),
@@ -327,11 +259,11 @@ fn pattern_for_both_kinds_warns_if_its_host_can_have_no_modules() {
 
 #[test]
 fn deletion_between_two_pages_hides_no_name() {
-    for (kind, deleted) in [(PROVIDERS, "acme/a"), (MODULES, "acme/a/aws")] {
+    for (kind, deleted) in [(LISTED_PROVIDERS, "acme/a"), (LISTED_MODULES, "acme/a/aws")] {
         let fixture = unlisted_registry();
         let requests = AtomicUsize::new(0);
         kind.route(&fixture, move |offset| match requests.fetch_add(1, Ordering::Relaxed) {
-            0 => Reply::json(&page(kind.name, &[deleted], Some(1))),
+            0 => Reply::json(&listing_page(kind.name, &[deleted], Some(1))),
             _ => kind.page(offset, (offset == 0).then_some(1)),
         });
 
@@ -345,9 +277,9 @@ fn deletion_between_two_pages_hides_no_name() {
 fn listing_that_keeps_changing_fails_the_run() {
     let fixture = unlisted_registry();
     let requests = AtomicUsize::new(0);
-    PROVIDERS.route(&fixture, move |offset| {
+    LISTED_PROVIDERS.route(&fixture, move |offset| {
         let name = format!("acme/p{}", requests.fetch_add(1, Ordering::Relaxed));
-        Reply::json(&page("providers", &[name], (offset == 0).then_some(1)))
+        Reply::json(&listing_page("providers", &[name], (offset == 0).then_some(1)))
     });
 
     assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "other names each time");
@@ -356,7 +288,7 @@ fn listing_that_keeps_changing_fails_the_run() {
 #[test]
 fn whole_listing_warns_if_it_may_lack_internal_modules() {
     let fixture = unlisted_registry();
-    let mut listing = page("modules", &MODULES.packages, None);
+    let mut listing = listing_page("modules", &LISTED_MODULES.packages, None);
     listing["modules"][0]["internal"] = json!(false);
 
     for (namespace, pattern, warns) in [("", "*/*/*", true), ("acme", "acme/*/*", false)] {

@@ -1,8 +1,9 @@
 //! How commands find their mirror, and which locations they accept.
 
-use super::buckets::{fixture, mirror};
-use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
-use crate::support::Outcome;
+use provender_test_support::Outcome;
+use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::buckets::{mirror_all_versions, with_empty_bucket};
+use provender_test_support::fixtures::names::{HOST, LINUX};
 
 /// Runs `mirror` in `repo/env`, without `--to`.
 fn mirror_in_repository(fixture: &Fixture, setting: &str, more: &[&str]) -> Outcome {
@@ -20,7 +21,7 @@ fn has_mirror(fixture: &Fixture, dir: &str) -> bool {
 
 #[test]
 fn option_overrides_variable_and_variable_overrides_project_file() {
-    let (mut fixture, _bucket) = fixture(["1.0.0"]);
+    let (mut fixture, _bucket) = with_empty_bucket(["1.0.0"]);
     let found = |fixture: &Fixture| {
         ["repo/file", "variable", "repo/env/option"].map(|dir| has_mirror(fixture, dir))
     };
@@ -40,7 +41,7 @@ fn option_overrides_variable_and_variable_overrides_project_file() {
 #[cfg(unix)]
 #[test]
 fn project_file_mirror_outside_the_checkout_is_read_only() {
-    let (fixture, bucket) = fixture(["1.0.0"]);
+    let (fixture, bucket) = with_empty_bucket(["1.0.0"]);
     fixture.cx.write("repo/.git/HEAD", "");
     std::os::unix::fs::symlink("..", fixture.cx.work_dir().join("repo/link")).unwrap();
     let url = bucket.url("mirror");
@@ -58,8 +59,8 @@ fn project_file_mirror_outside_the_checkout_is_read_only() {
 
 #[test]
 fn version_with_capital_letters_is_unpacked_only_while_it_is_listed() {
-    let (fixture, _bucket) = fixture(["1.0.0", "1.1.0-Beta1"]);
-    mirror(&fixture, "mirror", &["--include-prereleases"]).expect_code(0);
+    let (fixture, _bucket) = with_empty_bucket(["1.0.0", "1.1.0-Beta1"]);
+    mirror_all_versions(&fixture, "mirror", &["--include-prereleases"]).expect_code(0);
 
     let dir = fixture.mirrored("net").join("1.1.0-Beta1");
     let license = dir.join(LINUX).join("LICENSE.txt");
@@ -71,7 +72,7 @@ fn version_with_capital_letters_is_unpacked_only_while_it_is_listed() {
     assert_eq!(std::fs::read(&license).unwrap(), original);
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0-Beta1\" {{}}\n"));
-    mirror(&fixture, "mirror", &[CONFIG]).expect_code(0);
+    mirror_all_versions(&fixture, "mirror", &[CONFIG]).expect_code(0);
     assert!(!dir.exists());
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }

@@ -2,15 +2,17 @@
 
 use std::sync::{Arc, OnceLock};
 
-use super::modules::{mirror_dir, publish, registry_with_modules};
-use crate::commands::fixture::HOST;
-use crate::commands::module_fixture::file;
-use crate::support::module::call;
-use crate::support::tree;
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::module_mirror::{
+    mirror_dir, publish_module_files, registry_with_app_module,
+};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::module::call;
+use provender_test_support::tree;
 
 #[test]
 fn batches_share_packages_and_leave_no_unpacked_files() {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_app_module();
     let temp_dir = fixture.cx.path("unpacked");
     std::fs::create_dir(&temp_dir).unwrap();
     fixture.cx.env("TMPDIR", &temp_dir);
@@ -19,8 +21,8 @@ fn batches_share_packages_and_leave_no_unpacked_files() {
     // The first batch has 48 versions, newest first.
     let versions: Vec<_> = (0..49).map(|minor| format!("1.{minor}.0")).collect();
     let versions: Vec<_> = versions.iter().map(String::as_str).collect();
-    let members = [file("main.tf", &call("base", &format!("{HOST}/acme/base/any")))];
-    publish(&fixture, "acme/many/any", &versions, &members);
+    let members = [archive_file("main.tf", &call("base", &format!("{HOST}/acme/base/any")))];
+    publish_module_files(&fixture, "acme/many/any", &versions, &members);
 
     let unpacked = Arc::new(OnceLock::new());
     let observed = Arc::clone(&unpacked);

@@ -1,19 +1,13 @@
 //! `mirror`, `mirror verify` and `mirror prune` agree on project files, platforms and gaps.
 
+use provender_test_support::fixtures::basic::{CONFIG, Fixture, run_line};
+use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE};
+use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
+use provender_test_support::fixtures::verify::reported_problems;
+use provender_test_support::module::call;
+use provender_test_support::{ProviderSpec, TestRegistry, TestServer, symlink};
 use serde_json::{Value, json};
-
-use super::modules::{app, registry_with_modules};
-use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
-use crate::commands::verify::mirror::problems;
-use crate::support::module::call;
-use crate::support::{Outcome, ProviderSpec, TestRegistry, TestServer, symlink};
-
-const LOCK: &str = ".terraform.lock.hcl";
-
-fn run(fixture: &Fixture, line: &str) -> Outcome {
-    fixture.cx.run(line.split(' '))
-}
 
 fn block(constraint: &str) -> String {
     format!("provider \"{HOST}/acme/net\" {{ versions = \"{constraint}\" }}\n")
@@ -39,11 +33,11 @@ fn packages_of_the_project_file_count_with_recursive_but_not_with_root() {
     fixture.cx.write("provender.hcl", block("2.0.0"));
 
     fixture.mirror(["--root", "prod"]).expect_code(0);
-    run(&fixture, "mirror verify mirror --root prod").expect_code(0);
-    run(&fixture, "mirror verify mirror").expect_code(0);
+    run_line(&fixture, "mirror verify mirror --root prod").expect_code(0);
+    run_line(&fixture, "mirror verify mirror").expect_code(0);
 
-    let outcome = run(&fixture, "mirror verify mirror -r --json").expect_code(11);
-    assert_eq!(problems(&outcome), ["missing 2.0.0 linux_amd64"]);
+    let outcome = run_line(&fixture, "mirror verify mirror -r --json").expect_code(11);
+    assert_eq!(reported_problems(&outcome), ["missing 2.0.0 linux_amd64"]);
 
     fixture.mirror(["--recursive"]).expect_code(0);
     assert_eq!(listed_versions(&fixture), ["1.0.0", "2.0.0"]);
@@ -57,41 +51,44 @@ fn any_stored_match_meets_an_open_selection() {
 
     for (constraint, code) in [(">= 1.0.0", 0), (">= 1.1.0", 11)] {
         fixture.cx.write("provender.hcl", block(constraint));
-        run(&fixture, "mirror verify mirror -r").expect_code(code);
+        run_line(&fixture, "mirror verify mirror -r").expect_code(code);
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 
-    run(&fixture, "mirror verify mirror -r --fix").expect_code(0);
+    run_line(&fixture, "mirror verify mirror -r --fix").expect_code(0);
     assert_eq!(listed_versions(&fixture), ["1.0.0", "2.0.0"]);
 }
 
 #[test]
 fn verify_requires_a_module_block_with_all_that_it_needs() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.mirror([&format!("{HOST}/acme/net")]).expect_code(0);
-    fixture.cx.write("provender.hcl", format!("module \"{}\" {{ versions = \"1.0.0\" }}\n", app()));
+    fixture.cx.write(
+        "provender.hcl",
+        format!("module \"{}\" {{ versions = \"1.0.0\" }}\n", app_address()),
+    );
 
-    let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
-    assert!(outcome.stdout.contains(&app()), "{outcome}");
-    run(&fixture, "mirror verify mirror -r --fix").expect_code(0);
+    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
+    assert!(outcome.stdout.contains(&app_address()), "{outcome}");
+    run_line(&fixture, "mirror verify mirror -r --fix").expect_code(0);
 
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
-    run(&fixture, &format!("mirror verify {} -r", server.url("/"))).expect_code(0);
+    run_line(&fixture, &format!("mirror verify {} -r", server.url("/"))).expect_code(0);
 
     std::fs::remove_dir_all(fixture.mirrored("dns")).unwrap();
-    let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
+    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
     assert!(outcome.stdout.contains("acme/dns"), "{outcome}");
 }
 
 #[test]
 fn block_whose_versions_are_denied_fails_neither_command() {
-    for (kind, addr) in [("provider", format!("{HOST}/acme/dns")), ("module", app())] {
-        let fixture = registry_with_modules();
+    for (kind, addr) in [("provider", format!("{HOST}/acme/dns")), ("module", app_address())] {
+        let fixture = registry_with_app_module();
         let denied = format!("{kind} \"{addr}\" {{}}\ndeny \"{addr}\" {{}}\n");
         fixture.cx.write("provender.hcl", block("1.0.0") + &denied);
 
         fixture.mirror(["--recursive"]).expect_code(0);
-        let outcome = run(&fixture, "mirror verify mirror -r").expect_code(0);
+        let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(0);
 
         assert!(outcome.stderr.contains(&format!("skipped `{addr}`")), "{outcome}");
     }
@@ -111,16 +108,16 @@ fn verify_requires_the_platforms_of_the_mirror_that_are_published() {
 
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     for targets in ["-r", "--root . --platform all", "--lock .terraform.lock.hcl"] {
-        run(&fixture, &format!("mirror --to mirror --check {targets}")).expect_code(11);
+        run_line(&fixture, &format!("mirror --to mirror --check {targets}")).expect_code(11);
 
         for location in ["mirror", &server.url("/")] {
-            let outcome = run(&fixture, &format!("mirror verify {location} --json {targets}"));
-            assert_eq!(problems(&outcome), ["missing 2.0.0 darwin_arm64"], "{outcome}");
+            let outcome = run_line(&fixture, &format!("mirror verify {location} --json {targets}"));
+            assert_eq!(reported_problems(&outcome), ["missing 2.0.0 darwin_arm64"], "{outcome}");
         }
     }
 
-    run(&fixture, "mirror verify mirror -r --fix").expect_code(0);
-    run(&fixture, "mirror --to mirror -r --check").expect_code(0);
+    run_line(&fixture, "mirror verify mirror -r --fix").expect_code(0);
+    run_line(&fixture, "mirror --to mirror -r --check").expect_code(0);
 }
 
 #[test]
@@ -129,14 +126,14 @@ fn source_of_a_unit_that_is_neither_computed_nor_locked_is_a_gap() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.mirror(["--root", "."]).expect_code(0);
-    fixture.cx.write(&format!("unit/{LOCK}"), fixture.cx.read(LOCK));
+    fixture.cx.write(&format!("unit/{LOCK_FILE}"), fixture.cx.read(LOCK_FILE));
     fixture.cx.write("unit/terragrunt.hcl", "terraform {\n  source = get_env(\"SOURCE\")\n}\n");
 
     for command in ["mirror --to mirror", "mirror verify mirror", "mirror prune mirror --yes"] {
-        let outcome = run(&fixture, &format!("{command} --root unit")).expect_code(11);
+        let outcome = run_line(&fixture, &format!("{command} --root unit")).expect_code(11);
         assert!(outcome.stderr.contains("hint: add `--allow-env SOURCE`"), "{outcome}");
 
-        run(&fixture, &format!("{command} --root unit --providers-only")).expect_code(0);
+        run_line(&fixture, &format!("{command} --root unit --providers-only")).expect_code(0);
     }
 }
 
@@ -150,7 +147,7 @@ fn skipped_directory_is_named_once_unless_an_option_decides() {
 
     for command in ["mirror --to mirror", "mirror verify mirror", "mirror prune mirror --yes"] {
         for (options, count) in [("-r", 1), ("-r --exclude new", 0), ("-r --root new", 0)] {
-            let outcome = run(&fixture, &format!("{command} {options}")).expect_code(0);
+            let outcome = run_line(&fixture, &format!("{command} {options}")).expect_code(0);
             assert_eq!(outcome.stderr.matches("skipped `new`").count(), count, "{outcome}");
         }
     }
@@ -163,7 +160,7 @@ fn prune_keeps_the_packages_of_a_nested_project_file_without_root_modules() {
         fixture.cx.write("ci.hcl", "");
         fixture.cx.write("team/provender.hcl", block("1.1.0"));
 
-        run(&fixture, &format!("mirror prune mirror --yes {options}")).expect_code(0);
+        run_line(&fixture, &format!("mirror prune mirror --yes {options}")).expect_code(0);
 
         assert_eq!(listed_versions(&fixture), ["1.1.0"], "{options}");
     }
@@ -179,7 +176,7 @@ fn prune_keeps_what_is_wanted_behind_a_symlink() {
     symlink(dir.join("other"), dir.join("repo/linked")).unwrap();
     symlink(dir.join("repo"), dir.join("other/back")).unwrap();
 
-    run(&fixture, "-C repo mirror prune ../mirror -r --yes").expect_code(0);
+    run_line(&fixture, "-C repo mirror prune ../mirror -r --yes").expect_code(0);
 
     assert_eq!(listed_versions(&fixture), ["1.0.0", "1.1.0"]);
 }
@@ -190,7 +187,7 @@ fn prune_removes_nothing_if_a_nested_project_file_is_invalid() {
     fixture.cx.write("provender.hcl", block("1.0.0"));
     fixture.cx.write("team/provender.hcl", "provider {");
 
-    prune(&fixture, ["--yes"]).expect_code(2);
+    run_prune(&fixture, ["--yes"]).expect_code(2);
 
     assert_eq!(listed_versions(&fixture).len(), 3);
 }
@@ -202,11 +199,11 @@ fn lock_without_checksums_tells_a_replaced_release_from_another_platform() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
-    let text = fixture.cx.read(LOCK);
+    let text = fixture.cx.read(LOCK_FILE);
     let lines = text.split_inclusive('\n').filter(|line| !line.contains("zh:"));
-    fixture.cx.write(LOCK, lines.collect::<String>());
+    fixture.cx.write(LOCK_FILE, lines.collect::<String>());
 
-    let outcome = run(&fixture, "mirror --to other --platform darwin_arm64").expect_code(0);
+    let outcome = run_line(&fixture, "mirror --to other --platform darwin_arm64").expect_code(0);
     assert!(outcome.stderr.contains("warning: none of the hashes"), "{outcome}");
 
     let rebuilt = TestRegistry::new([net().payload_size(77)]);
@@ -224,7 +221,7 @@ fn hints_for_a_denied_locked_version_name_what_repairs_it() {
     let fixture = Fixture::standard();
     fixture.root_in("prod", [("acme/net", ">= 1.0.0")]);
     fixture.root_in("test", [("acme/net", "1.0.0")]);
-    run(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
+    run_line(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
     fixture.mirror(["-r"]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
 
@@ -232,50 +229,52 @@ fn hints_for_a_denied_locked_version_name_what_repairs_it() {
     let outcome = fixture.mirror(["-r", CONFIG]).expect_code(12);
     assert!(outcome.stderr.contains(&upgrade), "{outcome}");
 
-    let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
+    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 
-    run(&fixture, &upgrade).expect_code(0);
+    run_line(&fixture, &upgrade).expect_code(0);
     fixture.mirror(["-r"]).expect_code(0);
 }
 
 #[test]
 fn verify_does_not_advise_fix_for_a_denied_module() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("prod/main.tf", format!("module \"m\" {{ source = \"{}\" }}\n", app()));
-    run(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
+    let fixture = registry_with_app_module();
+    fixture
+        .cx
+        .write("prod/main.tf", format!("module \"m\" {{ source = \"{}\" }}\n", app_address()));
+    run_line(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
     fixture.mirror(["-r"]).expect_code(0);
-    fixture.cx.write("provender.hcl", format!("deny \"{}\" {{}}\n", app()));
+    fixture.cx.write("provender.hcl", format!("deny \"{}\" {{}}\n", app_address()));
     fixture.mirror(["-r", CONFIG]).expect_code(12);
 
-    let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
+    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 }
 
 #[test]
 fn check_names_the_pruned_packages_that_verify_requires() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("prod/main.tf", call("app", &app()));
-    run(&fixture, &format!("lock --root prod --platform {LINUX}")).expect_code(0);
+    let fixture = registry_with_app_module();
+    fixture.cx.write("prod/main.tf", call("app", &app_address()));
+    run_line(&fixture, &format!("lock --root prod --platform {LINUX}")).expect_code(0);
     fixture.mirror(["--root", "prod"]).expect_code(0);
 
     expire_requests(&fixture);
     fixture.root_in("other", [("acme/dns", "1.0.0")]);
     fixture.mirror(["--root", "other"]).expect_code(0);
-    prune(&fixture, ["--root", "other", "--yes"]).expect_code(0);
+    run_prune(&fixture, ["--root", "other", "--yes"]).expect_code(0);
 
     let check = fixture.mirror(["--root", "prod", "--check", "--json"]).expect_code(11);
     assert_eq!(check.result()["summary"]["would_fetch"], 3, "{check}");
 
-    run(&fixture, "mirror verify mirror --root prod").expect_code(11);
+    run_line(&fixture, "mirror verify mirror --root prod").expect_code(11);
     fixture.mirror(["--root", "prod"]).expect_code(0);
     fixture.mirror(["--root", "prod", "--check"]).expect_code(0);
 }
 
 #[test]
 fn verify_skips_a_block_whose_denial_the_mirror_has_not_recorded() {
-    for (kind, addr) in [("provider", format!("{HOST}/acme/dns")), ("module", app())] {
-        let fixture = registry_with_modules();
+    for (kind, addr) in [("provider", format!("{HOST}/acme/dns")), ("module", app_address())] {
+        let fixture = registry_with_app_module();
         fixture.mirror([&format!("{HOST}/acme/net")]).expect_code(0);
 
         for (versions, denied, code) in
@@ -284,28 +283,28 @@ fn verify_skips_a_block_whose_denial_the_mirror_has_not_recorded() {
             let block = format!("{kind} \"{addr}\" {{ versions = \"{versions}\" }}");
             fixture.cx.write("provender.hcl", format!("{block}\ndeny \"{addr}{denied}\" {{}}\n"));
 
-            run(&fixture, "mirror verify mirror -r").expect_code(code);
+            run_line(&fixture, "mirror verify mirror -r").expect_code(code);
         }
     }
 }
 
 #[test]
 fn verify_does_not_advise_fix_if_all_matches_are_denied() {
-    let module_block = format!("module \"{}\" {{}}\n", app());
+    let module_block = format!("module \"{}\" {{}}\n", app_address());
     for (root, blocks, denied) in [
-        (call("app", &app()), "", format!("{HOST}/acme/net")),
-        (call("app", &app()), "", base()),
+        (call("app", &app_address()), "", format!("{HOST}/acme/net")),
+        (call("app", &app_address()), "", base()),
         (String::new(), module_block.as_str(), base()),
     ] {
-        let fixture = registry_with_modules();
-        fixture.mirror([&app()]).expect_code(0);
+        let fixture = registry_with_app_module();
+        fixture.mirror([&app_address()]).expect_code(0);
         fixture.cx.write("prod/main.tf", root);
         fixture.backend_in("prod");
         fixture.cx.write("provender.hcl", format!("{blocks}deny \"{denied}@>= 1.0.0\" {{}}\n"));
 
         // The second check finds the denial in the mirror.
         for _ in 0..2 {
-            let outcome = run(&fixture, "mirror verify mirror -r").expect_code(11);
+            let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
             assert!(!outcome.stderr.contains("--fix"), "{outcome}");
             assert!(outcome.stderr.contains("`allow` block"), "{outcome}");
 
@@ -321,7 +320,7 @@ fn fix_adds_another_match_if_the_stored_one_is_denied() {
     fixture.root_in("prod", [("acme/net", ">= 1.0.0")]);
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
 
-    run(&fixture, "mirror verify mirror --root prod --fix").expect_code(0);
+    run_line(&fixture, "mirror verify mirror --root prod --fix").expect_code(0);
 
     assert_eq!(listed_versions(&fixture), ["1.0.0", "2.0.0"]);
 }
@@ -333,7 +332,7 @@ fn base() -> String {
 /// A mirror with all versions of a provider and a module, and a root module with a minimum age.
 /// Version 1.0.0 of each is old, and the others have the date `released`.
 fn with_release_dates(released: Option<&str>) -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0"));
     fixture.mirror([&format!("{HOST}/acme/net"), &base(), "--all-versions"]).expect_code(0);
     expire_requests(&fixture);
@@ -363,7 +362,7 @@ fn prune_keeps_what_a_minimum_age_selects() {
         let fixture = with_release_dates(Some(released));
 
         for (root, addr) in [("provider", format!("{HOST}/acme/net ")), ("module", base())] {
-            let outcome = prune(&fixture, ["--root", root, "--dry-run"]).expect_code(0);
+            let outcome = run_prune(&fixture, ["--root", root, "--dry-run"]).expect_code(0);
             let is_oldest = |line: &str| line.contains(&addr) && line.contains(" 1.0.0 ");
             assert_eq!(outcome.stdout.lines().any(is_oldest), is_removed, "{outcome}");
         }
@@ -376,7 +375,7 @@ fn client_says_that_the_mirror_has_no_release_date() {
 
     for root in ["provider", "module"] {
         let outcome =
-            run(&fixture, &format!("lock --root {root} --mirror mirror --platform {LINUX}"));
+            run_line(&fixture, &format!("lock --root {root} --mirror mirror --platform {LINUX}"));
         assert!(outcome.stderr.contains("have no date"), "{outcome}");
     }
 }

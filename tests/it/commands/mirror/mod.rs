@@ -3,7 +3,7 @@
 #[cfg(unix)]
 mod addresses;
 #[cfg(unix)]
-pub(super) mod air_gap;
+mod air_gap;
 #[cfg(unix)]
 mod air_gap_modules;
 mod basics;
@@ -18,7 +18,7 @@ mod delete;
 #[cfg(unix)]
 mod direct;
 mod failures;
-pub(super) mod from;
+mod from;
 mod http2;
 mod listings;
 mod location;
@@ -29,7 +29,7 @@ mod mirror_requirements;
 mod module_lock;
 #[cfg(unix)]
 mod module_policy;
-pub(super) mod modules;
+mod modules;
 #[cfg(unix)]
 mod newer_catalogs;
 #[cfg(unix)]
@@ -38,7 +38,7 @@ mod old_releases;
 mod omitted;
 mod patterns;
 mod policy;
-pub(super) mod prune;
+mod prune;
 mod reported;
 #[cfg(unix)]
 mod repositories;

@@ -2,14 +2,15 @@
 
 use std::fs;
 
-use super::modules::{app, mirror_dir, registry_with_modules, repository, repository_catalog};
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::lock::modules::LOCK;
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::{Outcome, Reply, tree};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::{
+    app_address, mirror_dir, registry_with_app_module, repository_catalog, tagged_repository,
+};
+use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::{Outcome, Reply, TestServer, server, tree};
 
 const CHANGED: &str = "has changed since it was locked\n  ";
 
@@ -40,14 +41,14 @@ fn modules(fixture: &Fixture) -> Vec<String> {
 fn replace(fixture: &Fixture, content: &str) {
     fixture.registry.route(
         "/v1/modules/acme/base/any/1.1.0/module.zip",
-        Reply::body(zip(&[file("main.tf", content)])),
+        Reply::body(zip(&[archive_file("main.tf", content)])),
     );
 }
 
 #[test]
 fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
-    let fixture = registry_with_modules();
-    locked(&fixture, &call("app", &app()));
+    let fixture = registry_with_app_module();
+    locked(&fixture, &call("app", &app_address()));
     replace(&fixture, "# evil");
 
     let outcome = mirror(&fixture, &[]).expect_code(10);
@@ -67,17 +68,17 @@ fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
     assert!(!names.iter().any(|name| name.contains("acme/base/")), "{names:?}");
 
     // Without the module lock, the replacement cannot be detected.
-    fs::remove_file(fixture.cx.work_dir().join("root").join(LOCK)).unwrap();
+    fs::remove_file(fixture.cx.work_dir().join("root").join(MODULE_LOCK)).unwrap();
     mirror(&fixture, &[]).expect_code(0);
     assert!(modules(&fixture).iter().any(|name| name.contains("acme/base/")));
 }
 
 #[test]
 fn already_mirrored_module_is_compared_with_the_lock() {
-    let fixture = registry_with_modules();
-    fixture.mirror([&app()]).expect_code(0);
+    let fixture = registry_with_app_module();
+    fixture.mirror([&app_address()]).expect_code(0);
     replace(&fixture, "# new");
-    locked(&fixture, &call("app", &app()));
+    locked(&fixture, &call("app", &app_address()));
 
     for more in [&["--dry-run"][..], &[]] {
         let outcome = mirror(&fixture, more).expect_code(10);
@@ -86,9 +87,9 @@ fn already_mirrored_module_is_compared_with_the_lock() {
     }
 
     // A lock that matches the mirrored packages is accepted.
-    fixture.cx.write("root/main.tf", call("app", &app()));
-    let fixture = self::registry_with_modules();
-    locked(&fixture, &call("app", &app()));
+    fixture.cx.write("root/main.tf", call("app", &app_address()));
+    let fixture = registry_with_app_module();
+    locked(&fixture, &call("app", &app_address()));
     mirror(&fixture, &[]).expect_code(0);
     let outcome = mirror(&fixture, &[]).expect_code(0);
     assert!(outcome.stdout.contains(" and 2 modules"), "{outcome}");
@@ -96,17 +97,17 @@ fn already_mirrored_module_is_compared_with_the_lock() {
 
 #[test]
 fn nested_call_is_compared_with_its_own_lock_entry() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     // `base` and `app.base` call the same package, but `app.base` is locked to another hash.
     let base = format!("{HOST}/acme/base/any");
-    locked(&fixture, &(call("app", &app()) + &call("base", &base)));
+    locked(&fixture, &(call("app", &app_address()) + &call("base", &base)));
 
-    let lock = fixture.cx.read(&format!("root/{LOCK}"));
+    let lock = fixture.cx.read(&format!("root/{MODULE_LOCK}"));
     let (head, tail) = lock.split_once("module \"base\"").unwrap();
     let at = head.rfind("hash").unwrap();
     let other = "hash    = \"h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"\n}\n\n";
     let text = format!("{}{other}module \"base\"{tail}", &head[..at]);
-    fixture.cx.write(&format!("root/{LOCK}"), text);
+    fixture.cx.write(&format!("root/{MODULE_LOCK}"), text);
 
     let outcome = mirror(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains("cannot mirror module `app.base`"), "{outcome}");
@@ -114,8 +115,8 @@ fn nested_call_is_compared_with_its_own_lock_entry() {
 
 #[test]
 fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
     locked(&fixture, &call("net", &format!("{url}?ref=v1")));
 
@@ -139,8 +140,8 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
 
 #[test]
 fn check_fails_once_an_unlocked_branch_has_moved() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     fixture.cx.write("root/main.tf", call("net", &format!("{url}?ref=main")));
     mirror(&fixture, &[]).expect_code(0);
 
@@ -153,8 +154,8 @@ fn check_fails_once_an_unlocked_branch_has_moved() {
 
 #[test]
 fn locked_branch_is_fetched_again_only_for_a_new_commit() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
     locked(&fixture, &call("net", &format!("{url}?ref=main")));
     mirror(&fixture, &[]).expect_code(0);
@@ -180,18 +181,16 @@ fn locked_branch_is_fetched_again_only_for_a_new_commit() {
 
 #[test]
 fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
-    let fixture = registry_with_modules();
-    let server = crate::support::TestServer::builder()
-        .transport(crate::support::server::Transport::Plain)
-        .start();
+    let fixture = registry_with_app_module();
+    let server = TestServer::builder().transport(server::Transport::Plain).start();
     let page = server.url("/page");
-    let good = zip(&[file("sub/in/main.tf", ""), file("main.tf", "")]);
+    let good = zip(&[archive_file("sub/in/main.tf", ""), archive_file("main.tf", "")]);
     server.route("/files/mod.zip", Reply::body(good.clone()));
     let header = format!("{}//sub", server.url("/files/mod.zip"));
     server.route("/page", Reply::status(204).header("X-Terraform-Get", &header));
 
     locked(&fixture, &call("page", &format!("{page}//in")));
-    let evil = zip(&[file("sub/in/main.tf", "# evil")]);
+    let evil = zip(&[archive_file("sub/in/main.tf", "# evil")]);
     server.route("/files/mod.zip", Reply::body(evil));
 
     let outcome = mirror(&fixture, &[]).expect_code(10);
@@ -204,17 +203,17 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
     mirror(&fixture, &[]).expect_code(0);
 
     // A mismatch with the lock is also reported for an archive that is already mirrored.
-    let lock = fixture.cx.read(&format!("root/{LOCK}"));
+    let lock = fixture.cx.read(&format!("root/{MODULE_LOCK}"));
     let digest = lock.split("sha256:").nth(1).unwrap()[..64].to_owned();
     let other = lock.replace(&digest, &"0".repeat(64));
-    fixture.cx.write(&format!("root/{LOCK}"), other);
+    fixture.cx.write(&format!("root/{MODULE_LOCK}"), other);
     mirror(&fixture, &["--dry-run"]).expect_code(10);
 }
 
 #[test]
 fn verify_names_locked_modules_that_the_mirror_does_not_have() {
-    let fixture = registry_with_modules();
-    locked(&fixture, &call("app", &app()));
+    let fixture = registry_with_app_module();
+    locked(&fixture, &call("app", &app_address()));
     fixture.cx.run(["-C", "root", "lock"]).expect_code(0);
     mirror(&fixture, &[]).expect_code(0);
 

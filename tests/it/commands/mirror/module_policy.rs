@@ -2,32 +2,32 @@
 
 use std::fs;
 
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::module_mirror::{
+    app_address, publish_module_files, registry_with_app_module, tagged_repository,
+};
+use provender_test_support::fixtures::names::NET;
+use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
+use provender_test_support::module::{call, versioned_call};
+use provender_test_support::{Outcome, Reply};
 use serde_json::Value;
 
-use super::modules::{self as mirror_modules, app, repository};
-use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{CONFIG, Fixture};
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::module::{call, versioned_call};
-use crate::support::{Outcome, Reply};
-
-const NET: &str = "registry.example.test/acme/net";
 const DENY: &str =
     "deny \"registry.example.test/acme/app/any@1.0.0\" { reason = \"leaks keys\" }\n";
 const DENIED_MESSAGE: &str = "1.0.0 is denied: leaks keys";
 
 /// A mirror of two versions.
 fn mirrored() -> Fixture {
-    let fixture = mirror_modules::registry_with_modules();
-    fixture.mirror(["--all-versions", &app()]).expect_code(0);
+    let fixture = registry_with_app_module();
+    fixture.mirror(["--all-versions", &app_address()]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
     fixture
 }
 
 /// The versions that the mirror lists. Also checks that exactly these can be downloaded.
 fn visible_versions(fixture: &Fixture, mirror: &str) -> Vec<String> {
-    let module = format!("{mirror}/modules/{}", app());
+    let module = format!("{mirror}/modules/{}", app_address());
     let list: Value =
         serde_json::from_str(&fixture.cx.read(&format!("{module}/versions"))).unwrap();
     let rows = list["modules"][0]["versions"].as_array().unwrap().iter();
@@ -44,7 +44,7 @@ fn visible_versions(fixture: &Fixture, mirror: &str) -> Vec<String> {
 }
 
 fn allow(fixture: &Fixture) {
-    fixture.cx.write("provender.hcl", format!("{DENY}allow \"{}@1.0.0\" {{}}\n", app()));
+    fixture.cx.write("provender.hcl", format!("{DENY}allow \"{}@1.0.0\" {{}}\n", app_address()));
 }
 
 fn verify(fixture: &Fixture, mirror: &str) -> Outcome {
@@ -64,7 +64,7 @@ fn denied_version_disappears_until_it_is_allowed() {
 
     // The mirror remembers the denial in a run without the project file.
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-    let outcome = fixture.mirror(["--all-versions", &app()]).expect_code(0);
+    let outcome = fixture.mirror(["--all-versions", &app_address()]).expect_code(0);
     assert!(outcome.stdout.contains(DENIED_MESSAGE), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
@@ -79,12 +79,12 @@ fn denied_version_disappears_until_it_is_allowed() {
 
 #[test]
 fn denied_version_is_remembered_before_it_is_mirrored() {
-    let fixture = mirror_modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.cx.write("provender.hcl", DENY);
-    fixture.mirror([&app(), CONFIG]).expect_code(0);
+    fixture.mirror([&app_address(), CONFIG]).expect_code(0);
 
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-    fixture.mirror([&app()]).expect_code(0);
+    fixture.mirror([&app_address()]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
 }
 
@@ -106,9 +106,14 @@ fn copy_of_a_mirror_gets_its_denials() {
 
 #[test]
 fn mirror_of_modules_is_not_emptied_by_a_project_file() {
-    let fixture = mirror_modules::registry_with_modules();
-    mirror_modules::publish(&fixture, "acme/app/any", &["0.9.0", "1.0.0"], &[file("main.tf", "")]);
-    fixture.mirror(["--all-versions", &app()]).expect_code(0);
+    let fixture = registry_with_app_module();
+    publish_module_files(
+        &fixture,
+        "acme/app/any",
+        &["0.9.0", "1.0.0"],
+        &[archive_file("main.tf", "")],
+    );
+    fixture.mirror(["--all-versions", &app_address()]).expect_code(0);
     fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*/*\" {}\n");
     fixture.cx.write("main.tf", "terraform {}\n");
 
@@ -122,9 +127,9 @@ fn prune_keeps_the_newest_version_that_is_not_denied() {
     let fixture = mirrored();
     expire_requests(&fixture);
     fixture.cx.write("provender.hcl", DENY);
-    fixture.cx.write("main.tf", call("app", &app()));
+    fixture.cx.write("main.tf", call("app", &app_address()));
 
-    prune(&fixture, ["--yes"]).expect_code(0);
+    run_prune(&fixture, ["--yes"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
 }
 
@@ -133,11 +138,11 @@ fn prune_keeps_the_listed_version_if_a_newer_one_is_pruned() {
     let fixture = mirrored();
     expire_requests(&fixture);
 
-    let pinned = |name: &str, version: &str| versioned_call(name, &app(), version);
-    let any = call("app", &app());
+    let pinned = |name: &str, version: &str| versioned_call(name, &app_address(), version);
+    let any = call("app", &app_address());
     for calls in [pinned("app", "0.9.0"), any.clone(), any + &pinned("new", "1.0.0")] {
         fixture.cx.write("main.tf", calls);
-        prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
+        run_prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
         assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
     }
 }
@@ -147,19 +152,19 @@ fn prune_deletes_versions_repositories_and_archives_that_nothing_calls() {
     let fixture = mirrored();
     let calls = |name: &str| {
         let path = format!("/{name}.zip");
-        fixture.registry.route(&path, Reply::body(zip(&[file("main.tf", "")])));
-        let repository = repository(&fixture, name, &[("main.tf", "")]);
+        fixture.registry.route(&path, Reply::body(zip(&[archive_file("main.tf", "")])));
+        let repository = tagged_repository(&fixture, name, &[("main.tf", "")]);
         call(&format!("{name}_git"), &repository) + &call(name, &fixture.registry.url(&path))
     };
 
-    let kept = calls("kept") + &call("app", &app());
+    let kept = calls("kept") + &call("app", &app_address());
     fixture.cx.write("main.tf", calls("gone") + &kept);
     fixture.mirror(["--root", "."]).expect_code(0);
 
     fixture.cx.write("main.tf", kept);
     expire_requests(&fixture);
 
-    let outcome = prune(&fixture, ["--recursive", "--yes", "--grace", "0d"]).expect_code(0);
+    let outcome = run_prune(&fixture, ["--recursive", "--yes", "--grace", "0d"]).expect_code(0);
     assert_eq!(outcome.stdout.matches("/gone").count(), 2, "{outcome}");
     assert!(!outcome.stdout.contains("/kept"), "{outcome}");
 
@@ -174,13 +179,14 @@ fn prune_deletes_versions_repositories_and_archives_that_nothing_calls() {
 fn prune_changes_nothing_if_it_cannot_read_a_module() {
     let fixture = mirrored();
     expire_requests(&fixture);
-    fixture.cx.write("provender.hcl", format!("module \"{}\" {{}}\n", app()));
+    fixture.cx.write("provender.hcl", format!("module \"{}\" {{}}\n", app_address()));
 
-    let path = fixture.cx.work_dir().join(format!("mirror/modules/{}/1.0.0/module.zip", app()));
+    let path =
+        fixture.cx.work_dir().join(format!("mirror/modules/{}/1.0.0/module.zip", app_address()));
     let mut bytes = fs::read(&path).unwrap();
     bytes[40] ^= 1;
     fs::write(path, bytes).unwrap();
 
-    prune(&fixture, ["--yes", "--allow-empty"]).expect_code(10);
+    run_prune(&fixture, ["--yes", "--allow-empty"]).expect_code(10);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
 }

@@ -1,146 +1,21 @@
 //! `mirror` for modules.
 
 use std::fs;
-use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
+use provender_test_support::archive::{self, archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::{
+    app_address, commit_changes, install_from_mirror, locate, mirror_dir, mirror_source,
+    mirrored_file, publish_module_files, registry_with_app_module, tagged_repository,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::{Reply, TestServer, server, symlink, tree};
 
-use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::module_fixture::file;
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::{Outcome, ProviderSpec, Reply, TestContext, tree};
-
-/// Publishes a module whose archive is the same in all versions.
-pub(crate) fn publish(
-    fixture: &Fixture,
-    address: &str,
-    versions: &[&str],
-    members: &[ArchiveEntry],
-) {
-    let base = format!("/v1/modules/{address}");
-    let rows: Vec<String> =
-        versions.iter().map(|version| format!("{{\"version\":\"{version}\"}}")).collect();
-    let response = format!("{{\"modules\":[{{\"versions\":[{}]}}]}}", rows.join(","));
-    fixture.registry.route(&format!("{base}/versions"), Reply::body(response));
-
-    for version in versions {
-        locate(fixture, address, version, "./module.zip");
-        let path = format!("{base}/{version}/module.zip");
-        fixture.registry.route(&path, Reply::body(zip(members)));
-    }
-}
-
-pub(crate) fn locate(fixture: &Fixture, address: &str, version: &str, location: &str) {
-    let reply = Reply::status(204).header("X-Terraform-Get", location);
-    let path = format!("/v1/modules/{address}/{version}/download");
-    fixture.registry.route(&path, reply);
-}
-
-/// A fixture whose registry has `acme/app/any`. That module calls `acme/base/any`, which requires
-/// `acme/net`, and has a submodule that requires `acme/dns`.
-pub(crate) fn registry_with_modules() -> Fixture {
-    let provider = |address| ProviderSpec::new(address).version("1.0.0");
-    let mut fixture = Fixture::with_providers([provider("acme/net"), provider("acme/dns")]);
-
-    publish(
-        &fixture,
-        "acme/base/any",
-        &["1.1.0", "1.0.0"],
-        &[file("main.tf", &module([("acme/net", "")]))],
-    );
-    let members = [
-        file("main.tf", &call("base", &format!("{HOST}/acme/base/any"))),
-        file("modules/extra/main.tf", &module([("acme/dns", "")])),
-    ];
-    publish(&fixture, "acme/app/any", &["1.0.0", "2.0.0-rc1", "0.9.0"], &members);
-
-    let config = format!(
-        "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
-        fixture.registry.url("/v1/modules/"),
-        fixture.registry.url("/v1/providers/"),
-    );
-    fixture.cx.config(&config);
-    fixture
-}
-
-pub(crate) fn app() -> String {
-    format!("{HOST}/acme/app/any")
-}
-
-pub(crate) fn mirror_dir(fixture: &Fixture) -> PathBuf {
-    fixture.cx.work_dir().join("mirror")
-}
-
-/// The server in all repository URLs. The user's git settings rewrite it to a local directory.
-pub(crate) const GIT: &str = "https://git.example.test";
-
-/// Creates a repository with one commit and the tag `v1`, and returns its source address.
-pub(crate) fn repository(fixture: &Fixture, name: &str, files: &[(&str, &str)]) -> String {
-    let dir = fixture.cx.path(name);
-    for (name, content) in files {
-        let path = dir.join(name);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, content).unwrap();
-    }
-
-    git(&dir, &["init", "--quiet", "--initial-branch=main"]);
-    commit(&dir);
-    git(&dir, &["tag", "v1"]);
-
-    let disk = fixture.cx.path("");
-    let settings = format!(
-        "[url \"file://{}/\"]\n\tinsteadOf = {GIT}/\n",
-        disk.display().to_string().trim_end_matches('/')
-    );
-    fs::write(fixture.cx.home().join(".gitconfig"), settings).unwrap();
-
-    format!("git::{GIT}/{name}")
-}
-
-pub(crate) fn commit(dir: &Path) {
-    git(dir, &["add", "."]);
-    git(dir, &["commit", "--quiet", "-m", "x"]);
-}
-
-/// The catalog of the repository whose name ends with `name`.
-pub(crate) fn repository_catalog(fixture: &Fixture, name: &str) -> Option<serde_json::Value> {
-    let files = fs::read_dir(mirror_dir(fixture).join("catalogs/git")).ok()?;
-    let mut repositories = files.filter_map(|file| {
-        let catalog: serde_json::Value =
-            serde_json::from_slice(&fs::read(file.ok()?.path()).ok()?).ok()?;
-        Some(catalog["entries"][0]["contents"]["repository"].clone())
-    });
-    repositories.find(|repository| {
-        repository["source"].as_str().is_some_and(|source| source.ends_with(name))
-    })
-}
-
-/// Installs `source` from the mirror, on a machine that knows no origin. Returns that machine.
-pub(super) fn install_from_mirror(fixture: &Fixture, source: &str) -> (TestContext, Outcome) {
-    let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-    client.write("main.tf", call("m", source));
-    let mirror = mirror_dir(fixture);
-    let outcome = client.run(["install", "--modules-only", "--mirror", mirror.to_str().unwrap()]);
-    (client, outcome)
-}
-
-/// The file `name` of the module that the mirror has for `source`.
-pub(super) fn mirrored_file(fixture: &Fixture, source: &str, name: &str) -> String {
-    let (client, outcome) = install_from_mirror(fixture, source);
-    outcome.expect_code(0);
-    client.read(&format!(".terraform/modules/m/{name}"))
-}
-
-/// Mirrors a root module with one call.
-pub(super) fn mirror_source(fixture: &Fixture, source: &str, more: &[&str]) -> Outcome {
-    fixture.cx.write("root/main.tf", call("m", source));
-    fixture.cx.run(["mirror", "--root", "root", "--to", "mirror"].iter().chain(more))
-}
-
-fn package_requests(fixture: &Fixture) -> Vec<String> {
+fn module_package_requests(fixture: &Fixture) -> Vec<String> {
     let mut lines = fixture.registry.request_lines();
     lines.retain(|line| line.contains(".zip"));
     lines
@@ -148,8 +23,8 @@ fn package_requests(fixture: &Fixture) -> Vec<String> {
 
 #[test]
 fn module_is_mirrored_with_its_modules_and_providers() {
-    let fixture = registry_with_modules();
-    assert_snapshot!(fixture.mirror([&app(), "-j1"]), @"
+    let fixture = registry_with_app_module();
+    assert_snapshot!(fixture.mirror([&app_address(), "-j1"]), @"
     code: 0
     --- stdout
     mirrored 2 provider packages (2.7 KiB) and 2 modules
@@ -182,14 +57,14 @@ fn module_is_mirrored_with_its_modules_and_providers() {
     assert_eq!(read(&format!("{app_dir}/1.0.0/download")), "{\"location\":\"./module.zip\"}");
 
     fixture.registry.clear_requests();
-    let json = fixture.mirror([&app(), "--json"]).expect_code(0).result();
+    let json = fixture.mirror([&app_address(), "--json"]).expect_code(0).result();
     assert_eq!(json["summary"]["kept"], 4);
-    assert_eq!(package_requests(&fixture), [""; 0]);
+    assert_eq!(module_package_requests(&fixture), [""; 0]);
 }
 
 #[test]
 fn several_versions_come_with_their_own_dependencies() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let versions = || {
         let dir = mirror_dir(&fixture).join(format!("modules/{HOST}/acme/app/any"));
         let mut names: Vec<_> =
@@ -199,10 +74,10 @@ fn several_versions_come_with_their_own_dependencies() {
         names
     };
 
-    fixture.mirror([&app(), "--latest", "2"]).expect_code(0);
+    fixture.mirror([&app_address(), "--latest", "2"]).expect_code(0);
     assert_eq!(versions(), ["0.9.0", "1.0.0"]);
 
-    fixture.mirror([&app(), "--include-prereleases"]).expect_code(0);
+    fixture.mirror([&app_address(), "--include-prereleases"]).expect_code(0);
     assert_eq!(versions(), ["0.9.0", "1.0.0", "2.0.0-rc1"]);
     let listed = fixture.cx.read(&format!("mirror/modules/{HOST}/acme/app/any/versions"));
     assert!(
@@ -212,24 +87,24 @@ fn several_versions_come_with_their_own_dependencies() {
         "{listed}"
     );
 
-    let outcome = fixture.mirror([&format!("{}@>= 3", app())]).expect_code(12);
+    let outcome = fixture.mirror([&format!("{}@>= 3", app_address())]).expect_code(12);
     assert!(outcome.stderr.contains("the newest is 1.0.0"), "{outcome}");
 }
 
 #[test]
 fn a_dry_run_fetches_no_package_and_changes_nothing() {
-    let fixture = registry_with_modules();
-    let outcome = fixture.mirror([&app(), "--dry-run"]).expect_code(0);
+    let fixture = registry_with_app_module();
+    let outcome = fixture.mirror([&app_address(), "--dry-run"]).expect_code(0);
     assert!(
         outcome.stdout.contains("fetch   registry.example.test/acme/app/any  1.0.0"),
         "{outcome}"
     );
     assert!(outcome.stderr.contains("new modules may require more"), "{outcome}");
     assert!(!mirror_dir(&fixture).exists());
-    assert_eq!(package_requests(&fixture), [""; 0]);
+    assert_eq!(module_package_requests(&fixture), [""; 0]);
 
-    fixture.mirror([&app()]).expect_code(0);
-    let outcome = fixture.mirror([&app(), "--dry-run"]).expect_code(0);
+    fixture.mirror([&app_address()]).expect_code(0);
+    let outcome = fixture.mirror([&app_address(), "--dry-run"]).expect_code(0);
     assert!(
         outcome.stdout.contains("kept 2 provider packages (2.7 KiB) and 2 modules"),
         "{outcome}"
@@ -239,13 +114,13 @@ fn a_dry_run_fetches_no_package_and_changes_nothing() {
 
 #[test]
 fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
-    let disk = fixture.cx.write("disk/main.tf", module([("acme/dns", "")]));
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
+    let disk = fixture.cx.write("disk/main.tf", required_providers([("acme/dns", "")]));
     let calls = call("shallow", &format!("{url}?ref=v1&depth=1"))
         + &call("disk", &disk.parent().unwrap().to_string_lossy())
         + &call("other", "hg::https://hg.example.test/x")
-        + &call("app", &app());
+        + &call("app", &app_address());
     fixture.cx.write("root/main.tf", calls);
 
     let outcome = fixture.mirror(["--root", "root"]).expect_code(1);
@@ -260,9 +135,10 @@ fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
 
 #[test]
 fn verify_does_not_count_a_module_on_the_local_disk() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let disk = fixture.cx.write("disk/main.tf", "");
-    let calls = call("disk", &disk.parent().unwrap().to_string_lossy()) + &call("app", &app());
+    let calls =
+        call("disk", &disk.parent().unwrap().to_string_lossy()) + &call("app", &app_address());
     fixture.cx.write("root/main.tf", calls);
     fixture.mirror(["--root", "root"]).expect_code(0);
 
@@ -274,12 +150,12 @@ fn verify_does_not_count_a_module_on_the_local_disk() {
 
 #[test]
 fn module_in_a_subdirectory_keeps_its_sibling_directories() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let members = [
-        file("x/main.tf", &call("near", "../near")),
-        file("near/main.tf", &module([("acme/net", "")])),
+        archive_file("x/main.tf", &call("near", "../near")),
+        archive_file("near/main.tf", &required_providers([("acme/net", "")])),
     ];
-    publish(&fixture, "acme/part/any", &["1.0.0"], &members);
+    publish_module_files(&fixture, "acme/part/any", &["1.0.0"], &members);
     locate(&fixture, "acme/part/any", "1.0.0", "./module.zip//x");
 
     let address = format!("{HOST}/acme/part/any");
@@ -301,36 +177,33 @@ fn module_in_a_subdirectory_keeps_its_sibling_directories() {
 
 #[test]
 fn rejects_modules_with_path_traversal_or_local_paths() {
-    let fixture = registry_with_modules();
-    let evil = zip(&[file("main.tf", ""), file("../../evil.tf", "")]);
+    let fixture = registry_with_app_module();
+    let evil = zip(&[archive_file("main.tf", ""), archive_file("../../evil.tf", "")]);
     fixture.registry.route("/v1/modules/acme/base/any/1.1.0/module.zip", Reply::body(evil));
 
-    let outcome = fixture.mirror([&app()]).expect_code(10);
+    let outcome = fixture.mirror([&app_address()]).expect_code(10);
     assert!(outcome.stderr.contains("leads out of its directory"), "{outcome}");
 
     locate(&fixture, "acme/base/any", "1.1.0", "git::file:///etc");
-    let outcome = fixture.mirror([&app()]).expect_code(13);
+    let outcome = fixture.mirror([&app_address()]).expect_code(13);
     assert!(outcome.stderr.contains("it is a path on this machine"), "{outcome}");
     assert!(!mirror_dir(&fixture).join(format!("modules/{HOST}/acme/base/any/versions")).exists());
 }
 
 #[test]
 fn links_that_lead_out_of_a_module_are_not_followed_and_reported() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
-    crate::support::symlink("/etc/passwd", dir.join("evil")).unwrap();
-    crate::support::symlink("main.tf", dir.join("same.tf")).unwrap();
-    commit(&dir);
+    symlink("/etc/passwd", dir.join("evil")).unwrap();
+    symlink("main.tf", dir.join("same.tf")).unwrap();
+    commit_changes(&dir);
 
-    publish(&fixture, "acme/link/any", &["1.0.0"], &[]);
+    publish_module_files(&fixture, "acme/link/any", &["1.0.0"], &[]);
     // A registry may not point to the local disk, so a web server serves the repository.
     git(&dir, &["update-server-info"]);
     drop(url);
-    let served = crate::support::TestServer::builder()
-        .transport(crate::support::server::Transport::Plain)
-        .directory(&dir)
-        .start();
+    let served = TestServer::builder().transport(server::Transport::Plain).directory(&dir).start();
     let commit = git(&dir, &["rev-parse", "HEAD"]);
     let location = format!("git::http://127.0.0.1:{}/.git?ref={commit}", served.port());
     locate(&fixture, "acme/link/any", "1.0.0", &location);
@@ -343,7 +216,7 @@ fn links_that_lead_out_of_a_module_are_not_followed_and_reported() {
 
 #[test]
 fn a_refused_archive_leaves_nothing_and_is_requested_again() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let archive = fixture.registry.url("/files/mod.zip");
     fixture.registry.route("/files/mod.zip", Reply::body("<html>log in</html>"));
     fixture.cx.write("root/main.tf", call("a", &archive));
@@ -351,21 +224,26 @@ fn a_refused_archive_leaves_nothing_and_is_requested_again() {
     fixture.mirror(["--root", "root"]).expect_code(10);
     assert!(tree::names(&mirror_dir(&fixture).join("archives")).is_empty());
 
-    fixture.registry.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "")])));
+    fixture.registry.route("/files/mod.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
     fixture.mirror(["--root", "root"]).expect_code(0);
 }
 
 #[test]
 fn fetched_modules_do_not_reach_the_local_disk() {
-    let fixture = registry_with_modules();
-    let secret = fixture.cx.write("secret/main.tf", module([("acme/dns", "")]));
+    let fixture = registry_with_app_module();
+    let secret = fixture.cx.write("secret/main.tf", required_providers([("acme/dns", "")]));
     let secret = secret.parent().unwrap().to_string_lossy().into_owned();
-    repository(&fixture, "private", &[("main.tf", "")]);
+    tagged_repository(&fixture, "private", &[("main.tf", "")]);
     let private = format!("git::file://{}", fixture.cx.path("private").display());
     let upwards = format!("{}{secret}", "../".repeat(20));
 
     for source in [secret.clone(), private, format!("./{upwards}"), upwards.clone()] {
-        publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &call("x", &source))]);
+        publish_module_files(
+            &fixture,
+            "acme/evil/any",
+            &["1.0.0"],
+            &[archive_file("main.tf", &call("x", &source))],
+        );
 
         let outcome = fixture.mirror([&format!("{HOST}/acme/evil/any")]);
         assert!(matches!(outcome.code, 1 | 10), "{source}: {outcome}");
@@ -380,7 +258,7 @@ fn fetched_modules_do_not_reach_the_local_disk() {
 
 #[test]
 fn locked_versions_of_modules_are_mirrored() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let address = format!("{HOST}/acme/app/any");
     let root = |version: &str| {
         format!("module \"app\" {{\n  source  = \"{address}\"\n  version = \"{version}\"\n}}\n")
@@ -400,15 +278,19 @@ fn locked_versions_of_modules_are_mirrored() {
 
 #[test]
 fn prune_reads_the_modules_of_the_mirror() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "tags", &[("main.tf", &module([("acme/net", "")]))]);
-    fixture.cx.write("envs/a/main.tf", call("tags", &url) + &call("app", &app()));
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(
+        &fixture,
+        "tags",
+        &[("main.tf", &required_providers([("acme/net", "")]))],
+    );
+    fixture.cx.write("envs/a/main.tf", call("tags", &url) + &call("app", &app_address()));
     fixture.mirror(["--recursive"]).expect_code(0);
     fixture.mirror([&format!("{HOST}/acme/dns")]).expect_code(0);
     expire_requests(&fixture);
     fixture.registry.clear_requests();
 
-    let outcome = prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
+    let outcome = run_prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
     assert!(outcome.stdout.contains("removed 1 provider package"), "{outcome}");
     assert!(fixture.mirrored("net").join("index.json").exists());
     assert!(!fixture.mirrored("dns").join("index.json").exists());
@@ -417,8 +299,8 @@ fn prune_reads_the_modules_of_the_mirror() {
 
 #[test]
 fn version_with_two_numbers_is_listed_once() {
-    let fixture = registry_with_modules();
-    publish(&fixture, "acme/short/any", &["1.0.0"], &[file("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    publish_module_files(&fixture, "acme/short/any", &["1.0.0"], &[archive_file("main.tf", "")]);
     let response = r#"{"modules":[{"versions":[{"version":"1.0"}]}]}"#;
     fixture.registry.route("/v1/modules/acme/short/any/versions", Reply::body(response));
 
@@ -433,8 +315,8 @@ fn version_with_two_numbers_is_listed_once() {
 
 #[test]
 fn offline_run_keeps_mirrored_modules() {
-    let fixture = registry_with_modules();
-    publish(&fixture, "acme/one/any", &["1.0.0"], &[file("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    publish_module_files(&fixture, "acme/one/any", &["1.0.0"], &[archive_file("main.tf", "")]);
     fixture.cx.write("root/main.tf", call("one", &format!("{HOST}/acme/one/any")));
     fixture.mirror(["--root", "root"]).expect_code(0);
     fixture.registry.clear_requests();
@@ -447,20 +329,21 @@ fn offline_run_keeps_mirrored_modules() {
 
 #[test]
 fn failed_first_run_reports_only_its_own_error() {
-    let fixture = registry_with_modules();
-    let outcome = fixture.mirror([&format!("{}@9.9.9", app())]);
+    let fixture = registry_with_app_module();
+    let outcome = fixture.mirror([&format!("{}@9.9.9", app_address())]);
     assert_eq!(outcome.stdout, "1 failure\n", "{outcome}");
 }
 
 #[test]
 fn a_package_that_changes_at_its_origin_is_only_taken_with_replace() {
-    let fixture = registry_with_modules();
-    publish(&fixture, "acme/one/any", &["1.0.0"], &[]);
+    let fixture = registry_with_app_module();
+    publish_module_files(&fixture, "acme/one/any", &["1.0.0"], &[]);
     for (source, path, suffix) in [
         (format!("{HOST}/acme/one/any"), "/v1/modules/acme/one/any/1.0.0/module.zip", ".zip"),
         (fixture.registry.url("/files/mod.zip"), "/files/mod.zip", ".bin"),
     ] {
-        let serve = |text| fixture.registry.route(path, Reply::body(zip(&[file("main.tf", text)])));
+        let serve =
+            |text| fixture.registry.route(path, Reply::body(zip(&[archive_file("main.tf", text)])));
         serve("# old");
         mirror_source(&fixture, &source, &[]).expect_code(0);
         assert_eq!(mirror_source(&fixture, &source, &["--replace"]).stdout, "kept 1 module\n");
@@ -487,12 +370,12 @@ fn a_package_that_changes_at_its_origin_is_only_taken_with_replace() {
 
 #[test]
 fn a_missing_package_is_fetched_again_and_a_damaged_one_stops_the_run() {
-    let fixture = registry_with_modules();
-    fixture.registry.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "")])));
+    let fixture = registry_with_app_module();
+    fixture.registry.route("/files/mod.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
     for (source, suffix) in [
         (format!("{HOST}/acme/base/any"), "module.zip"),
         (fixture.registry.url("/files/mod.zip"), ".bin"),
-        (repository(&fixture, "net", &[("main.tf", "")]) + "?ref=v1", ".bundle"),
+        (tagged_repository(&fixture, "net", &[("main.tf", "")]) + "?ref=v1", ".bundle"),
     ] {
         let package = || {
             let name =
@@ -529,17 +412,17 @@ fn a_missing_package_is_fetched_again_and_a_damaged_one_stops_the_run() {
 
 #[test]
 fn an_archive_keeps_its_bytes_and_its_checksum_holds() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let url = fixture.registry.url("/files/mod.zip");
-    let archive = zip(&[file("main.tf", "# one")]);
-    let digest = crate::support::archive::zh(&archive).replace("zh:", "sha256:");
+    let archive = zip(&[archive_file("main.tf", "# one")]);
+    let digest = archive::zh(&archive).replace("zh:", "sha256:");
 
     fixture.registry.route("/files/mod.zip", Reply::body(archive.clone()));
     mirror_source(&fixture, &format!("{url}?token=1"), &[]).expect_code(0);
     let name = tree::names(&mirror_dir(&fixture)).into_iter().find(|name| name.contains(".bin"));
     assert_eq!(fs::read(mirror_dir(&fixture).join(name.unwrap())).unwrap(), archive);
 
-    fixture.registry.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "# two")])));
+    fixture.registry.route("/files/mod.zip", Reply::body(zip(&[archive_file("main.tf", "# two")])));
     mirror_source(&fixture, &format!("{url}?token=2"), &[]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &format!("{url}?token=2"), "main.tf"), "# two");
 
@@ -550,8 +433,11 @@ fn an_archive_keeps_its_bytes_and_its_checksum_holds() {
 
 #[test]
 fn a_page_that_redirects_is_stored_with_the_package_that_it_names() {
-    let fixture = registry_with_modules();
-    let members = [file("top/main.tf", &module([("acme/net", "")])), file("top/name", "vpc")];
+    let fixture = registry_with_app_module();
+    let members = [
+        archive_file("top/main.tf", &required_providers([("acme/net", "")])),
+        archive_file("top/name", "vpc"),
+    ];
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&members)));
     let location = format!("{}//top", fixture.registry.url("/files/mod.zip"));
     fixture.registry.route("/vpc", Reply::status(200).header("X-Terraform-Get", &location));

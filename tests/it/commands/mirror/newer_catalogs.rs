@@ -1,10 +1,10 @@
 //! A mirror that a newer version of the program has written to.
 
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::{Fixture, edit_json, mirror_digests};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::publish::{expect_error, run_words};
 use serde_json::{Value, json};
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, change, digests};
-use crate::commands::publish_fixture::{expect_error, run};
-use crate::support::ProviderSpec;
 
 /// A mirror with version 1.0.0, whose catalog is then edited.
 fn mirrored(edit: impl Fn(&mut Value)) -> Fixture {
@@ -14,14 +14,14 @@ fn mirrored(edit: impl Fn(&mut Value)) -> Fixture {
     fixture.mirror([&format!("{HOST}/acme/dns@1.0.0")]).expect_code(0);
 
     let catalog = format!("mirror/catalogs/providers/{HOST}/acme/net.json");
-    change(&fixture.cx.work_dir().join(catalog), edit);
+    edit_json(&fixture.cx.work_dir().join(catalog), edit);
     fixture
 }
 
 #[test]
 fn unknown_field_stops_writers_but_not_readers() {
     let fixture = mirrored(|catalog| catalog["entries"][0]["legal_hold"] = json!(true));
-    let before = digests(&fixture);
+    let before = mirror_digests(&fixture);
 
     for line in [
         &format!("mirror {HOST}/acme/net@1.1.0 --to mirror --platform {LINUX}"),
@@ -30,13 +30,13 @@ fn unknown_field_stops_writers_but_not_readers() {
         "mirror export x.tar --mirror mirror",
     ] {
         expect_error(&fixture.cx, line, 1, "the field `legal_hold`");
-        assert_eq!(digests(&fixture), before, "{line}");
+        assert_eq!(mirror_digests(&fixture), before, "{line}");
     }
 
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install(["--mirror", "mirror"]).expect_code(0);
-    run(&fixture.cx, "mirror list --mirror mirror").expect_code(0);
-    run(&fixture.cx, "mirror verify --mirror mirror").expect_code(0);
+    run_words(&fixture.cx, "mirror list --mirror mirror").expect_code(0);
+    run_words(&fixture.cx, "mirror verify --mirror mirror").expect_code(0);
     fixture.mirror([&format!("{HOST}/acme/dns@1.0.0")]).expect_code(0);
 }
 
@@ -44,7 +44,7 @@ fn unknown_field_stops_writers_but_not_readers() {
 fn newer_format_is_not_called_damaged() {
     let fixture = mirrored(|catalog| *catalog = json!({ "format": 2, "releases": [] }));
 
-    let outcome = run(&fixture.cx, "mirror list --mirror mirror").expect_code(1);
+    let outcome = run_words(&fixture.cx, "mirror list --mirror mirror").expect_code(1);
 
     assert!(outcome.stderr.contains("upgrade `provender`"), "{outcome}");
     assert!(!outcome.stderr.contains("damaged"), "{outcome}");

@@ -3,17 +3,19 @@
 
 use std::fs;
 
+use provender_test_support::archive::{archive_file, release_entries, zip};
+use provender_test_support::external_store::ExternalStore;
+use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::buckets::is_read_like_a_directory;
+use provender_test_support::fixtures::module_mirror::{
+    app_address, publish_module_files, registry_with_app_module,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::module::call;
+use provender_test_support::oci::{OciAuth, TestOciRegistry};
+use provender_test_support::server::Transport;
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, TestServer, terraform};
 use serde_json::{Value, json};
-
-use super::buckets::is_read_like_a_directory;
-use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
-use crate::commands::module_fixture::file;
-use crate::support::archive::{release_entries, zip};
-use crate::support::external_store::ExternalStore;
-use crate::support::module::call;
-use crate::support::oci::{OciAuth, TestOciRegistry};
-use crate::support::server::Transport;
-use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestServer};
 
 const DARWIN: &str = "darwin_arm64";
 
@@ -127,7 +129,7 @@ fn tofu_installs_the_allowed_version_from_docker_registry() {
     let mut fixture =
         Fixture::with_providers([net.version("1.0.0").payload_size(18 << 20).version("1.1.0")]);
     let Some(registry) = ExternalStore::oci(&fixture.cx) else { return };
-    let Some(tofu) = crate::support::terraform::tofu() else { return };
+    let Some(tofu) = terraform::tofu() else { return };
 
     let url = format!("oci://{}/m", registry.address);
     mirror(&fixture, &url, &["--platform", &platform]).expect_code(0);
@@ -147,8 +149,13 @@ fn tofu_installs_the_allowed_version_from_docker_registry() {
 
 #[test]
 fn module_is_installed_from_docker_registry() {
-    let fixture = super::modules::registry_with_modules();
-    super::modules::publish(&fixture, "acme/small/any", &["1.0.0"], &[file("main.tf", "# small")]);
+    let fixture = registry_with_app_module();
+    publish_module_files(
+        &fixture,
+        "acme/small/any",
+        &["1.0.0"],
+        &[archive_file("main.tf", "# small")],
+    );
     let Some(registry) = ExternalStore::oci(&fixture.cx) else { return };
 
     let url = format!("oci://{}/m", registry.address);
@@ -181,10 +188,10 @@ fn provider_of_12_mib_is_written_and_read() {
 
 #[test]
 fn module_of_12_mib_is_written_and_read() {
-    let fixture = super::modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let mut files = release_entries("large", "1.0.0", "5", 12 << 20);
-    files.push(file("main.tf", "#"));
-    super::modules::publish(&fixture, "acme/large/any", &["1.0.0"], &files);
+    files.push(archive_file("main.tf", "#"));
+    publish_module_files(&fixture, "acme/large/any", &["1.0.0"], &files);
 
     let oci = TestOciRegistry::start(OciAuth::None);
     let address = format!("{HOST}/acme/large/any");
@@ -311,7 +318,8 @@ fn third_party_registry_gets_no_token_from_the_private_network() {
     let inner = TestServer::empty();
     use_token_server(&oci, &inner.url("/token"));
     let source = oci.url("net");
-    inner.route("/outer.zip", Reply::body(zip(&[file("main.tf", &call("inner", &source))])));
+    inner
+        .route("/outer.zip", Reply::body(zip(&[archive_file("main.tf", &call("inner", &source))])));
 
     for (source, is_requested) in [(inner.url("/outer.zip"), false), (source, true)] {
         fixture.cx.write("main.tf", call("m", &source));
@@ -359,10 +367,10 @@ fn upload_above_the_size_limit_of_a_registry_is_not_repeated() {
 
 #[test]
 fn modules_are_packages_of_opentofu() {
-    let fixture = super::modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let oci = TestOciRegistry::start(OciAuth::None);
     let url = oci.url("m");
-    fixture.cx.write("root/main.tf", call("app", &super::modules::app()));
+    fixture.cx.write("root/main.tf", call("app", &app_address()));
 
     let run = ["mirror", "--root", "root", "--to", &url, "--platform", LINUX];
     fixture.cx.run(run).expect_code(0);
@@ -382,7 +390,7 @@ fn modules_are_packages_of_opentofu() {
 #[test]
 fn packages_pushed_by_other_tools_are_read_and_kept() {
     let (fixture, oci) = fixture(["1.0.0"]);
-    let package = zip(&[file("terraform-provider-net_v2.0.0", "#")]);
+    let package = zip(&[archive_file("terraform-provider-net_v2.0.0", "#")]);
     oci.push_package(&repository(), "2.0.0", ("linux", "amd64"), package.to_vec());
     let url = oci.url("m");
 
@@ -460,13 +468,18 @@ fn version_is_hidden_even_if_the_registry_forbids_deleting() {
 
 #[test]
 fn login_of_one_registry_goes_to_no_other_with_the_same_repository() {
-    let fixture = super::modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let [corp, evil] = ["robot:secret", "other:word"]
         .map(|login| TestOciRegistry::start(OciAuth::Basic(login.into())));
     log_in(&fixture, &corp);
     let repository = format!("m/modules/{HOST}/acme/outer/any");
     let inner = call("inner", &format!("oci://{}/{repository}", evil.server.host()));
-    super::modules::publish(&fixture, "acme/outer/any", &["1.0.0"], &[file("main.tf", &inner)]);
+    publish_module_files(
+        &fixture,
+        "acme/outer/any",
+        &["1.0.0"],
+        &[archive_file("main.tf", &inner)],
+    );
     let address = format!("{HOST}/acme/outer/any");
 
     // Stores `outer`, and fails for `inner`.
@@ -551,18 +564,18 @@ fn list_works_after_pruning_where_deleting_is_forbidden() {
 
 #[test]
 fn latest_tag_follows_the_newest_listed_module_version() {
-    let fixture = super::modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let oci = TestOciRegistry::start(OciAuth::None);
     let address = format!("{HOST}/acme/same/any");
     let url = oci.url("m");
     let repository = format!("m/modules/{address}");
     let versions = ["1.0.0", "1.1.0"];
     for name in ["acme/same/any", "acme/other/any"] {
-        super::modules::publish(&fixture, name, &versions, &[file("main.tf", "#")]);
+        publish_module_files(&fixture, name, &versions, &[archive_file("main.tf", "#")]);
     }
 
     // The versions need different contents, or their layers would always be equal.
-    let newer = zip(&[file("main.tf", "# 1.1.0")]);
+    let newer = zip(&[archive_file("main.tf", "# 1.1.0")]);
     fixture.registry.route("/v1/modules/acme/same/any/1.1.0/module.zip", Reply::body(newer));
 
     let other = address.replace("same", "other");
@@ -595,13 +608,13 @@ fn latest_tag_follows_the_newest_listed_module_version() {
 
 #[test]
 fn denying_a_module_version_keeps_identical_versions() {
-    let fixture = super::modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let oci = TestOciRegistry::start(OciAuth::None);
-    super::modules::publish(
+    publish_module_files(
         &fixture,
         "acme/same/any",
         &["1.0.0", "1.1.0"],
-        &[file("main.tf", "#")],
+        &[archive_file("main.tf", "#")],
     );
     let url = oci.url("m");
     let address = format!("{HOST}/acme/same/any");
@@ -653,8 +666,8 @@ fn next_run_adds_the_platform_that_a_failed_one_left_out_of_the_index() {
 
 #[test]
 fn module_with_capital_letters_is_mirrored_and_installed() {
-    let fixture = super::modules::registry_with_modules();
-    super::modules::publish(&fixture, "Azure/vnet/any", &["1.0.0"], &[file("main.tf", "#")]);
+    let fixture = registry_with_app_module();
+    publish_module_files(&fixture, "Azure/vnet/any", &["1.0.0"], &[archive_file("main.tf", "#")]);
     let oci = TestOciRegistry::start(OciAuth::None);
     let address = format!("{HOST}/Azure/vnet/any");
     fixture.cx.run(["mirror", &address, "--to", &oci.url("m")]).expect_code(0);

@@ -1,14 +1,12 @@
 //! `mirror` of many versions, of which some are broken or run in neither tool.
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::registry::paths;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, Signing};
 use serde_json::json;
-
-use super::modules::{app, registry_with_modules};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::registry::paths;
-use crate::support::serve::MirrorServer;
-use crate::support::{Fault, Outcome, ProviderSpec, Reply, Signing};
-
-const NET: &str = "registry.example.test/acme/net";
 
 /// Of these versions, the tools can run 2.0.0 and 3.0.0.
 fn with_unsupported_releases() -> Fixture {
@@ -188,12 +186,12 @@ fn deny_block_is_not_suggested_if_it_would_not_help() {
 
 #[test]
 fn deny_block_is_suggested_for_an_old_module() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.registry.route("/v1/modules/acme/app/any/0.9.0/module.zip", Reply::status(404));
 
-    let outcome = fixture.mirror([&app(), "--all-versions"]).expect_code(12);
+    let outcome = fixture.mirror([&app_address(), "--all-versions"]).expect_code(12);
     let block = suggested_block(&outcome).unwrap_or_else(|| panic!("{outcome}"));
     fixture.cx.write("provender.hcl", format!("{block}\n"));
 
-    fixture.mirror([&app(), "--all-versions"]).expect_code(0);
+    fixture.mirror([&app_address(), "--all-versions"]).expect_code(0);
 }

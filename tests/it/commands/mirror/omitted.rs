@@ -3,17 +3,16 @@
 use std::fs;
 use std::time::Duration;
 
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
+use provender_test_support::fixtures::names::{DNS, HOST, LINUX, NET};
+use provender_test_support::fixtures::provider_mirror::{
+    deny_version, remove_project_file, with_three_mirrored_versions,
+};
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, ProviderSpec, Reply};
 use serde_json::{Value, json};
-
-use super::modules::{app, registry_with_modules};
-use super::policy::{NET, deny, mirrored, remove_project_file};
-use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::{Outcome, ProviderSpec, Reply};
-
-const DNS: &str = "registry.example.test/acme/dns";
 
 /// The version and the reason of each row in the remainder of a successful run with `--json`.
 #[track_caller]
@@ -25,8 +24,8 @@ fn reasons(outcome: Outcome) -> Value {
 
 #[test]
 fn selection_passes_over_a_version_that_only_the_mirror_denies() {
-    let fixture = mirrored();
-    deny(&fixture, "1.2.0");
+    let fixture = with_three_mirrored_versions();
+    deny_version(&fixture, "1.2.0");
     fixture.mirror([DNS, CONFIG]).expect_code(0);
     remove_project_file(&fixture);
     fixture.root([("acme/net", ">= 1.0.0")]);
@@ -69,29 +68,29 @@ fn packages_without_a_usable_version_take_one_line_for_each_reason() {
 
 #[test]
 fn modules_that_options_leave_out_are_named() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", call("app", &app()));
+    let fixture = registry_with_app_module();
+    fixture.cx.write("main.tf", call("app", &app_address()));
     fixture.mirror(["--root", "."]).expect_code(0);
 
     for option in ["--providers-only", "--from=mirror"] {
         let outcome =
             fixture.run(["mirror", "--to", "part", "--platform", LINUX, "--json", option]);
-        let row = json!({ "address": app(), "version": "1.0.0", "reason": "filtered" });
+        let row = json!({ "address": app_address(), "version": "1.0.0", "reason": "filtered" });
         assert_eq!(outcome.expect_code(0).result()["omitted"][0], row);
     }
 }
 
 #[test]
 fn check_fails_for_a_missing_index_file_until_a_run_writes_it() {
-    let fixture = registry_with_modules();
-    fixture.mirror([&app(), NET]).expect_code(0);
+    let fixture = registry_with_app_module();
+    fixture.mirror([&app_address(), NET]).expect_code(0);
 
-    for index in [format!("{NET}/index.json"), format!("modules/{}/versions", app())] {
+    for index in [format!("{NET}/index.json"), format!("modules/{}/versions", app_address())] {
         fs::remove_file(fixture.cx.work_dir().join("mirror").join(index)).unwrap();
 
-        fixture.mirror([&app(), NET, "--check"]).expect_code(11);
-        fixture.mirror([&app(), NET]).expect_code(0);
-        fixture.mirror([&app(), NET, "--check"]).expect_code(0);
+        fixture.mirror([&app_address(), NET, "--check"]).expect_code(11);
+        fixture.mirror([&app_address(), NET]).expect_code(0);
+        fixture.mirror([&app_address(), NET, "--check"]).expect_code(0);
     }
 }
 
@@ -116,25 +115,25 @@ fn hint_leaves_out_an_old_module_whose_needs_cannot_be_met() {
     };
 
     for old in [requires(NET), requires("registry.example.test/acme/gone"), "module {".to_owned()] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_app_module();
         let path = "/v1/modules/acme/app/any/0.9.0/module.zip";
-        fixture.registry.route(path, Reply::body(zip(&[file("main.tf", &old)])));
+        fixture.registry.route(path, Reply::body(zip(&[archive_file("main.tf", &old)])));
 
-        let block = format!("deny \"{}@0.9.0\" {{}}", app());
-        let outcome = fixture.mirror([&app(), "--all-versions"]);
+        let block = format!("deny \"{}@0.9.0\" {{}}", app_address());
+        let outcome = fixture.mirror([&app_address(), "--all-versions"]);
         assert!(outcome.stderr.contains(&block), "{outcome}");
 
         fixture.cx.write("provender.hcl", block + "\n");
-        fixture.mirror([&app(), "--all-versions"]).expect_code(0);
+        fixture.mirror([&app_address(), "--all-versions"]).expect_code(0);
     }
 }
 
 #[test]
 fn deleted_version_that_is_named_gets_no_allow_hint() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
 
-    let releases = [NET, &app()].map(|address| format!("{address}@1.0.0"));
+    let releases = [NET, &app_address()].map(|address| format!("{address}@1.0.0"));
     for release in &releases {
         let publish = ["publish", release, "--from", HOST, "--mirror=mirror", "--accept-new-keys"];
         fixture.run(publish).expect_code(0);

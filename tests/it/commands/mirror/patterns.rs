@@ -2,12 +2,13 @@
 
 use std::fs;
 
-use super::modules::publish;
-use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX, module};
-use crate::commands::module_fixture::file;
-use crate::support::listing::list;
-use crate::support::{Outcome, ProviderSpec, Reply, TestServer};
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::basic::{CONFIG, Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::publish_module_files;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
+use provender_test_support::listing::list;
+use provender_test_support::{Outcome, ProviderSpec, Reply, TestServer};
 
 const PROVIDERS: [&str; 3] = ["acme/dns", "acme/net", "other/net"];
 const MODULES: [&str; 3] = ["acme/vpc/aws", "acme/vpc/google", "other/vpc/aws"];
@@ -17,7 +18,7 @@ fn registry() -> Fixture {
     let provider = |name| ProviderSpec::new(name).version("1.0.0").version("2.0.0");
     let mut fixture = Fixture::with_providers(PROVIDERS.map(provider));
     for name in MODULES {
-        publish(&fixture, name, &["1.0.0", "2.0.0"], &[file("main.tf", "")]);
+        publish_module_files(&fixture, name, &["1.0.0", "2.0.0"], &[archive_file("main.tf", "")]);
     }
 
     list(&fixture.registry, "providers", &PROVIDERS);
@@ -86,8 +87,8 @@ fn named_module_brings_one_version_of_its_provider() {
     {
         let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0");
         let mut fixture = Fixture::with_providers([net.version("3.0.0-rc1")]);
-        let files = [file("main.tf", &module([("acme/net", "")]))];
-        publish(&fixture, "acme/vpc/aws", &["1.0.0", "2.0.0"], &files);
+        let files = [archive_file("main.tf", &required_providers([("acme/net", "")]))];
+        publish_module_files(&fixture, "acme/vpc/aws", &["1.0.0", "2.0.0"], &files);
         list(&fixture.registry, "modules", &["acme/vpc/aws"]);
         offer(&mut fixture, HOST, &["providers", "modules"]);
 
@@ -100,7 +101,7 @@ fn named_module_brings_one_version_of_its_provider() {
 fn literal_parts_are_stored_as_the_pattern_spells_them() {
     for (pattern, stored) in [("Other/**", "Other/vpc/aws"), ("*/VPC/google", "acme/VPC/google")] {
         let fixture = registry();
-        publish(&fixture, stored, &["1.0.0"], &[file("main.tf", "")]);
+        publish_module_files(&fixture, stored, &["1.0.0"], &[archive_file("main.tf", "")]);
 
         run(&fixture, &format!("mirror HOST/{pattern} --to mirror")).expect_code(0);
         assert_says(&run(&fixture, "mirror list mirror"), stored);
@@ -176,7 +177,7 @@ fn mirror_verify_and_prune_agree_on_the_block_that_decides() {
     expire_requests(&fixture);
     fixture.registry.clear_requests();
 
-    prune(&fixture, ["--yes"]).expect_code(0);
+    run_prune(&fixture, ["--yes"]).expect_code(0);
     run(&fixture, "mirror verify mirror -r").expect_code(0);
     assert_eq!(listed(&fixture), expected);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -189,7 +190,7 @@ fn verify_requires_a_match_of_each_pattern_and_its_files() {
         run(&fixture, "mirror HOST/acme/net --to mirror").expect_code(0);
         write_project(&fixture, &[block]);
 
-        assert_says(&prune(&fixture, ["--dry-run"]).expect_code(0), "keeps nothing");
+        assert_says(&run_prune(&fixture, ["--dry-run"]).expect_code(0), "keeps nothing");
         assert_says(&run(&fixture, "mirror verify mirror -r").expect_code(11), "HOST/other/*");
         run(&fixture, "mirror verify mirror -r --fix").expect_code(0);
 
@@ -273,7 +274,7 @@ fn block_can_select_and_keep_all_versions() {
     write_project(&fixture, &blocks);
     fixture.mirror([]).expect_code(0);
     expire_requests(&fixture);
-    prune(&fixture, ["--yes"]).expect_code(0);
+    run_prune(&fixture, ["--yes"]).expect_code(0);
 
     assert_eq!(listed(&fixture), "other/net@1 other/net@2 other/vpc/aws@1 other/vpc/aws@2");
 }

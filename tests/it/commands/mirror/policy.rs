@@ -4,76 +4,27 @@ use std::fs;
 use std::time::Duration;
 
 use insta::assert_snapshot;
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::{CONFIG, Fixture, net_with_minor_versions};
+use provender_test_support::fixtures::names::{DNS, LINUX, NET};
+use provender_test_support::fixtures::provider_mirror::{
+    assert_verifies, assert_visible, deny_version, remove_project_file, version_list_warnings,
+    with_three_mirrored_versions,
+};
 use serde_json::{Value, json};
 
-use crate::commands::fixture::{CONFIG, Fixture, LINUX};
-use crate::support::ProviderSpec;
-
-pub(super) const NET: &str = "registry.example.test/acme/net";
-const DNS: &str = "registry.example.test/acme/dns";
 const DENIED: &str = "registry.example.test/acme/net 1.1.0 is denied: deletes buckets\n";
-
-fn net() -> ProviderSpec {
-    ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0").version("1.2.0")
-}
-
-/// A mirror of three versions.
-pub(super) fn mirrored() -> Fixture {
-    let fixture = Fixture::with_providers([net(), ProviderSpec::new("acme/dns").version("1.0.0")]);
-    fixture.mirror(["--all-versions", NET]).expect_code(0);
-    fixture
-}
-
-pub(super) fn deny(fixture: &Fixture, version: &str) {
-    let block = format!("deny \"{NET}@{version}\" {{ reason = \"deletes buckets\" }}\n");
-    fixture.cx.write("provender.hcl", block);
-}
-
-pub(super) fn remove_project_file(fixture: &Fixture) {
-    fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-}
-
-/// Asserts the versions that clients see in a registry, a network mirror and a filesystem mirror.
-#[track_caller]
-pub(super) fn assert_visible(fixture: &Fixture, versions: &[&str]) {
-    let registry = fixture.mirror_json("versions");
-    let offered = registry["versions"].as_array().unwrap().iter();
-    let mut offered: Vec<_> =
-        offered.map(|entry| entry["version"].as_str().unwrap().to_owned()).collect();
-    offered.sort();
-
-    let index = fixture.mirror_json("index.json");
-    let listed = index["versions"].as_object().unwrap().keys().cloned().collect();
-
-    let end = format!("_{LINUX}.zip");
-    let version = |name: String| {
-        Some(name.strip_prefix("terraform-provider-net_")?.strip_suffix(&end)?.to_owned())
-    };
-    let files = fixture.names(&format!("mirror/{NET}")).into_iter().filter_map(version).collect();
-
-    assert_eq!([offered, listed, files], [versions; 3]);
-}
-
-/// The warnings that the tools print when they read the version list.
-pub(super) fn warnings(fixture: &Fixture) -> Value {
-    fixture.mirror_json("versions")["warnings"].clone()
-}
-
-#[track_caller]
-pub(super) fn assert_verifies(fixture: &Fixture) {
-    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
-}
 
 #[test]
 fn denied_version_disappears_for_everybody_until_it_is_allowed() {
-    let fixture = mirrored();
-    deny(&fixture, "1.1.0");
+    let fixture = with_three_mirrored_versions();
+    deny_version(&fixture, "1.1.0");
 
     // The rule applies even though the run mirrors another provider.
     let outcome = fixture.mirror([DNS, CONFIG]).expect_code(0);
     assert!(outcome.stdout.starts_with(DENIED) && !outcome.stderr.contains("denied"), "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
-    assert_eq!(warnings(&fixture), json!(["1.1.0 is denied: deletes buckets"]));
+    assert_eq!(version_list_warnings(&fixture), json!(["1.1.0 is denied: deletes buckets"]));
     assert_verifies(&fixture);
 
     let outcome = fixture.run(["mirror", "list", "--mirror", "mirror"]).expect_code(0);
@@ -91,14 +42,14 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
     assert!(outcome.stdout.starts_with(&format!("{NET} 1.1.0 is allowed\n")), "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
-    assert_eq!(warnings(&fixture), Value::Null);
+    assert_eq!(version_list_warnings(&fixture), Value::Null);
     assert_verifies(&fixture);
 }
 
 #[test]
 fn dry_run_reports_versions_that_would_be_denied() {
-    let fixture = mirrored();
-    deny(&fixture, "1.1.0");
+    let fixture = with_three_mirrored_versions();
+    deny_version(&fixture, "1.1.0");
     let document = fixture.mirror(["--dry-run", "--json", DNS, CONFIG]).expect_code(0).result();
 
     let message = "denied: deletes buckets";
@@ -110,14 +61,14 @@ fn dry_run_reports_versions_that_would_be_denied() {
 
 #[test]
 fn denied_version_is_reported_once_with_all_that_need_it() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     for dir in ["envs/a", "envs/b"] {
         fixture.root_in(dir, [("acme/net", "1.1.0")]);
         let lock = format!("provider \"{NET}\" {{\n  version = \"1.1.0\"\n}}\n");
         fixture.cx.write(&format!("{dir}/.terraform.lock.hcl"), lock);
     }
-    deny(&fixture, "1.1.0");
+    deny_version(&fixture, "1.1.0");
 
     // The project file denies the version in the first run, and the mirror's catalog in the second.
     for _ in 0..2 {
@@ -131,8 +82,8 @@ fn denied_version_is_reported_once_with_all_that_need_it() {
 
 #[test]
 fn lock_and_mirror_skip_versions_that_the_source_mirror_denies() {
-    let fixture = mirrored();
-    deny(&fixture, "1.2.0");
+    let fixture = with_three_mirrored_versions();
+    deny_version(&fixture, "1.2.0");
     fixture.mirror([NET, CONFIG]).expect_code(0);
     remove_project_file(&fixture);
 
@@ -185,27 +136,27 @@ fn held_back_version_appears_as_a_registry_warning() {
         );
     }
 
-    let held = warnings(&fixture)[0].as_str().unwrap().to_owned();
+    let held = version_list_warnings(&fixture)[0].as_str().unwrap().to_owned();
     assert!(held.starts_with("1.1.0 is held back until 20"), "{held}");
     assert!(held.ends_with("UTC, because it is too new"), "{held}");
     assert_verifies(&fixture);
 
     fixture.registry.publish(&net(8));
     fixture.mirror([NET]).expect_code(0);
-    assert_eq!(warnings(&fixture), Value::Null);
+    assert_eq!(version_list_warnings(&fixture), Value::Null);
     assert_visible(&fixture, &["1.0.0", "1.1.0"]);
 }
 
 #[test]
 fn next_run_completes_an_interrupted_denial() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     let path = format!("mirror/catalogs/providers/{NET}.json");
     let mut catalog: Value = serde_json::from_str(&fixture.cx.read(&path)).unwrap();
     catalog["entries"][1]["status"] = json!({ "kind": "denied", "reason": "deletes buckets" });
     fixture.cx.write(&path, catalog.to_string());
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
 
-    deny(&fixture, "1.1.0");
+    deny_version(&fixture, "1.1.0");
     fixture.mirror([DNS, CONFIG]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_verifies(&fixture);
@@ -213,8 +164,8 @@ fn next_run_completes_an_interrupted_denial() {
 
 #[test]
 fn denied_version_is_remembered_before_it_is_mirrored() {
-    let fixture = Fixture::with_providers([net()]);
-    deny(&fixture, "1.1.0");
+    let fixture = Fixture::with_providers([net_with_minor_versions()]);
+    deny_version(&fixture, "1.1.0");
     fixture.mirror([&format!("{NET}@1.0.0"), CONFIG]).expect_code(0);
 
     remove_project_file(&fixture);
@@ -224,7 +175,7 @@ fn denied_version_is_remembered_before_it_is_mirrored() {
 
 #[test]
 fn mirror_is_not_emptied_by_a_project_file() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*\" {}\n");
     fixture.cx.write("main.tf", "terraform {}\n");
 
@@ -242,17 +193,17 @@ fn mirror_is_not_emptied_by_a_project_file() {
 
 #[test]
 fn only_version_of_a_mirror_is_denied_once_there_is_another() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_minor_versions()]);
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
 
-    deny(&fixture, "1.1.0");
+    deny_version(&fixture, "1.1.0");
     fixture.mirror([&format!("{NET}@1.0.0"), CONFIG]).expect_code(0);
     assert_visible(&fixture, &["1.0.0"]);
 }
 
 #[test]
 fn unnamed_project_file_only_selects() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_minor_versions()]);
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
     let rules = format!("deny \"{NET}@>= 1.1\" {{}}\ndeprecate \"{NET}\" {{ reason = \"old\" }}\n");
     fixture.cx.write("provender.hcl", rules);
@@ -261,12 +212,12 @@ fn unnamed_project_file_only_selects() {
 
     assert!(outcome.stderr.contains(&format!("still served: `{NET} 1.1.0`;")), "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0"]);
-    assert_eq!(warnings(&fixture), Value::Null);
+    assert_eq!(version_list_warnings(&fixture), Value::Null);
 }
 
 #[test]
 fn file_with_only_rules_changes_the_mirror_once_it_is_named() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     let command = "mirror --config provender.hcl --to mirror";
     let all = &["1.0.0", "1.1.0", "1.2.0"][..];
     let others = &["1.0.0", "1.2.0"][..];

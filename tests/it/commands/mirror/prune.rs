@@ -3,38 +3,21 @@
 use std::fs;
 
 use insta::assert_snapshot;
-use serde_json::{Value, json};
-
-use super::policy::{
-    NET, assert_verifies, assert_visible, deny, mirrored, remove_project_file, warnings,
+use provender_test_support::archive::{release_entries, zip};
+use provender_test_support::fixtures::basic::{CONFIG, Fixture, edit_json};
+use provender_test_support::fixtures::names::{LINUX, NET};
+use provender_test_support::fixtures::provider_mirror::{
+    assert_verifies, assert_visible, deny_version, expire_requests, remove_project_file, run_prune,
+    version_list_warnings, with_three_mirrored_versions,
 };
-use crate::commands::fixture::{CONFIG, Fixture, LINUX, change};
-use crate::support::Outcome;
-use crate::support::archive::{release_entries, zip};
+use serde_json::{Value, json};
 
 /// Lets `prune` run without targets.
 const BY_AGE: &str = "--unused-for=90d";
 
-/// Runs `prune --mirror mirror` with further arguments.
-pub(crate) fn prune<const N: usize>(fixture: &Fixture, more: [&str; N]) -> Outcome {
-    fixture.cx.run(["mirror", "prune", "--mirror", "mirror"].into_iter().chain(more))
-}
-
-/// Makes the requests of earlier runs so old that they no longer count.
-pub(crate) fn expire_requests(fixture: &Fixture) {
-    let dir = fixture.cx.work_dir().join("mirror/catalogs");
-    for name in fixture.names("mirror/catalogs").iter().filter(|name| name.contains(".json")) {
-        change(&dir.join(name), |catalog| {
-            for entry in catalog["entries"].as_array_mut().unwrap() {
-                entry["requested"] = json!("2020-01-01");
-            }
-        });
-    }
-}
-
 /// A mirror of three versions, of which only the newest was requested lately.
 fn outdated() -> Fixture {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     expire_requests(&fixture);
     fixture.mirror([NET]).expect_code(0);
     fixture
@@ -50,8 +33,8 @@ fn archive_count(fixture: &Fixture) -> usize {
 
 #[test]
 fn recent_requests_keep_everything() {
-    let fixture = mirrored();
-    assert_snapshot!(prune(&fixture, [BY_AGE, "--yes"]), @"
+    let fixture = with_three_mirrored_versions();
+    assert_snapshot!(run_prune(&fixture, [BY_AGE, "--yes"]), @"
     code: 0
     --- stdout
     nothing to do
@@ -65,7 +48,7 @@ fn prune_removes_unused_versions() {
     let fixture = outdated();
     write_lock(&fixture, "lock.hcl", "1.0.0");
 
-    assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--dry-run"]), @"
+    assert_snapshot!(run_prune(&fixture, ["--lock", "lock.hcl", "--dry-run"]), @"
     code: 0
     --- stdout
     action  address                         version  platforms    size     mirrored/served  by
@@ -76,11 +59,11 @@ fn prune_removes_unused_versions() {
     ");
 
     let document =
-        prune(&fixture, ["--lock", "lock.hcl", "--dry-run", "--json"]).expect_code(0).result();
+        run_prune(&fixture, ["--lock", "lock.hcl", "--dry-run", "--json"]).expect_code(0).result();
     assert_eq!(document["entries"][0]["version"], "1.1.0");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
 
-    assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--yes"]), @"
+    assert_snapshot!(run_prune(&fixture, ["--lock", "lock.hcl", "--yes"]), @"
     code: 0
     --- stdout
     action  address                         version  platforms    size     mirrored/served  by
@@ -90,7 +73,7 @@ fn prune_removes_unused_versions() {
     warning: clients of a directory, a bucket or a web server leave no record, nor do clients with a cache; they may still use these versions
     ");
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
-    assert_eq!(warnings(&fixture), Value::Null);
+    assert_eq!(version_list_warnings(&fixture), Value::Null);
     assert_verifies(&fixture);
 }
 
@@ -98,7 +81,7 @@ fn prune_removes_unused_versions() {
 fn prune_needs_yes_without_a_terminal() {
     let fixture = outdated();
 
-    assert_snapshot!(prune(&fixture, []), @"
+    assert_snapshot!(run_prune(&fixture, []), @"
     code: 2
     --- stdout
     --- stderr
@@ -112,7 +95,7 @@ fn prune_needs_yes_without_a_terminal() {
 #[cfg(target_os = "linux")]
 #[test]
 fn prune_shows_the_plan_and_asks_on_a_terminal() {
-    use crate::support::terminal::run_with_input;
+    use provender_test_support::terminal::run_with_input;
 
     let fixture = outdated();
     for (input, code, visible) in [("", 1, &["1.0.0", "1.1.0", "1.2.0"][..]), ("y", 0, &["1.2.0"])]
@@ -129,7 +112,7 @@ fn prune_shows_the_plan_and_asks_on_a_terminal() {
 #[test]
 fn pruned_version_comes_back_without_a_download() {
     let fixture = outdated();
-    prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
+    run_prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
 
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
@@ -141,11 +124,11 @@ fn pruned_version_comes_back_without_a_download() {
 fn files_are_deleted_after_the_grace_period() {
     let fixture = outdated();
     for _ in 0..2 {
-        prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
+        run_prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
         assert_eq!(archive_count(&fixture), 3);
     }
 
-    assert_snapshot!(prune(&fixture, [BY_AGE, "--yes", "--grace", "0d"]), @"
+    assert_snapshot!(run_prune(&fixture, [BY_AGE, "--yes", "--grace", "0d"]), @"
     code: 0
     --- stdout
     action  address                         version  platforms    size     mirrored/served  by
@@ -162,8 +145,8 @@ fn files_are_deleted_after_the_grace_period() {
 #[test]
 fn root_module_keeps_the_newest_version_that_is_not_denied() {
     for is_denied_in_mirror in [false, true] {
-        let fixture = mirrored();
-        deny(&fixture, "1.2.0");
+        let fixture = with_three_mirrored_versions();
+        deny_version(&fixture, "1.2.0");
         if is_denied_in_mirror {
             fixture.mirror([NET, CONFIG]).expect_code(0);
             remove_project_file(&fixture);
@@ -171,14 +154,14 @@ fn root_module_keeps_the_newest_version_that_is_not_denied() {
         expire_requests(&fixture);
         fixture.root([("acme/net", "")]);
 
-        prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
+        run_prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
         assert_visible(&fixture, &["1.1.0"]);
     }
 }
 
 #[test]
 fn prune_takes_the_mirror_and_targets_from_the_project_file() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     expire_requests(&fixture);
     let file = format!("mirror = \"mirror\"\nprovider \"{NET}\" {{ latest = 2 }}\n");
     fixture.cx.write("provender.hcl", file);
@@ -195,7 +178,7 @@ fn prune_takes_the_mirror_and_targets_from_the_project_file() {
 fn prune_must_be_told_what_to_keep() {
     let fixture = outdated();
     let assert_refused = |option: &str| {
-        let outcome = prune(&fixture, [option]).expect_code(2);
+        let outcome = run_prune(&fixture, [option]).expect_code(2);
         assert!(outcome.stderr.contains("needs to know what to keep"), "{outcome}");
     };
 
@@ -210,39 +193,39 @@ fn prune_must_be_told_what_to_keep() {
 
 #[test]
 fn mirror_is_only_emptied_on_request() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     expire_requests(&fixture);
 
-    let outcome = prune(&fixture, [BY_AGE, "--dry-run"]).expect_code(0);
+    let outcome = run_prune(&fixture, [BY_AGE, "--dry-run"]).expect_code(0);
     assert!(outcome.stderr.contains("`--allow-empty`"), "{outcome}");
 
-    prune(&fixture, [BY_AGE, "--yes"]).expect_code(1);
+    run_prune(&fixture, [BY_AGE, "--yes"]).expect_code(1);
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
 
-    prune(&fixture, [BY_AGE, "--yes", "--allow-empty"]).expect_code(0);
+    run_prune(&fixture, [BY_AGE, "--yes", "--allow-empty"]).expect_code(0);
     assert!(!fixture.mirrored("net").join("index.json").exists());
 }
 
 #[test]
 fn next_run_completes_an_interrupted_prune() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     let catalog = fixture.cx.work_dir().join(format!("mirror/catalogs/providers/{NET}.json"));
-    change(&catalog, |catalog| {
+    edit_json(&catalog, |catalog| {
         catalog["entries"][1]["status"] = json!({ "kind": "pruned", "at": jiff::Timestamp::now() });
     });
 
-    prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
+    run_prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_verifies(&fixture);
 }
 
 #[test]
 fn request_does_not_list_packages_that_an_interrupted_run_has_deleted() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     fixture.mirror(["--all-versions", "--platform", "darwin_arm64", NET]).expect_code(0);
     expire_requests(&fixture);
     fixture.mirror([NET]).expect_code(0);
-    prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
+    run_prune(&fixture, [BY_AGE, "--yes"]).expect_code(0);
     fs::remove_dir_all(fixture.mirrored("net").join("unlisted")).unwrap();
 
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
@@ -257,20 +240,20 @@ fn prune_uses_the_lock_file_if_modules_are_missing() {
     fixture.cx.write("envs/a/main.tf", call);
 
     // The module is missing, so its requirements are unknown.
-    let outcome = prune(&fixture, ["--recursive", "--yes"]);
+    let outcome = run_prune(&fixture, ["--recursive", "--yes"]);
     assert_eq!(outcome.code, 1, "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
 
     write_lock(&fixture, "envs/a/.terraform.lock.hcl", "1.0.0");
-    prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
+    run_prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
 }
 
 #[test]
 fn signers_are_remembered_when_everything_was_deleted() {
-    let mut fixture = mirrored();
+    let mut fixture = with_three_mirrored_versions();
     expire_requests(&fixture);
-    prune(&fixture, [BY_AGE, "--yes", "--allow-empty", "--grace", "0d"]).expect_code(0);
+    run_prune(&fixture, [BY_AGE, "--yes", "--allow-empty", "--grace", "0d"]).expect_code(0);
     assert_eq!(archive_count(&fixture), 0);
 
     let name = format!("disk/{NET}/terraform-provider-net_1.3.0_{LINUX}.zip");

@@ -1,20 +1,13 @@
 //! A mirror passes on the `packages` that OpenTofu's registry reports.
 
+use provender_test_support::fixtures::basic::{Fixture, edit_json, net_for_two_platforms};
+use provender_test_support::fixtures::names::{LINUX, MACOS, TOFU_HOST};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{Dialect, ProviderSpec, Signing, TestRegistry};
 use serde_json::{Value, json};
 
-use crate::commands::fixture::{Fixture, LINUX, change};
-use crate::support::registry::Dialect;
-use crate::support::serve::MirrorServer;
-use crate::support::{ProviderSpec, Signing, TestRegistry};
-
-const TOFU_HOST: &str = "registry.opentofu.org";
-const NET: &str = "registry.opentofu.org/acme/net";
-const MACOS: &str = "darwin_arm64";
+const TOFU_NET: &str = "registry.opentofu.org/acme/net";
 const FORGED: &str = "h1:RVZJTEVWSUxFVklMRVZJTEVWSUxFVklMRVZJTEVWSUw=";
-
-fn net() -> ProviderSpec {
-    ProviderSpec::new("acme/net").platforms([LINUX, MACOS]).version("1.0.0")
-}
 
 /// `mirror` has only the package for Linux.
 fn mirrored(net: ProviderSpec) -> Fixture {
@@ -23,14 +16,14 @@ fn mirrored(net: ProviderSpec) -> Fixture {
     fixture.cx.config(&fixture.registry.host_block(TOFU_HOST));
     fixture.cx.env("PROVENDER_TOOL", "tofu");
 
-    fixture.mirror([NET]).expect_code(0);
+    fixture.mirror([TOFU_NET]).expect_code(0);
     fixture
 }
 
 /// Runs a command `line` for the root module in `dir`, and returns its lock file.
 fn locked(fixture: &Fixture, dir: &str, line: &str) -> String {
     let text = format!(
-        "terraform {{\n  required_providers {{\n    net = {{ source = \"{NET}\" }}\n  }}\n}}\n"
+        "terraform {{\n  required_providers {{\n    net = {{ source = \"{TOFU_NET}\" }}\n  }}\n}}\n"
     );
     fixture.cx.write(&format!("{dir}/main.tf"), text);
 
@@ -40,27 +33,27 @@ fn locked(fixture: &Fixture, dir: &str, line: &str) -> String {
 
 fn write_entry(fixture: &Fixture, dir: &str, hash: &str) {
     let text =
-        format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n  hashes = [\"{hash}\"]\n}}\n");
+        format!("provider \"{TOFU_NET}\" {{\n  version = \"1.0.0\"\n  hashes = [\"{hash}\"]\n}}\n");
     fixture.cx.write(&format!("{dir}/.terraform.lock.hcl"), text);
 }
 
 fn edit_reported(fixture: &Fixture, mirror: &str, edit: impl Fn(&mut Value)) {
-    let path = fixture.cx.work_dir().join(format!("{mirror}/catalogs/providers/{NET}.json"));
-    change(&path, |catalog| {
+    let path = fixture.cx.work_dir().join(format!("{mirror}/catalogs/providers/{TOFU_NET}.json"));
+    edit_json(&path, |catalog| {
         edit(&mut catalog["entries"][0]["contents"]["provider"]["checksums"]["reported"]);
     });
 }
 
 #[test]
 fn mirror_and_its_copies_give_the_same_lock_file_as_the_registry() {
-    for net in [net(), net().signing(Signing::NoKeys)] {
+    for net in [net_for_two_platforms(), net_for_two_platforms().signing(Signing::NoKeys)] {
         let mut fixture = mirrored(net);
         let direct = locked(&fixture, "direct", "lock --no-cache");
         assert_eq!(direct.matches("h1:").count(), 2);
 
         fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copied"]).expect_code(0);
         fixture
-            .run(["mirror", NET, "--platform", LINUX, "--from", "mirror", "--to", "named"])
+            .run(["mirror", TOFU_NET, "--platform", LINUX, "--from", "mirror", "--to", "named"])
             .expect_code(0);
         let export = fixture.run(["mirror", "export", "--mirror", "mirror", "all.tar", "--json"]);
         let digest = export.expect_code(0).result()["digest"].as_str().unwrap().to_owned();
@@ -75,7 +68,7 @@ fn mirror_and_its_copies_give_the_same_lock_file_as_the_registry() {
             }
         }
 
-        let response = fixture.cx.read(&format!("imported/{NET}/1.0.0/download/linux/amd64"));
+        let response = fixture.cx.read(&format!("imported/{TOFU_NET}/1.0.0/download/linux/amd64"));
         assert!(response.contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)));
 
         let server = MirrorServer::start(&fixture.cx, "imported");
@@ -86,12 +79,12 @@ fn mirror_and_its_copies_give_the_same_lock_file_as_the_registry() {
 
 #[test]
 fn pull_through_server_reports_stored_hashes_without_its_upstream() {
-    let fixture = mirrored(net());
+    let fixture = mirrored(net_for_two_platforms());
     let command = fixture.cx.command(["serve", "mirror", "--upstream", TOFU_HOST]);
     let server = MirrorServer::from_command(command);
     fixture.registry.clear_requests();
 
-    let response = server.get(&format!("{NET}/1.0.0/download/linux/amd64")).text();
+    let response = server.get(&format!("{TOFU_NET}/1.0.0/download/linux/amd64")).text();
 
     assert!(response.contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)), "{response}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -99,7 +92,7 @@ fn pull_through_server_reports_stored_hashes_without_its_upstream() {
 
 #[test]
 fn reported_hashes_are_locked_only_where_tofu_locks_them() {
-    let mut fixture = mirrored(net());
+    let mut fixture = mirrored(net_for_two_platforms());
 
     let terraform = locked(&fixture, "a", "lock --mirror ../mirror --tool terraform");
     assert_eq!(terraform.matches("h1:").count(), 1);
@@ -110,7 +103,7 @@ fn reported_hashes_are_locked_only_where_tofu_locks_them() {
 
 #[test]
 fn reported_hash_does_not_stand_for_the_package() {
-    let fixture = mirrored(net());
+    let fixture = mirrored(net_for_two_platforms());
     let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     edit_reported(&fixture, "mirror", |reported| reported[LINUX]["hashes"][1] = json!(FORGED));
 
@@ -120,16 +113,19 @@ fn reported_hash_does_not_stand_for_the_package() {
     fixture.install_in("a", ["--mirror", "../mirror"]).expect_code(10);
 
     fixture
-        .run(["mirror", NET, "--platform", LINUX, "--from", "mirror", "--to", "named"])
+        .run(["mirror", TOFU_NET, "--platform", LINUX, "--from", "mirror", "--to", "named"])
         .expect_code(0);
-    assert!(fixture.cx.read(&format!("named/{NET}/1.0.0.json")).contains(&h1));
+    assert!(fixture.cx.read(&format!("named/{TOFU_NET}/1.0.0.json")).contains(&h1));
 }
 
 #[test]
 fn mirror_computes_the_hash_that_a_lock_file_depends_on() {
-    let fixture = mirrored(net());
+    let fixture = mirrored(net_for_two_platforms());
     let is_reported = |mirror: &str| {
-        fixture.cx.read(&format!("{mirror}/catalogs/providers/{NET}.json")).contains("h1_reported")
+        fixture
+            .cx
+            .read(&format!("{mirror}/catalogs/providers/{TOFU_NET}.json"))
+            .contains("h1_reported")
     };
     assert!(is_reported("mirror"));
 
@@ -144,7 +140,7 @@ fn mirror_computes_the_hash_that_a_lock_file_depends_on() {
 
 #[test]
 fn report_that_contradicts_the_package_is_left_out() {
-    let fixture = mirrored(net());
+    let fixture = mirrored(net_for_two_platforms());
     edit_reported(&fixture, "mirror", |reported| reported[LINUX]["package_size"] = json!(1));
 
     assert_eq!(locked(&fixture, "a", "install --mirror ../mirror").matches("h1:").count(), 1);
@@ -152,7 +148,7 @@ fn report_that_contradicts_the_package_is_left_out() {
 
 #[test]
 fn copy_adds_reported_hashes_and_never_removes_them() {
-    let fixture = mirrored(net());
+    let fixture = mirrored(net_for_two_platforms());
     let copy =
         |from, to| fixture.run(["mirror", "copy", "--from", from, "--to", to]).expect_code(0);
     copy("mirror", "bare");
@@ -166,7 +162,7 @@ fn copy_adds_reported_hashes_and_never_removes_them() {
 
 #[test]
 fn cache_does_not_bring_reported_hashes_to_another_source() {
-    for net in [net(), net().signing(Signing::NoKeys)] {
+    for net in [net_for_two_platforms(), net_for_two_platforms().signing(Signing::NoKeys)] {
         let mut fixture = mirrored(net);
         let direct = locked(&fixture, "direct", "lock --no-cache");
         let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);

@@ -2,20 +2,20 @@
 
 use std::fs;
 
-use super::modules::{
-    commit, install_from_mirror, mirror_dir, mirror_source, mirrored_file, registry_with_modules,
-    repository, repository_catalog,
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::{
+    commit_changes, install_from_mirror, mirror_dir, mirror_source, mirrored_file,
+    registry_with_app_module, repository_catalog, tagged_repository,
 };
-use crate::commands::fixture::{Fixture, module};
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::tree;
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::tree;
 
 /// Commits a new `main.tf` in the repository `net`, and returns the commit.
 fn change(fixture: &Fixture, text: &str) -> String {
     let dir = fixture.cx.path("net");
     fs::write(dir.join("main.tf"), text).unwrap();
-    commit(&dir);
+    commit_changes(&dir);
     git(&dir, &["rev-parse", "HEAD"])
 }
 
@@ -33,8 +33,8 @@ fn add_spelling(fixture: &Fixture, prefix: &str, dir: &str) {
 
 #[test]
 fn a_repository_grows_by_bundles_that_git_accepts() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "# one")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "# one")]);
     let [tag, branch] = ["v1", "main"].map(|name| format!("{url}?ref={name}"));
     let summary = |source| mirror_source(&fixture, source, &[]).expect_code(0).stdout;
 
@@ -71,8 +71,8 @@ fn a_repository_grows_by_bundles_that_git_accepts() {
 
 #[test]
 fn a_moved_tag_is_only_taken_with_replace() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "# one")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "# one")]);
     let tag = format!("{url}?ref=v1");
     mirror_source(&fixture, &tag, &[]).expect_code(0);
 
@@ -92,8 +92,8 @@ fn a_moved_tag_is_only_taken_with_replace() {
 
 #[test]
 fn a_commit_stays_after_a_force_push_and_after_a_repair() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "# one")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "# one")]);
     mirror_source(&fixture, &url, &[]).expect_code(0);
     let first =
         tree::names(&mirror_dir(&fixture)).into_iter().find(|name| name.ends_with(".bundle"));
@@ -120,8 +120,8 @@ fn a_commit_stays_after_a_force_push_and_after_a_repair() {
 
 #[test]
 fn all_spellings_of_a_url_share_a_repository() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "# one")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "# one")]);
     add_spelling(&fixture, "ssh://git@git.example.test/", "");
 
     for source in [&*url, "git@git.example.test:net"] {
@@ -140,9 +140,9 @@ fn all_spellings_of_a_url_share_a_repository() {
 
 #[test]
 fn http_and_https_urls_cannot_share_a_repository() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "# honest")]);
-    repository(&fixture, "plain/net", &[("main.tf", "# evil")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "# honest")]);
+    tagged_repository(&fixture, "plain/net", &[("main.tf", "# evil")]);
     add_spelling(&fixture, "http://git.example.test/", "plain");
     let plain = url.replace("https:", "http:");
 
@@ -157,13 +157,14 @@ fn http_and_https_urls_cannot_share_a_repository() {
 
 #[test]
 fn submodules_are_mirrored_also_with_depth() {
-    let fixture = registry_with_modules();
-    let text = module([("acme/net", "")]);
-    repository(&fixture, "inner", &[("main.tf", &text)]);
-    let url = repository(&fixture, "outer", &[("main.tf", &call("inner", "./sub"))]) + "?depth=1";
+    let fixture = registry_with_app_module();
+    let text = required_providers([("acme/net", "")]);
+    tagged_repository(&fixture, "inner", &[("main.tf", &text)]);
+    let url =
+        tagged_repository(&fixture, "outer", &[("main.tf", &call("inner", "./sub"))]) + "?depth=1";
     let dir = fixture.cx.path("outer");
     git(&dir, &["submodule", "--quiet", "add", "../inner", "sub"]);
-    commit(&dir);
+    commit_changes(&dir);
 
     let outcome = mirror_source(&fixture, &url, &[]).expect_code(0);
     assert_eq!(outcome.stdout, "mirrored 1 provider package (1.3 KiB) and 1 module\n");
@@ -172,8 +173,8 @@ fn submodules_are_mirrored_also_with_depth() {
 
 #[test]
 fn the_default_branch_is_followed_under_all_its_names() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     mirror_source(&fixture, &url, &[]).expect_code(0);
 
     git(&fixture.cx.path("net"), &["checkout", "--quiet", "-b", "trunk"]);
@@ -188,10 +189,10 @@ fn the_default_branch_is_followed_under_all_its_names() {
 
 #[test]
 fn a_repository_may_have_sha256_ids() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fs::create_dir(fixture.cx.path("net")).unwrap();
     git(&fixture.cx.path("net"), &["init", "--quiet", "--object-format=sha256"]);
-    let url = repository(&fixture, "net", &[("main.tf", "# one")]);
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "# one")]);
 
     mirror_source(&fixture, &url, &[]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &url, "main.tf"), "# one");
@@ -199,8 +200,8 @@ fn a_repository_may_have_sha256_ids() {
 
 #[test]
 fn concurrent_runs_share_a_repository() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     fixture.cx.write("root/main.tf", call("net", &url));
 
     let runs: Vec<_> = (0..3).map(|_| fixture.start_mirror(["--root", "root"])).collect();
@@ -212,8 +213,8 @@ fn concurrent_runs_share_a_repository() {
 
 #[test]
 fn repository_is_shown_with_the_range_of_its_tags() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     for tag in ["v0.7.2", "v2.0.0", "latest"] {
         git(&fixture.cx.path("net"), &["tag", tag]);
     }

@@ -3,14 +3,15 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use super::modules::{app, registry_with_modules, repository};
-use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::lock::modules::LOCK;
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::{Outcome, Reply};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::{
+    app_address, registry_with_app_module, tagged_repository,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX, MODULE_LOCK};
+use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, Reply};
 
 fn lock(fixture: &Fixture, more: &[&str]) {
     fixture.cx.run(["lock", "--platform", LINUX].iter().chain(more)).expect_code(0);
@@ -33,7 +34,7 @@ fn has(fixture: &Fixture, end: &str) -> bool {
 }
 
 fn app_call(version: &str) -> String {
-    format!("module \"app\" {{\n  source  = \"{}\"\n  version = \"{version}\"\n}}\n", app())
+    format!("module \"app\" {{\n  source  = \"{}\"\n  version = \"{version}\"\n}}\n", app_address())
 }
 
 /// A root module for `tofu` whose module source needs `--var name=m`.
@@ -41,7 +42,7 @@ fn with_variable_source() -> Fixture {
     let mut fixture = Fixture::standard();
     fixture.cx.env("PROVENDER_TOOL", "tofu");
 
-    let archive = zip(&[file("main.tf", &module([("acme/net", "1.0.0")]))]);
+    let archive = zip(&[archive_file("main.tf", &required_providers([("acme/net", "1.0.0")]))]);
     fixture.registry.route("/m.zip", Reply::body(archive));
 
     let source = format!("{}${{var.name}}.zip", fixture.registry.url("/"));
@@ -51,7 +52,7 @@ fn with_variable_source() -> Fixture {
 
 #[test]
 fn latest_adds_to_the_locked_version_of_a_module() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.cx.write("main.tf", app_call("0.9.0"));
     lock(&fixture, &[]);
     fixture.cx.write("main.tf", app_call(">= 0.9.0"));
@@ -64,7 +65,7 @@ fn latest_adds_to_the_locked_version_of_a_module() {
 
 #[test]
 fn stale_module_lock_adds_to_the_new_selection() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.cx.write("main.tf", app_call("0.9.0"));
     lock(&fixture, &[]);
     fixture.cx.write("main.tf", app_call("1.0.0"));
@@ -105,7 +106,7 @@ fn entry_that_a_remote_state_may_need_is_stored_required_and_kept() {
     verify(&fixture, &["--root", "."]).expect_code(0);
 
     expire_requests(&fixture);
-    prune(&fixture, ["--root", ".", "--yes"]).expect_code(0);
+    run_prune(&fixture, ["--root", ".", "--yes"]).expect_code(0);
     assert!(has(&fixture, "1.0.0_linux_amd64.zip") && !has(&fixture, "2.0.0_linux_amd64.zip"));
 }
 
@@ -119,7 +120,7 @@ fn lock_files_stand_in_for_a_source_that_cannot_be_computed() {
     verify(&fixture, &["--root", "."]).expect_code(0);
 
     expire_requests(&fixture);
-    prune(&fixture, ["--root", ".", "--yes", "--grace", "0d"]).expect_code(0);
+    run_prune(&fixture, ["--root", ".", "--yes", "--grace", "0d"]).expect_code(0);
     install(&fixture, &["--var", "name=m"]).expect_code(0);
 }
 
@@ -151,7 +152,7 @@ fn only_a_lock_file_stands_in_for_an_unreadable_state_or_absent_configuration() 
 fn unknown_needs_fail_every_command_after_the_other_root_modules() {
     let fixture = with_variable_source();
     lock(&fixture, &["--var", "name=m"]);
-    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    fs::remove_file(fixture.cx.work_dir().join(MODULE_LOCK)).unwrap();
     fixture.root_in("other", [("acme/net", "1.1.0")]);
     fixture.mirror([&format!("{HOST}/acme/net@2.0.0")]).expect_code(0);
 
@@ -159,7 +160,7 @@ fn unknown_needs_fail_every_command_after_the_other_root_modules() {
     assert!(has(&fixture, "1.1.0_linux_amd64.zip"), "{mirrored}");
 
     expire_requests(&fixture);
-    let pruned = prune(&fixture, ["--root", ".", "other", "--yes"]);
+    let pruned = run_prune(&fixture, ["--root", ".", "other", "--yes"]);
     assert!(has(&fixture, "2.0.0_linux_amd64.zip"), "{pruned}");
 
     for outcome in [mirrored, pruned, verify(&fixture, &["--root", ".", "other"])] {
@@ -230,7 +231,7 @@ fn prune_selects_with_the_rules_of_each_root_module() {
     fixture.mirror(["--recursive"]).expect_code(0);
     expire_requests(&fixture);
 
-    prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
+    run_prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
 
     assert!(has(&fixture, "1.1.0_linux_amd64.zip") && has(&fixture, "2.0.0_linux_amd64.zip"));
 }
@@ -243,13 +244,13 @@ fn each_lock_file_stands_in_only_for_its_own_packages() {
     expire_requests(&fixture);
     let before = fixture.names("mirror");
 
-    for (name, dir) in [(LOCK, "modules"), (".terraform.lock.hcl", "providers")] {
+    for (name, dir) in [(MODULE_LOCK, "modules"), (".terraform.lock.hcl", "providers")] {
         fixture.cx.write(&format!("{dir}/{name}"), fixture.cx.read(name));
     }
     fixture.cx.write("modules/main.tf", fixture.cx.read("main.tf"));
 
-    prune(&fixture, ["--root", "modules", "--yes", "--allow-empty"]).expect_code(12);
-    let outcome = prune(&fixture, ["--root", "providers", "--yes"]).expect_code(0);
+    run_prune(&fixture, ["--root", "modules", "--yes", "--allow-empty"]).expect_code(12);
+    let outcome = run_prune(&fixture, ["--root", "providers", "--yes"]).expect_code(0);
 
     assert!(outcome.stderr.contains("keeping all modules"), "{outcome}");
     assert_eq!(fixture.names("mirror"), before);
@@ -257,8 +258,8 @@ fn each_lock_file_stands_in_only_for_its_own_packages() {
 
 #[test]
 fn verify_requires_the_modules_and_fix_adds_them() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     fixture.cx.write("main.tf", app_call("1.0.0") + &call("net", &format!("{url}?ref=v1")));
     lock(&fixture, &[]);
 
@@ -278,7 +279,7 @@ fn verify_requires_the_modules_and_fix_adds_them() {
 
 #[test]
 fn module_of_two_root_modules_is_downloaded_once() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     for dir in ["a", "b"] {
         fixture.cx.write(&format!("{dir}/main.tf"), app_call("1.0.0"));
     }
@@ -296,7 +297,7 @@ fn module_of_two_root_modules_is_downloaded_once() {
 fn failure_in_a_second_group_is_reported() {
     let fixture = Fixture::standard();
     let publish =
-        |text| fixture.registry.route("/m.zip", Reply::body(zip(&[file("main.tf", text)])));
+        |text| fixture.registry.route("/m.zip", Reply::body(zip(&[archive_file("main.tf", text)])));
     fixture.cx.write(".git/HEAD", "ref: refs/heads/main\n");
     for dir in ["a", "b"] {
         fixture.cx.write(&format!("{dir}/main.tf"), call("m", &fixture.registry.url("/m.zip")));

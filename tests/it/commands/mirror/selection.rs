@@ -3,11 +3,9 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{FOREIGN, Fixture, HOST, LINUX};
-use crate::support::{ProviderSpec, TestRegistry};
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{FOREIGN, HOST, LINUX, NET};
+use provender_test_support::{ProviderSpec, TestRegistry};
 
 /// The packages of `acme/net` in the mirror, as `VERSION_PLATFORM`.
 fn mirrored_packages(fixture: &Fixture) -> Vec<String> {

@@ -4,17 +4,19 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::Path;
 
-use super::modules::registry_with_modules;
-use super::policy::{NET, assert_verifies, mirrored};
-use super::prune::prune;
-use crate::commands::fixture::{Fixture, HOST};
-use crate::support::programs::report_skipped;
-use crate::support::serve::MirrorServer;
-use crate::support::{ProviderSpec, tree};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::registry_with_app_module;
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::provider_mirror::{
+    assert_verifies, run_prune, with_three_mirrored_versions,
+};
+use provender_test_support::programs::report_skipped;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{ProviderSpec, tree};
 
 /// A fixture with modules in its registry, whose `TMPDIR` is a file and therefore unusable.
 fn without_system_temp_dir() -> Fixture {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_app_module();
     let file = fixture.cx.write("not-a-directory", "");
     fixture.cx.env("TMPDIR", file);
     fixture
@@ -76,7 +78,7 @@ fn added_files_are_as_accessible_as_the_mirror_as_root() {
     assert_verifies(&fixture);
     assert_shared_with_service(&mirror);
 
-    prune(&fixture, ["--unused-for", "0d", "--yes", "--allow-empty"]).expect_code(0);
+    run_prune(&fixture, ["--unused-for", "0d", "--yes", "--allow-empty"]).expect_code(0);
     assert_shared_with_service(&mirror);
 }
 
@@ -105,7 +107,7 @@ fn prune_frees_a_disk_without_inodes_but_obeys_the_grace_period() {
         "$0" $prune --grace 0d && rm -r mirror && cp -R disk/mirror .
     "#;
 
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{ version = \"1.0.0\" }}\n"));
     fixture.cx.write("disk/empty", "");
     let run_on_small_disk = |script: &str| {

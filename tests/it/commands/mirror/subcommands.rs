@@ -1,24 +1,24 @@
 //! What the subcommands of `mirror` share: their names, previews and JSON results.
 
-use super::policy::{NET, deny, mirrored};
-use super::prune::{expire_requests, prune};
-use crate::commands::fixture::{CONFIG, Fixture, module};
-use crate::support::{Outcome, tree};
-
-fn run(fixture: &Fixture, line: &str) -> Outcome {
-    fixture.cx.run(line.split(' '))
-}
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::basic::{CONFIG, Fixture, required_providers, run_line};
+use provender_test_support::fixtures::names::NET;
+use provender_test_support::fixtures::provider_mirror::{
+    deny_version, expire_requests, run_prune, with_three_mirrored_versions,
+};
+use provender_test_support::fixtures::served_mirror::mirror_module_files;
+use provender_test_support::tree;
 
 /// Asserts that `--check` fails until the command has run, and that previews change nothing.
 #[track_caller]
 fn assert_check_fails_until_applied(fixture: &Fixture, line: &str) {
     let before = tree::tree_with_digests(&fixture.cx.work_dir());
-    run(fixture, &format!("{line} --dry-run")).expect_code(0);
-    run(fixture, &format!("{line} --check")).expect_code(11);
+    run_line(fixture, &format!("{line} --dry-run")).expect_code(0);
+    run_line(fixture, &format!("{line} --check")).expect_code(11);
     assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), before, "{line}");
 
-    run(fixture, line).expect_code(0);
-    run(fixture, &format!("{line} --check")).expect_code(0);
+    run_line(fixture, line).expect_code(0);
+    run_line(fixture, &format!("{line} --check")).expect_code(0);
 }
 
 #[test]
@@ -32,15 +32,15 @@ fn word_without_a_namespace_gets_a_suggestion() {
         ("mirror aws@5.0.0 --to m", "such as `hashicorp/aws`"),
         ("mirror --from a --to m", "`provender mirror copy --from"),
     ] {
-        let refused = run(&fixture, line).expect_code(2);
+        let refused = run_line(&fixture, line).expect_code(2);
         assert!(refused.stderr.contains(hint), "{line}: {refused}");
     }
 }
 
 #[test]
 fn check_fails_while_packages_are_missing_or_unused() {
-    let fixture = mirrored();
-    let export = run(&fixture, "mirror export a.tar --mirror mirror --json").result();
+    let fixture = with_three_mirrored_versions();
+    let export = run_line(&fixture, "mirror export a.tar --mirror mirror --json").result();
     let digest = export["digest"].as_str().unwrap();
     expire_requests(&fixture);
 
@@ -56,19 +56,19 @@ fn check_fails_while_packages_are_missing_or_unused() {
 
 #[test]
 fn check_fails_if_only_a_status_would_change() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     let line = format!("mirror {NET} --all-versions --to mirror");
 
-    prune(&fixture, ["--yes", "--allow-empty", "--unused-for", "0d"]).expect_code(0);
+    run_prune(&fixture, ["--yes", "--allow-empty", "--unused-for", "0d"]).expect_code(0);
     assert_check_fails_until_applied(&fixture, &line);
 
-    deny(&fixture, "1.2.0");
+    deny_version(&fixture, "1.2.0");
     assert_check_fails_until_applied(&fixture, &format!("{line} {CONFIG}"));
 }
 
 #[test]
 fn json_names_the_subcommand_and_has_its_result() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
 
     for (line, key) in [
         ("list", "entries"),
@@ -79,7 +79,7 @@ fn json_names_the_subcommand_and_has_its_result() {
         ("settings https://m.example/", "content"),
     ] {
         let outcome =
-            run(&fixture, &format!("mirror {line} --mirror mirror --json")).expect_code(0);
+            run_line(&fixture, &format!("mirror {line} --mirror mirror --json")).expect_code(0);
         let name = line.split(' ').next().unwrap();
 
         assert_eq!(outcome.json()["command"], format!("mirror {name}"));
@@ -89,57 +89,56 @@ fn json_names_the_subcommand_and_has_its_result() {
 
 #[test]
 fn root_selects_lock_files_for_verify_and_prune() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     let required = format!("net = {{ source = \"{NET}\", version = \"1.0.0\" }}");
     let config = format!("terraform {{\n  required_providers {{\n    {required}\n  }}\n}}\n");
     fixture.cx.write("env/main.tf", config);
-    run(&fixture, "lock -C env --platform linux_amd64").expect_code(0);
+    run_line(&fixture, "lock -C env --platform linux_amd64").expect_code(0);
     let verify = "mirror verify --mirror mirror --root env --platform linux_amd64";
 
-    prune(&fixture, ["--yes", "--unused-for", "0d", "--root", "env"]).expect_code(0);
-    run(&fixture, verify).expect_code(0);
+    run_prune(&fixture, ["--yes", "--unused-for", "0d", "--root", "env"]).expect_code(0);
+    run_line(&fixture, verify).expect_code(0);
 
-    prune(&fixture, ["--yes", "--unused-for", "0d", "--allow-empty"]).expect_code(0);
-    run(&fixture, verify).expect_code(11);
+    run_prune(&fixture, ["--yes", "--unused-for", "0d", "--allow-empty"]).expect_code(0);
+    run_line(&fixture, verify).expect_code(11);
 }
 
 #[test]
 fn mirror_without_targets_takes_only_the_current_root_module() {
     let fixture = Fixture::standard();
-    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]));
-    fixture.cx.write("other/main.tf", module([("acme/missing", "")]));
+    fixture.cx.write("main.tf", required_providers([("acme/net", "1.0.0")]));
+    fixture.cx.write("other/main.tf", required_providers([("acme/missing", "")]));
 
     assert_check_fails_until_applied(&fixture, "mirror --to m --platform linux_amd64");
 }
 
 #[test]
 fn global_options_may_precede_the_subcommand() {
-    let listed = run(&mirrored(), "mirror -q --format json list --mirror mirror").expect_code(0);
+    let listed =
+        run_line(&with_three_mirrored_versions(), "mirror -q --format json list --mirror mirror")
+            .expect_code(0);
 
     assert_eq!(listed.json()["command"], "mirror list");
 }
 
 #[test]
 fn prune_preview_asks_for_allow_empty_only_if_it_is_missing() {
-    let fixture = mirrored();
+    let fixture = with_three_mirrored_versions();
     let line = "mirror prune --mirror mirror --unused-for 0 --check";
-    assert!(run(&fixture, line).stderr.contains("--allow-empty"));
+    assert!(run_line(&fixture, line).stderr.contains("--allow-empty"));
 
-    let allowed = run(&fixture, &format!("{line} --allow-empty")).expect_code(11);
+    let allowed = run_line(&fixture, &format!("{line} --allow-empty")).expect_code(11);
     assert!(!allowed.stderr.contains("--allow-empty"), "{allowed}");
 }
 
 #[cfg(unix)]
 #[test]
 fn export_counts_identical_packages_separately() {
-    use crate::commands::module_fixture::file;
-    use crate::commands::serve::mirror_module_files;
-
     let mut fixture = Fixture::standard();
-    let files = |_: &str| vec![file("sub/main.tf", "")];
+    let files = |_: &str| vec![archive_file("sub/main.tf", "")];
     mirror_module_files(&mut fixture, "mirror", &["1.0.0", "2.0.0"], &files);
 
-    let export = run(&fixture, "mirror export a.tar --mirror mirror --json").result();
+    let export = run_line(&fixture, "mirror export a.tar --mirror mirror --json").result();
     assert_eq!(export["packages"], 2);
     assert_eq!(export["modules"], 2);
 }

@@ -1,13 +1,13 @@
 //! Patterns in OpenTofu's public registry, whose index is on another host.
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::listings::{assert_reports, is_stored, unlisted_registry};
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::listing::list;
+use provender_test_support::proxy::start_proxy;
+use provender_test_support::registry::paths;
+use provender_test_support::{Outcome, Reply, TestServer};
 use serde_json::{Value, json};
-
-use super::listings::{assert_reports, is_stored, unlisted_registry};
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::support::listing::list;
-use crate::support::proxy::start_proxy;
-use crate::support::registry::paths;
-use crate::support::{Outcome, Reply, TestServer};
 
 const REGISTRY: &str = "registry.opentofu.org";
 const INDEX_HOST: &str = "api.opentofu.org";

@@ -4,15 +4,16 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use super::air_gap::{
-    NET, archive, files, fill, fill_with_modules, filled, installed_vpc, listed, mirror_root, net,
+use provender_test_support::archive::zh;
+use provender_test_support::fixtures::air_gap::{
+    fill_near_mirror, fill_with_modules, indexed_versions, installed_vpc, mirror_files,
+    mirror_root_to_near, mirrored_archive, with_near_mirror,
 };
-use super::modules::{commit, registry_with_modules};
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::support::archive::zh;
-use crate::support::repository::git;
-use crate::support::{Outcome, tree};
+use provender_test_support::fixtures::basic::{Fixture, net_with_versions};
+use provender_test_support::fixtures::module_mirror::{commit_changes, registry_with_app_module};
+use provender_test_support::fixtures::names::{LINUX, NET};
+use provender_test_support::repository::git;
+use provender_test_support::{Outcome, tree};
 
 /// How a mirror reaches `far`.
 #[derive(Debug, Clone, Copy)]
@@ -32,7 +33,7 @@ fn import(fixture: &Fixture, file: &str, options: &str) -> Outcome {
     mirror(fixture, &format!("import {file} --digest {digest} --mirror far {options}"))
 }
 
-fn export_delta(fixture: &Fixture, from: &str, file: &str) {
+fn export_to_file(fixture: &Fixture, from: &str, file: &str) {
     let has_receipt = fixture.cx.work_dir().join(format!("{from}.json")).exists();
     let since = if has_receipt { format!("--since {from}.json") } else { String::new() };
 
@@ -46,7 +47,7 @@ fn send(fixture: &Fixture, method: Method, from: &str, options: &str) -> Outcome
         Method::Export => {
             mirror(fixture, &format!("export a.tar --mirror {from}")).expect_code(0);
         }
-        Method::OneWayDelta => export_delta(fixture, from, "a.tar"),
+        Method::OneWayDelta => export_to_file(fixture, from, "a.tar"),
     }
 
     import(fixture, "a.tar", options)
@@ -67,7 +68,7 @@ fn back_up(fixture: &Fixture) {
 /// Updates `near` with a project file that no other command sees.
 fn fill_with_rules(fixture: &Fixture, rules: &str) {
     let project_file = fixture.cx.write("provender.hcl", rules);
-    fill(fixture);
+    fill_near_mirror(fixture);
     fs::remove_file(project_file).unwrap();
 }
 
@@ -81,11 +82,11 @@ fn record_rules(fixture: &Fixture, location: &str, rules: &str) {
 
 #[test]
 fn import_names_a_lost_delta_until_it_arrives() {
-    let fixture = filled();
-    export_delta(&fixture, "near", "first.tar");
-    fixture.registry.publish(&net(["1.0.0", "1.1.0", "1.2.0"]));
-    fill(&fixture);
-    export_delta(&fixture, "near", "second.tar");
+    let fixture = with_near_mirror();
+    export_to_file(&fixture, "near", "first.tar");
+    fixture.registry.publish(&net_with_versions(["1.0.0", "1.1.0", "1.2.0"]));
+    fill_near_mirror(&fixture);
+    export_to_file(&fixture, "near", "second.tar");
 
     let outcome = import(&fixture, "second.tar", "").expect_code(0);
     assert!(outcome.stderr.contains("warning: the mirror lacks 2 packages"), "{outcome}");
@@ -97,20 +98,20 @@ fn import_names_a_lost_delta_until_it_arrives() {
 
     import(&fixture, "first.tar", "").expect_code(0);
     assert_eq!(reasons(import(&fixture, "second.tar", "--json")), [""; 0]);
-    assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0", "1.2.0"]);
+    assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0", "1.2.0"]);
 }
 
 #[test]
 fn repository_waits_for_the_bundle_of_a_lost_delta() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fill_with_modules(&fixture);
     send(&fixture, Method::OneWayDelta, "near", "").expect_code(0);
 
     for name in ["two", "three"] {
         fs::write(fixture.cx.path("vpc/main.tf"), format!("# {name}\n")).unwrap();
-        commit(&fixture.cx.path("vpc"));
-        mirror_root(&fixture);
-        export_delta(&fixture, "near", name);
+        commit_changes(&fixture.cx.path("vpc"));
+        mirror_root_to_near(&fixture);
+        export_to_file(&fixture, "near", name);
     }
 
     let outcome = import(&fixture, "three", "");
@@ -129,11 +130,11 @@ fn transfer_repeats_denials_and_lifts_none() {
     let allow = format!("allow \"{NET}@1.1.0\" {{}}\n");
 
     for method in [Method::Copy, Method::Export, Method::OneWayDelta] {
-        let fixture = filled();
+        let fixture = with_near_mirror();
         let expect_denial_from = |source: &str| {
             let outcome = send(&fixture, method, source, "").expect_code(0);
             assert!(outcome.stdout.contains("1.1.0 is denied: CVE-1"), "{method:?}: {outcome}");
-            assert_eq!(listed(&fixture, "far"), ["1.0.0"], "{method:?}");
+            assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0"], "{method:?}");
         };
         send(&fixture, method, "near", "").expect_code(0);
 
@@ -145,7 +146,7 @@ fn transfer_repeats_denials_and_lifts_none() {
         expect_denial_from("near");
 
         record_rules(&fixture, "far", &allow);
-        assert_eq!(files(&fixture, "far"), files(&fixture, "near"), "{method:?}");
+        assert_eq!(mirror_files(&fixture, "far"), mirror_files(&fixture, "near"), "{method:?}");
 
         expect_denial_from("backup");
     }
@@ -154,7 +155,7 @@ fn transfer_repeats_denials_and_lifts_none() {
 #[test]
 fn denials_of_every_kind_of_module_are_transferred_and_can_be_undone() {
     for method in [Method::Copy, Method::OneWayDelta] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_app_module();
         fill_with_modules(&fixture);
         back_up(&fixture);
 
@@ -179,19 +180,19 @@ fn denials_of_every_kind_of_module_are_transferred_and_can_be_undone() {
 
 #[test]
 fn backup_does_not_reset_a_branch_that_moved_without_new_commits() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fill_with_modules(&fixture);
 
     let dir = fixture.cx.path("vpc");
     git(&dir, &["checkout", "--quiet", "-b", "feature"]);
     fs::write(dir.join("main.tf"), "# two\n").unwrap();
-    commit(&dir);
+    commit_changes(&dir);
     git(&dir, &["checkout", "--quiet", "main"]);
-    mirror_root(&fixture);
+    mirror_root_to_near(&fixture);
     back_up(&fixture);
 
     git(&dir, &["merge", "--quiet", "feature"]);
-    mirror_root(&fixture);
+    mirror_root_to_near(&fixture);
     send(&fixture, Method::Copy, "near", "").expect_code(0);
 
     for method in [Method::Copy, Method::Export] {
@@ -201,7 +202,7 @@ fn backup_does_not_reset_a_branch_that_moved_without_new_commits() {
 
     // Only the origin can move it backwards.
     git(&dir, &["reset", "--quiet", "--hard", "v1"]);
-    mirror_root(&fixture);
+    mirror_root_to_near(&fixture);
     send(&fixture, Method::Export, "near", "").expect_code(0);
     assert_eq!(installed_vpc(&fixture), "# one\n");
 }
@@ -209,41 +210,42 @@ fn backup_does_not_reset_a_branch_that_moved_without_new_commits() {
 #[test]
 fn transfer_adds_what_the_destination_has_pruned() {
     for method in [Method::Copy, Method::Export, Method::OneWayDelta] {
-        let fixture = filled();
+        let fixture = with_near_mirror();
         send(&fixture, method, "near", "").expect_code(0);
         mirror(&fixture, "prune --mirror far --unused-for 0 --yes --allow-empty").expect_code(0);
 
         let outcome = send(&fixture, method, "near", "").expect_code(0);
 
         assert!(outcome.stdout.contains("mirrored 2 provider packages"), "{method:?}: {outcome}");
-        assert_eq!(files(&fixture, "far"), files(&fixture, "near"), "{method:?}");
+        assert_eq!(mirror_files(&fixture, "far"), mirror_files(&fixture, "near"), "{method:?}");
     }
 }
 
 #[test]
 fn unsigned_version_needs_an_option_and_blocks_no_other() {
     for method in [Method::Copy, Method::Export] {
-        let fixture = filled();
+        let fixture = with_near_mirror();
         mirror(&fixture, &format!("{NET}@1.0.0 --to far --platform {LINUX}")).expect_code(0);
 
-        let package = fs::read(fixture.cx.work_dir().join(archive("near", "1.1.0"))).unwrap();
-        fixture.cx.write(&archive("plain", "2.0.0"), package);
+        let package =
+            fs::read(fixture.cx.work_dir().join(mirrored_archive("near", "1.1.0"))).unwrap();
+        fixture.cx.write(&mirrored_archive("plain", "2.0.0"), package);
         mirror(&fixture, "copy --from plain --to near --accept-new-keys").expect_code(0);
 
         let refused = send(&fixture, method, "near", "").expect_code(10);
         assert!(refused.stderr.contains("`--accept-new-keys`"), "{refused}");
-        assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
+        assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0"]);
 
         for options in ["--accept-new-keys", ""] {
             send(&fixture, method, "near", options).expect_code(0);
-            assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0", "2.0.0"]);
+            assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0", "2.0.0"]);
         }
     }
 }
 
 #[test]
 fn copy_names_what_its_options_leave_out() {
-    let fixture = filled();
+    let fixture = with_near_mirror();
 
     let outcome = send(&fixture, Method::Copy, "near", "--platform darwin_arm64 --json");
     assert_eq!(reasons(outcome), ["filtered"; 2]);
@@ -252,7 +254,7 @@ fn copy_names_what_its_options_leave_out() {
 #[test]
 fn transfer_names_the_modules_that_it_adds() {
     for method in [Method::Copy, Method::Export] {
-        let fixture = registry_with_modules();
+        let fixture = registry_with_app_module();
         fill_with_modules(&fixture);
 
         for is_new in [true, false] {
@@ -266,7 +268,7 @@ fn transfer_names_the_modules_that_it_adds() {
 
 #[test]
 fn transfer_names_a_denial_that_the_project_file_overrides() {
-    let fixture = filled();
+    let fixture = with_near_mirror();
     send(&fixture, Method::Copy, "near", "").expect_code(0);
     record_rules(&fixture, "near", &format!("deny \"{NET}@1.1.0\" {{}}\n"));
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
@@ -275,6 +277,6 @@ fn transfer_names_a_denial_that_the_project_file_overrides() {
         let outcome = send(&fixture, method, "near", "").expect_code(0);
 
         assert!(outcome.stderr.contains("1.1.0, but the project file allows it"), "{outcome}");
-        assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
+        assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0"]);
     }
 }

@@ -2,15 +2,14 @@
 
 use std::fs;
 
+use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::names::{LINUX, NET};
+use provender_test_support::fixtures::publish::{expect_error, run_words};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{Outcome, TestBucket, archive};
 use serde_json::Value;
 
-use crate::commands::fixture::{CONFIG, Fixture, LINUX};
-use crate::commands::publish_fixture::{expect_error, run};
-use crate::support::serve::MirrorServer;
-use crate::support::{Outcome, TestBucket, archive};
-
 const OWN: &str = "tf.example.test/acme/cmdb";
-const NET: &str = "registry.example.test/acme/net";
 const COPY: &str = "mirror copy --from mirror --to copy";
 const EXPORT: &str = "mirror export a.tar --mirror mirror";
 
@@ -34,14 +33,14 @@ fn listed_h1(fixture: &Fixture, dir: &str, address: &str, version: &str) -> Valu
 
 fn import(fixture: &Fixture, export: &Outcome) {
     let digest = export.stdout.trim();
-    run(&fixture.cx, &format!("mirror import a.tar --mirror inside --digest {digest}"))
+    run_words(&fixture.cx, &format!("mirror import a.tar --mirror inside --digest {digest}"))
         .expect_code(0);
 }
 
 #[test]
 fn unpacked_provider_is_seen_by_all_commands_and_transferred() {
     let fixture = Fixture::standard();
-    let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
+    let succeed = |line: &str| run_words(&fixture.cx, line).expect_code(0);
     let h1 = add_unpacked(&fixture, "tf.example.test/Acme/cmdb", "1.0.0", 13 << 20);
 
     assert!(succeed("mirror --to mirror").stderr.contains(OWN));
@@ -85,7 +84,7 @@ fn unpacked_provider_never_takes_the_place_of_an_archive() {
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
     add_unpacked(&fixture, NET, "1.0.0", 7);
 
-    let outcome = run(&fixture.cx, COPY).expect_code(0);
+    let outcome = run_words(&fixture.cx, COPY).expect_code(0);
     assert!(outcome.stderr.contains(&format!("1.0.0/{LINUX}")), "{outcome}");
 
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
@@ -100,11 +99,11 @@ fn unpacked_provider_never_takes_the_place_of_an_archive() {
 fn rebuilt_unpacked_provider_needs_replace() {
     let fixture = Fixture::standard();
     add_unpacked(&fixture, OWN, "1.0.0", 7);
-    run(&fixture.cx, COPY).expect_code(0);
+    run_words(&fixture.cx, COPY).expect_code(0);
 
     let h1 = add_unpacked(&fixture, OWN, "1.0.0", 8);
     expect_error(&fixture.cx, COPY, 10, "--replace");
-    run(&fixture.cx, &format!("{COPY} --replace")).expect_code(0);
+    run_words(&fixture.cx, &format!("{COPY} --replace")).expect_code(0);
 
     assert_eq!(listed_h1(&fixture, "copy", OWN, "1.0.0"), h1);
 }
@@ -115,7 +114,7 @@ fn denied_unpacked_provider_is_not_exported() {
     add_unpacked(&fixture, OWN, "1.0.0", 7);
     fixture.cx.write("provender.hcl", format!("deny \"{OWN}@1.0.0\" {{}}\n"));
 
-    let export = run(&fixture.cx, &format!("{EXPORT} --json")).expect_code(0).result();
+    let export = run_words(&fixture.cx, &format!("{EXPORT} --json")).expect_code(0).result();
 
     assert_eq!(export["packages"], 0);
     assert_eq!(export["omitted"][0]["reason"], "denied");
@@ -149,7 +148,7 @@ fn symlinks_are_named_and_stop_only_their_packages() {
         (COPY, 11),
         (EXPORT, 11),
     ] {
-        let outcome = run(&fixture.cx, line).expect_code(code);
+        let outcome = run_words(&fixture.cx, line).expect_code(code);
         assert!(links.iter().all(|(name, _)| outcome.to_string().contains(name)), "{outcome}");
 
         if line == EXPORT {
@@ -158,7 +157,7 @@ fn symlinks_are_named_and_stop_only_their_packages() {
     }
 
     for dir in ["inside", "copy"] {
-        let listed = run(&fixture.cx, &format!("mirror list --mirror {dir} --json")).result();
+        let listed = run_words(&fixture.cx, &format!("mirror list --mirror {dir} --json")).result();
         assert_eq!(listed["packages"].as_array().unwrap().len(), 1, "{dir}");
     }
 }
@@ -176,12 +175,12 @@ fn catalog_of_a_later_kind_is_named_and_its_files_stay() {
         (COPY, 1),
         (EXPORT, 1),
     ] {
-        let outcome = run(&fixture.cx, line).expect_code(code);
+        let outcome = run_words(&fixture.cx, line).expect_code(code);
         assert!(outcome.stderr.contains("policies/a.json"), "{outcome}");
     }
 
     assert_eq!(fixture.cx.read("mirror/policies/a/1.bundle"), "rules");
-    run(&fixture.cx, &format!("{COPY} --providers-only --check")).expect_code(0);
+    run_words(&fixture.cx, &format!("{COPY} --providers-only --check")).expect_code(0);
 }
 
 #[test]
@@ -192,13 +191,13 @@ fn source_that_is_no_mirror_is_an_error() {
     for line in [COPY, EXPORT, "mirror list --mirror mirror"] {
         expect_error(&fixture.cx, line, 1, "is not a mirror");
     }
-    run(&fixture.cx, "mirror receipt --mirror mirror").expect_code(0);
+    run_words(&fixture.cx, "mirror receipt --mirror mirror").expect_code(0);
 }
 
 #[test]
 fn denial_of_an_unpacked_provider_is_transferred_and_not_lifted() {
     let fixture = Fixture::standard();
-    let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
+    let succeed = |line: &str| run_words(&fixture.cx, line).expect_code(0);
     add_unpacked(&fixture, OWN, "1.0.0", 7);
     import(&fixture, &succeed(EXPORT));
 
@@ -222,7 +221,7 @@ fn add_archive(fixture: &Fixture, dir: &str, version: &str) {
 #[test]
 fn package_that_no_registry_has_counts_as_present() {
     let fixture = Fixture::standard();
-    let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
+    let succeed = |line: &str| run_words(&fixture.cx, line).expect_code(0);
     let own = "registry.example.test/acme/cmdb";
     add_unpacked(&fixture, own, "1.0.0", 7);
     add_archive(&fixture, &format!("mirror/{own}"), "2.0.0");
@@ -241,14 +240,14 @@ fn package_that_no_registry_has_counts_as_present() {
         }
 
         succeed(&format!("mirror verify --mirror {dir}"));
-        run(&fixture.cx, &line("3.0.0")).expect_code(12);
+        run_words(&fixture.cx, &line("3.0.0")).expect_code(12);
     }
 }
 
 #[test]
 fn unindexed_packages_are_always_exported() {
     let fixture = Fixture::standard();
-    let succeed = |line: &str| run(&fixture.cx, line).expect_code(0);
+    let succeed = |line: &str| run_words(&fixture.cx, line).expect_code(0);
     add_unpacked(&fixture, OWN, "1.0.0", 7);
     add_archive(&fixture, &format!("mirror/{OWN}"), "2.0.0");
     import(&fixture, &succeed(EXPORT));
@@ -277,7 +276,7 @@ fn linked_directory_fails_a_transfer_unless_its_target_is_transferred() {
     ] {
         std::os::unix::fs::symlink(target, root.join(name)).unwrap();
         for line in [COPY, EXPORT] {
-            let outcome = run(&fixture.cx, line).expect_code(code);
+            let outcome = run_words(&fixture.cx, line).expect_code(code);
             assert!(outcome.stderr.contains(name), "{outcome}");
         }
         fs::remove_file(root.join(name)).unwrap();
@@ -288,7 +287,7 @@ fn linked_directory_fails_a_transfer_unless_its_target_is_transferred() {
 fn server_logs_that_a_transferred_provider_is_unsigned() {
     let fixture = Fixture::standard();
     add_unpacked(&fixture, OWN, "1.0.0", 7);
-    run(&fixture.cx, COPY).expect_code(0);
+    run_words(&fixture.cx, COPY).expect_code(0);
     let mut server = MirrorServer::start(&fixture.cx, "copy");
 
     for path in ["versions", "1.0.0/download/linux/amd64"] {

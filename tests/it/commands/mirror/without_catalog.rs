@@ -2,19 +2,16 @@
 
 use std::fs;
 
+use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::names::{LINUX, MACOS, NET};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{Outcome, ProviderSpec, TestBucket, archive, tree};
 use serde_json::{Value, json};
-
-use crate::commands::fixture::{CONFIG, Fixture, LINUX};
-use crate::support::serve::MirrorServer;
-use crate::support::{Outcome, ProviderSpec, TestBucket, archive, tree};
-
-const NET: &str = "registry.example.test/acme/net";
-const OTHER: &str = "darwin_arm64";
 
 fn mirrored() -> Fixture {
     let fixture =
         Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
-    fixture.mirror(["--all-versions", "--platform", OTHER, NET]).expect_code(0);
+    fixture.mirror(["--all-versions", "--platform", MACOS, NET]).expect_code(0);
     fixture
 }
 
@@ -141,7 +138,7 @@ fn archives_stay_listed_while_their_registry_cannot_be_reached() {
         assert!(!fixture.mirrored("net").join("versions").exists());
     }
 
-    fixture.mirror(["--all-versions", "--platform", OTHER, NET]).expect_code(0);
+    fixture.mirror(["--all-versions", "--platform", MACOS, NET]).expect_code(0);
     assert_eq!(files(&fixture), healthy);
 }
 
@@ -207,17 +204,17 @@ fn prune<const N: usize>(fixture: &Fixture, more: [&str; N]) -> Outcome {
 #[test]
 fn adopted_platforms_are_the_default_also_in_a_dry_run() {
     let fixture = Fixture::standard();
-    add_archive(&fixture, "mirror", "1.0.0", OTHER, &standard_name("1.0.0", OTHER));
+    add_archive(&fixture, "mirror", "1.0.0", MACOS, &standard_name("1.0.0", MACOS));
     let before = fixture.names("mirror");
 
     let plan = fixture.run(["mirror", NET, "--to", "mirror", "--dry-run", "--json"]).result();
     assert_eq!(plan["adopted"][0]["packages"], 1);
-    assert_eq!(plan["packages"][0]["platform"], OTHER);
+    assert_eq!(plan["packages"][0]["platform"], MACOS);
     assert_eq!(fixture.names("mirror"), before);
 
     fixture.run(["mirror", NET, "--to", "mirror"]).expect_code(0);
     let archives = fixture.mirror_json("2.0.0.json")["archives"].clone();
-    assert_eq!(archives.as_object().unwrap().keys().collect::<Vec<_>>(), [OTHER]);
+    assert_eq!(archives.as_object().unwrap().keys().collect::<Vec<_>>(), [MACOS]);
 }
 
 #[test]
@@ -287,14 +284,14 @@ fn later_additions_of_the_tool_are_adopted_even_if_they_were_pruned() {
     fixture.mirror([NET]).expect_code(0);
     prune(&fixture, ["--unused-for=90d", "--include-adopted"]);
 
-    for (version, platform) in [("1.0.0", LINUX), ("2.0.0", OTHER)] {
+    for (version, platform) in [("1.0.0", LINUX), ("2.0.0", MACOS)] {
         add_archive(&fixture, "mirror", version, platform, &standard_name(version, platform));
     }
     let outcome = fixture.mirror([NET]).expect_code(0);
 
     assert!(outcome.stdout.contains("adopted 2 provider packages"), "{outcome}");
     assert_eq!(listed_versions(&fixture), ["1.0.0", "2.0.0"]);
-    assert!(fixture.mirror_json("2.0.0.json")["archives"][OTHER].is_object());
+    assert!(fixture.mirror_json("2.0.0.json")["archives"][MACOS].is_object());
     verify(&fixture).expect_code(0);
 }
 
@@ -338,7 +335,7 @@ fn replica_keeps_a_version_whose_source_has_adopted_another_platform() {
     }
     copy().expect_code(0);
 
-    add_archive(&fixture, "source", "1.0.0", OTHER, &standard_name("1.0.0", OTHER));
+    add_archive(&fixture, "source", "1.0.0", MACOS, &standard_name("1.0.0", MACOS));
     copy().expect_code(0);
     prune(&fixture, ["--unused-for", "0"]);
 

@@ -4,17 +4,16 @@ use std::fs;
 use std::time::Duration;
 
 use provender_foundation::address::Platform;
-
-use crate::commands::exec::write_program;
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::support::{Outcome, ProviderSpec};
-
-const MANIFEST: &str = ".terraform/modules/modules.json";
+use provender_test_support::fixtures::basic::{Fixture, write_program};
+use provender_test_support::fixtures::names::{HOST, MANIFEST};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::{Outcome, ProviderSpec};
 
 /// `acme/net` is old and required. `acme/dns` was released just now.
 fn fixture(project_file: &str) -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let platform = Platform::current().to_string();
     let spec = |address| ProviderSpec::new(address).platforms([platform.as_str()]).version("1.0.0");
     fixture.registry.publish(&spec("acme/net").age(Duration::from_hours(30 * 24)));
@@ -123,7 +122,7 @@ fn nothing_is_removed_through_a_link_or_a_key() {
 #[test]
 fn locked_module_must_stay_and_unlocked_calls_are_no_violation() {
     let fixture = fixture("");
-    fixture.cx.write("far.tf", far());
+    fixture.cx.write("far.tf", remote_module_call());
     fixture.run(["lock"]).expect_code(0);
     init(&fixture, &add_module("far")).expect_code(0);
 
@@ -168,7 +167,7 @@ fn later_rule_stops_a_plan_but_a_later_minimum_age_does_not() {
 #[test]
 fn denied_module_stops_a_plan_only_while_it_is_called() {
     let fixture = fixture("");
-    fixture.cx.write("far.tf", far());
+    fixture.cx.write("far.tf", remote_module_call());
     fixture.run(["install", "--modules-only"]).expect_code(0);
     write_program(&fixture, "bin/terraform", "");
 

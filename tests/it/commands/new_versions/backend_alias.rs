@@ -1,19 +1,18 @@
 //! `localterraform.com`, which stands for the host of a root module's backend.
 
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::registry_with_modules;
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::{ProviderSpec, Reply, TestRegistry};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::names::{HOST, LINUX, OTHER_HOST};
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
+use provender_test_support::module::call;
+use provender_test_support::{ProviderSpec, Reply, TestRegistry};
 
 const ALIAS: &str = "localterraform.com";
-const OTHER: &str = "other.example.test";
 
 /// Two registries with different packages under the same names, and a root module for each. The
 /// second registry needs a token.
 fn two_hosts() -> (Fixture, TestRegistry) {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_remote_module();
 
     let net = ProviderSpec::new("acme/net").version("1.0.0").extra_file("other", b"");
     let other = TestRegistry::builder().provider(net).service("modules.v1", "/v1/modules/");
@@ -24,18 +23,21 @@ fn two_hosts() -> (Fixture, TestRegistry) {
     other.route(&format!("{base}/versions"), Reply::body(versions));
     let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
     other.route(&format!("{base}/1.0.0/download"), location);
-    other.route(&format!("{base}/1.0.0/module.zip"), Reply::body(zip(&[file("other.tf", "")])));
+    other.route(
+        &format!("{base}/1.0.0/module.zip"),
+        Reply::body(zip(&[archive_file("other.tf", "")])),
+    );
 
     let services = |name, path| format!("\"{name}.v1\" = \"{}\"", fixture.registry.url(path));
     let own =
         [services("modules", "/v1/modules/"), services("providers", "/v1/providers/")].join("\n");
-    let token = format!("credentials \"{OTHER}\" {{\n token = \"secret\"\n}}\n");
+    let token = format!("credentials \"{OTHER_HOST}\" {{\n token = \"secret\"\n}}\n");
     let config = format!("host \"{HOST}\" {{\n services = {{\n{own}\n}}\n}}\n{token}");
-    fixture.cx.config(&(config + &other.host_block(OTHER)));
+    fixture.cx.config(&(config + &other.host_block(OTHER_HOST)));
 
-    let uses = module([("acme/net", "")]).replace(HOST, ALIAS)
+    let uses = required_providers([("acme/net", "")]).replace(HOST, ALIAS)
         + &call("far", &format!("{ALIAS}/acme/far/any"));
-    for (dir, backend, host) in [("a", "cloud", HOST), ("b", "backend \"remote\"", OTHER)] {
+    for (dir, backend, host) in [("a", "cloud", HOST), ("b", "backend \"remote\"", OTHER_HOST)] {
         let backend =
             format!("terraform {{\n  {backend} {{\n    hostname = \"{host}\"\n  }}\n}}\n");
         fixture.cx.write(&format!("{dir}/main.tf"), backend + &uses);
@@ -66,7 +68,9 @@ fn files_of_the_tool_keep_the_alias_and_the_module_lock_has_the_host() {
     assert_each_has_its_own_packages(&fixture);
     assert!(fixture.cx.read("b/.terraform.lock.hcl").contains(&format!("\"{ALIAS}/acme/net\"")));
     assert!(fixture.cx.read("b/.terraform/modules/modules.json").contains(ALIAS));
-    assert!(fixture.cx.read("b/.provender.lock.hcl").contains(&format!("{OTHER}/acme/far/any")));
+    assert!(
+        fixture.cx.read("b/.provender.lock.hcl").contains(&format!("{OTHER_HOST}/acme/far/any"))
+    );
 
     let again = fixture.install(["-r", "--locked", "--offline"]).expect_code(0);
     assert!(!again.stderr.contains("installed"), "{again}");
@@ -97,7 +101,7 @@ fn rule_may_name_the_real_host_or_the_alias() {
     fixture.run(["lock", "-r", "--platform", LINUX]).expect_code(0);
 
     for package in ["acme/net", "acme/far/any"] {
-        fixture.cx.write("provender.hcl", format!("deny \"{OTHER}/{package}\" {{}}\n"));
+        fixture.cx.write("provender.hcl", format!("deny \"{OTHER_HOST}/{package}\" {{}}\n"));
 
         fixture.install(["--root", "a"]).expect_code(0);
         let outcome = fixture.install(["--root", "b"]);
@@ -113,7 +117,7 @@ fn rule_for_the_alias_does_not_allow_a_denied_host() {
     let (fixture, _other) = two_hosts();
 
     for package in ["acme/net", "acme/far/any"] {
-        let rules = format!("deny \"{OTHER}/{package}\" {{}}\nallow \"{ALIAS}/**\" {{}}\n");
+        let rules = format!("deny \"{OTHER_HOST}/{package}\" {{}}\nallow \"{ALIAS}/**\" {{}}\n");
         fixture.cx.write("provender.hcl", rules);
 
         fixture.install(["--root", "b"]).expect_code(12);
@@ -135,15 +139,16 @@ fn cache_does_not_supply_the_provider_of_another_host() {
 #[test]
 fn verify_registry_ignores_the_host_in_the_data_directory() {
     let (mut fixture, other) = two_hosts();
-    let text = fixture.cx.read("b/main.tf").replace(&format!("hostname = \"{OTHER}\""), "");
+    let text = fixture.cx.read("b/main.tf").replace(&format!("hostname = \"{OTHER_HOST}\""), "");
     fixture.cx.write("b/main.tf", text);
-    let saved = serde_json::json!({"backend": {"type": "remote", "config": {"hostname": OTHER}}});
+    let saved =
+        serde_json::json!({"backend": {"type": "remote", "config": {"hostname": OTHER_HOST}}});
     fixture.cx.write("b/.terraform/terraform.tfstate", saved.to_string());
     fixture.run(["lock", "--root", "b", "--platform", LINUX]).expect_code(0);
 
     fixture
         .cx
-        .config(&(fixture.registry.host_block("app.terraform.io") + &other.host_block(OTHER)));
+        .config(&(fixture.registry.host_block("app.terraform.io") + &other.host_block(OTHER_HOST)));
     let requests = other.requests().len();
     let outcome = fixture.run(["verify", "--registry", "--root", "b", "--platform", LINUX]);
 

@@ -2,21 +2,20 @@
 //! the lock files, and removes nothing.
 
 use provender_foundation::address::Platform;
-
-use crate::commands::exec::write_program;
-use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::support::Outcome;
-use crate::support::module::call;
-
-const MANIFEST: &str = ".terraform/modules/modules.json";
+use provender_test_support::Outcome;
+use provender_test_support::fixtures::basic::{Fixture, required_providers, write_program};
+use provender_test_support::fixtures::names::{HOST, MANIFEST};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
 
 /// A root module that is locked and mirrored, and then gets the file `name`.
 fn with_feature(name: &str, text: &str) -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     write_program(&fixture, "bin/terraform", "echo started");
-    fixture.cx.write("main.tf", far());
-    fixture.cx.write("versions.tf", module([("acme/dns", "1.0.0")]));
+    fixture.cx.write("main.tf", remote_module_call());
+    fixture.cx.write("versions.tf", required_providers([("acme/dns", "1.0.0")]));
     fixture.run(["lock"]).expect_code(0);
     fixture.run(["install"]).expect_code(0);
     fixture.run(["mirror", "--to", "mirror", "--root", "."]).expect_code(0);

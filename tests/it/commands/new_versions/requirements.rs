@@ -1,6 +1,7 @@
 //! What newer releases add to provider requirements, and to the options that skip or find them.
 
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::names::{HOST, LINUX};
 
 const PIN: &str = "variable \"pin\" {\n  const = true\n}\n";
 
@@ -98,7 +99,7 @@ fn running_provider_is_not_installed() {
 fn providers_lock_reads_the_tests_in_another_directory() {
     let fixture = Fixture::standard();
     fixture.cx.write("main.tf", "");
-    fixture.cx.write("setup/main.tf", module([("acme/net", "")]));
+    fixture.cx.write("setup/main.tf", required_providers([("acme/net", "")]));
     fixture.cx.write(
         "checks/a.tftest.hcl",
         "run \"a\" {\n  module {\n    source = \"./setup\"\n  }\n}\n",

@@ -3,18 +3,20 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::publish_fixture::{NET, VPC, context, expect_error, run, write_dist};
-use crate::support::oci::{OciAuth, TestOciRegistry};
-use crate::support::serve::MirrorServer;
-use crate::support::signing::Signer;
-use crate::support::{TestBucket, TestContext, tree};
+use provender_test_support::fixtures::publish::{
+    PUBLISHED_NET, VPC, expect_error, publisher_context, run_words, write_dist,
+};
+use provender_test_support::oci::{OciAuth, TestOciRegistry};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::signing::Signer;
+use provender_test_support::{TestBucket, TestContext, tree};
 
 fn publish_both(cx: &TestContext, mirror: &str, size: usize) {
     write_dist(cx, "1.0.0", size, Signer::publisher());
 
-    run(cx, &format!("publish {VPC}@1.0.0 vpc --mirror {mirror}")).expect_code(0);
-    run(cx, &format!("publish {NET}@1.0.0 --key key.asc --mirror {mirror}")).expect_code(0);
+    run_words(cx, &format!("publish {VPC}@1.0.0 vpc --mirror {mirror}")).expect_code(0);
+    run_words(cx, &format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror {mirror}"))
+        .expect_code(0);
 }
 
 /// The names and digests of the archives in a mirror.
@@ -26,30 +28,30 @@ fn packages(cx: &TestContext, mirror: &str) -> Vec<String> {
 
 /// Exports a mirror, and returns the command that imports it.
 fn export(cx: &TestContext, from: &str, to: &str) -> String {
-    let result = run(cx, &format!("mirror export x.tar --mirror {from} --json")).result();
+    let result = run_words(cx, &format!("mirror export x.tar --mirror {from} --json")).result();
     format!("mirror import x.tar --mirror {to} --digest {}", result["digest"].as_str().unwrap())
 }
 
 #[test]
 fn release_crosses_an_air_gap_and_survives_prune_size_limit_and_minimum_age() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 2 << 20);
-    run(&cx, &export(&cx, "m", "inside")).expect_code(0);
+    run_words(&cx, &export(&cx, "m", "inside")).expect_code(0);
 
-    run(&cx, "mirror prune --mirror inside --unused-for 0 --grace 0 --allow-empty --yes")
+    run_words(&cx, "mirror prune --mirror inside --unused-for 0 --grace 0 --allow-empty --yes")
         .expect_code(0);
     let serve = "serve inside --pull-through --max-size 1MiB --min-age 7d";
     let mut server = MirrorServer::from_command(cx.command(serve.split(' ')));
     server.wait_for_stderr("MiB published");
 
-    assert_eq!(server.get(&format!("{NET}/1.0.0/download/linux/amd64")).status(), 200);
+    assert_eq!(server.get(&format!("{PUBLISHED_NET}/1.0.0/download/linux/amd64")).status(), 200);
     assert_eq!(packages(&cx, "inside").len(), 3);
     assert_eq!(packages(&cx, "inside"), packages(&cx, "m"));
 }
 
 #[test]
 fn no_command_replaces_a_published_version() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
     cx.write("vpc/main.tf", "# other");
     publish_both(&cx, "other", 20);
@@ -58,8 +60,8 @@ fn no_command_replaces_a_published_version() {
     for line in [
         format!("publish {VPC}@1.0.0 vpc --mirror m"),
         format!("publish {VPC}@1.0.0+build vpc --mirror m"),
-        format!("publish {NET}@1.0.0 --key key.asc --mirror m"),
-        format!("mirror {NET} --from other --to m --replace --platform linux_amd64"),
+        format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror m"),
+        format!("mirror {PUBLISHED_NET} --from other --to m --replace --platform linux_amd64"),
         "mirror copy --from other --to m --replace".to_owned(),
         export(&cx, "other", "m") + " --replace",
     ] {
@@ -67,69 +69,69 @@ fn no_command_replaces_a_published_version() {
     }
 
     assert_eq!(packages(&cx, "m"), before);
-    run(&cx, "mirror verify --mirror m").expect_code(0);
+    run_words(&cx, "mirror verify --mirror m").expect_code(0);
 }
 
 #[test]
 fn copy_of_some_platforms_can_be_completed() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
 
-    run(&cx, "mirror copy --from m --to copy --platform linux_amd64").expect_code(0);
-    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy --platform linux_amd64").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
 
     assert_eq!(packages(&cx, "copy"), packages(&cx, "m"));
 }
 
 #[test]
 fn repair_keeps_a_damaged_file_and_the_same_content_restores_it() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
     let damaged = cx.write(&format!("m/modules/{VPC}/1.0.0/module.zip"), "damaged");
-    let lost = format!("m/{NET}/terraform-provider-net_1.0.0_linux_amd64.zip");
+    let lost = format!("m/{PUBLISHED_NET}/terraform-provider-net_1.0.0_linux_amd64.zip");
     fs::remove_file(cx.work_dir().join(lost)).unwrap();
 
     expect_error(&cx, "mirror verify --mirror m --fix", 10, "publish the same content again");
     assert!(damaged.exists());
 
     publish_both(&cx, "m", 10);
-    run(&cx, "mirror verify --mirror m").expect_code(0);
+    run_words(&cx, "mirror verify --mirror m").expect_code(0);
 }
 
 #[test]
 fn release_that_a_restored_catalog_lacks_can_be_published_again() {
-    let cx = context();
+    let cx = publisher_context();
     let catalog = format!("m/catalogs/modules/{VPC}.json");
-    run(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")).expect_code(0);
+    run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")).expect_code(0);
     let backup = cx.read(&catalog);
-    run(&cx, &format!("publish {VPC}@1.1.0 vpc --mirror m")).expect_code(0);
+    run_words(&cx, &format!("publish {VPC}@1.1.0 vpc --mirror m")).expect_code(0);
     cx.write(&catalog, backup);
 
-    let outcome = run(&cx, "mirror verify --mirror m --fix").expect_code(11);
+    let outcome = run_words(&cx, "mirror verify --mirror m --fix").expect_code(11);
     assert!(outcome.stderr.contains("`provender publish`"), "{outcome}");
     assert!(!outcome.stderr.contains("delete"), "{outcome}");
     assert_eq!(packages(&cx, "m").len(), 2);
 
-    run(&cx, &format!("publish {VPC}@1.1.0 vpc --mirror m")).expect_code(0);
-    run(&cx, "mirror verify --mirror m").expect_code(0);
+    run_words(&cx, &format!("publish {VPC}@1.1.0 vpc --mirror m")).expect_code(0);
+    run_words(&cx, "mirror verify --mirror m").expect_code(0);
 }
 
 #[test]
 fn denied_version_keeps_its_files_and_its_status() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
     cx.write("provender.hcl", format!("deny \"{VPC}\" {{}}"));
-    run(&cx, &export(&cx, "m", "m")).expect_code(0);
+    run_words(&cx, &export(&cx, "m", "m")).expect_code(0);
 
     publish_both(&cx, "m", 10);
 
     assert!(cx.work_dir().join(format!("m/modules/{VPC}/unlisted/1.0.0/module.zip")).exists());
-    run(&cx, "mirror verify --mirror m").expect_code(0);
+    run_words(&cx, "mirror verify --mirror m").expect_code(0);
 }
 
 #[test]
 fn deleted_version_never_comes_back() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
     let import = export(&cx, "m", "m");
 
@@ -137,16 +139,16 @@ fn deleted_version_never_comes_back() {
     expect_error(&cx, &format!("mirror delete {VPC}@1.0.1 --mirror m -y"), 12, "not published");
     let remote = format!("mirror delete {VPC}@1.0.0 --mirror https://127.0.0.1:1");
     expect_error(&cx, &remote, 2, "where the server's storage is");
-    run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --dry-run")).expect_code(0);
+    run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --dry-run")).expect_code(0);
     assert_eq!(packages(&cx, "m").len(), 3);
 
-    for address in [VPC, NET] {
-        let outcome = run(&cx, &format!("mirror delete {address}@1.0.0 --mirror m --yes"));
+    for address in [VPC, PUBLISHED_NET] {
+        let outcome = run_words(&cx, &format!("mirror delete {address}@1.0.0 --mirror m --yes"));
         assert!(outcome.expect_code(0).stderr.contains("rotate any secret"));
     }
-    run(&cx, &format!("{import} --replace")).expect_code(0);
+    run_words(&cx, &format!("{import} --replace")).expect_code(0);
 
-    assert_snapshot!(run(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")), @"
+    assert_snapshot!(run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")), @"
     code: 10
     --- stdout
     --- stderr
@@ -157,37 +159,38 @@ fn deleted_version_never_comes_back() {
     ");
 
     assert_eq!(packages(&cx, "m"), [""; 0]);
-    run(&cx, "mirror verify --mirror m").expect_code(0);
+    run_words(&cx, "mirror verify --mirror m").expect_code(0);
 }
 
 #[test]
 fn copies_refuse_the_numbers_of_deleted_versions() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
-    for address in [VPC, NET] {
-        run(&cx, &format!("mirror delete {address}@1.0.0 --mirror m --yes")).expect_code(0);
+    for address in [VPC, PUBLISHED_NET] {
+        run_words(&cx, &format!("mirror delete {address}@1.0.0 --mirror m --yes")).expect_code(0);
     }
 
-    run(&cx, "mirror copy --from m --to copy --check").expect_code(11);
-    run(&cx, "mirror copy --from m --to copy").expect_code(0);
-    run(&cx, "mirror copy --from m --to copy --check").expect_code(0);
-    run(&cx, &export(&cx, "copy", "inside")).expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy --check").expect_code(11);
+    run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy --check").expect_code(0);
+    run_words(&cx, &export(&cx, "copy", "inside")).expect_code(0);
 
     expect_error(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror inside"), 10, "was deleted");
-    let provider = format!("publish {NET}@1.0.0 --key key.asc --mirror inside");
+    let provider = format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror inside");
     expect_error(&cx, &provider, 10, "was deleted");
 
-    run(&cx, "mirror receipt receipt.json --mirror inside").expect_code(0);
-    let again = run(&cx, "mirror export x.tar --mirror m --since receipt.json --json").result();
+    run_words(&cx, "mirror receipt receipt.json --mirror inside").expect_code(0);
+    let again =
+        run_words(&cx, "mirror export x.tar --mirror m --since receipt.json --json").result();
     assert_eq!(again["packages"], 0, "{again}");
 }
 
 #[test]
 fn transfer_names_the_command_instead_of_deleting() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
-    run(&cx, "mirror copy --from m --to copy").expect_code(0);
-    run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
+    run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
 
     // A package that no catalog lists may be the only copy, too.
     cx.write(&format!("restored/modules/{VPC}/1.0.0/module.zip"), "only copy");
@@ -197,73 +200,80 @@ fn transfer_names_the_command_instead_of_deleting() {
         "mirror copy --from m --to restored",
         &export(&cx, "m", "copy"),
     ] {
-        let outcome = run(&cx, line).expect_code(0);
+        let outcome = run_words(&cx, line).expect_code(0);
         assert!(outcome.stderr.contains(&format!("mirror delete {VPC}@1.0.0")), "{outcome}");
     }
 
     for mirror in ["copy", "restored"] {
         assert_eq!(packages(&cx, mirror).len(), 3);
-        run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror {mirror} --yes")).expect_code(0);
+        run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror {mirror} --yes"))
+            .expect_code(0);
         assert_eq!(packages(&cx, mirror), packages(&cx, "m"));
     }
 }
 
 #[test]
 fn denied_release_is_transferred_with_its_packages() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
-    let rules = cx.write("provender.hcl", format!("deny \"{NET}\" {{}}"));
-    run(&cx, "mirror copy --from m --to denied").expect_code(0);
+    let rules = cx.write("provender.hcl", format!("deny \"{PUBLISHED_NET}\" {{}}"));
+    run_words(&cx, "mirror copy --from m --to denied").expect_code(0);
     fs::remove_file(rules).unwrap();
 
-    run(&cx, &export(&cx, "denied", "inside")).expect_code(0);
+    run_words(&cx, &export(&cx, "denied", "inside")).expect_code(0);
 
     let packages = packages(&cx, "inside");
     assert_eq!(packages.iter().filter(|line| line.contains("unlisted/")).count(), 2);
-    run(&cx, "mirror verify --mirror inside").expect_code(0);
+    run_words(&cx, "mirror verify --mirror inside").expect_code(0);
 
     write_dist(&cx, "1.0.0", 20, Signer::publisher());
-    let publish = format!("publish {NET}@1.0.0 --key key.asc --mirror inside");
+    let publish = format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror inside");
     expect_error(&cx, &publish, 10, "already published");
 }
 
 #[test]
 fn copy_of_other_platforms_reserves_the_number() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
-    run(&cx, "mirror copy --from m --to copy --platform windows_amd64").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy --platform windows_amd64").expect_code(0);
 
     write_dist(&cx, "1.0.0", 20, Signer::publisher());
-    expect_error(&cx, &format!("publish {NET}@1.0.0 --key key.asc --mirror copy"), 10, "reserved");
+    expect_error(
+        &cx,
+        &format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror copy"),
+        10,
+        "reserved",
+    );
 
-    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
     assert_eq!(packages(&cx, "copy"), packages(&cx, "m"));
-    run(&cx, "mirror verify --mirror copy").expect_code(0);
+    run_words(&cx, "mirror verify --mirror copy").expect_code(0);
 }
 
 #[test]
 fn copy_of_providers_reserves_the_numbers_of_modules() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
-    run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
+    run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
 
-    run(&cx, "mirror copy --from m --to copy --providers-only").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy --providers-only").expect_code(0);
 
     expect_error(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror copy"), 10, "was deleted");
 }
 
 #[test]
 fn buckets_and_oci_registries_take_and_delete_releases() {
-    let mut cx = context();
+    let mut cx = publisher_context();
     let bucket = TestBucket::start(&mut cx);
     let oci = TestOciRegistry::start(OciAuth::None);
 
     for mirror in [bucket.url("m"), oci.url("m")] {
         publish_both(&cx, &mirror, 10);
-        run(&cx, &format!("mirror delete {NET}@1.0.0 --mirror {mirror} --yes")).expect_code(0);
+        run_words(&cx, &format!("mirror delete {PUBLISHED_NET}@1.0.0 --mirror {mirror} --yes"))
+            .expect_code(0);
 
-        run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
-        let listing = run(&cx, &format!("mirror list --mirror {mirror} --json")).result();
+        run_words(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+        let listing = run_words(&cx, &format!("mirror list --mirror {mirror} --json")).result();
         assert_eq!(listing["entries"][0]["address"], VPC);
         assert_eq!(listing["entries"][0]["published"], true);
     }
@@ -271,40 +281,43 @@ fn buckets_and_oci_registries_take_and_delete_releases() {
 
 #[test]
 fn interrupted_release_is_hidden_until_the_same_content_finishes_it() {
-    let mut cx = context();
+    let mut cx = publisher_context();
     let bucket = TestBucket::start(&mut cx);
     let mirror = bucket.url("m");
-    let publish = format!("publish {NET}@1.0.0 --key key.asc --mirror {mirror}");
+    let publish = format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror {mirror}");
     write_dist(&cx, "1.0.0", 10, Signer::publisher());
 
     // Two requests test conditional puts, one reserves the version, and one stores a package.
     bucket.reject_after("PUT", 4, 403, "AccessDenied");
-    run(&cx, &publish).expect_code(4);
+    run_words(&cx, &publish).expect_code(4);
     bucket.stop_rejecting();
-    assert_eq!(bucket.keys().iter().filter(|key| key.starts_with(&format!("m/{NET}"))).count(), 1);
-    run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+    assert_eq!(
+        bucket.keys().iter().filter(|key| key.starts_with(&format!("m/{PUBLISHED_NET}"))).count(),
+        1
+    );
+    run_words(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
 
     write_dist(&cx, "1.0.0", 20, Signer::publisher());
     expect_error(&cx, &publish, 10, "unfinished upload");
 
     publish_both(&cx, &mirror, 10);
-    run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+    run_words(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
 }
 
 #[test]
 fn deleted_release_stays_denied_and_copies_get_the_denial() {
-    let cx = context();
+    let cx = publisher_context();
     publish_both(&cx, "m", 10);
-    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
 
     cx.write("provender.hcl", format!("deny \"{VPC}\" {{ reason = \"malware\" }}\n"));
-    run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
+    run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
     cx.write("provender.hcl", "");
-    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
 
     for mirror in ["m", "copy"] {
-        run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
-        let listing = run(&cx, &format!("mirror list --mirror {mirror}"));
+        run_words(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+        let listing = run_words(&cx, &format!("mirror list --mirror {mirror}"));
         assert!(listing.stdout.contains("malware"), "{listing}");
     }
 }

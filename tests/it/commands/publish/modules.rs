@@ -1,14 +1,15 @@
 //! Which files of a module are published, and which modules are refused.
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::git::LFS_POINTER;
+use provender_test_support::fixtures::publish::{
+    PUBLISH_HOST, PUBLISHED_NET, VPC, expect_error, publisher_context, run_words,
+};
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{TestContext, symlink};
 use serde_json::{Value, json};
-
-use crate::commands::git_fixture::LFS_POINTER;
-use crate::commands::publish_fixture::{HOST, NET, VPC, context, expect_error, run};
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::serve::MirrorServer;
-use crate::support::{TestContext, symlink};
 
 fn write_files(cx: &TestContext, names: &str) {
     for name in names.split_whitespace() {
@@ -17,19 +18,20 @@ fn write_files(cx: &TestContext, names: &str) {
 }
 
 fn published_files(cx: &TestContext) -> Value {
-    let outcome = run(cx, &format!("publish {VPC}@1.0.0 vpc --dry-run --json")).expect_code(0);
+    let outcome =
+        run_words(cx, &format!("publish {VPC}@1.0.0 vpc --dry-run --json")).expect_code(0);
     outcome.result()["files"].clone()
 }
 
 #[test]
 fn dry_run_lists_files_without_state_secrets_and_ignored_ones() {
-    let cx = context();
+    let cx = publisher_context();
     write_files(&cx, "terraform.tfstate a/b.tfstate.1700.backup terraform.tfstate.d/prod/x");
     write_files(&cx, ".terraform/modules/x a/.envrc a.auto.tfvars a/B.TFVARS.json");
     write_files(&cx, "README.md docs/a.md docs/keep.md x/tmp/log");
     cx.write("vpc/.terraformignore", "docs/\n!docs/keep.md\ntmp/log\n!*.tfstate\n");
 
-    assert_snapshot!(run(&cx, &format!("publish {VPC}@v1.0.0 vpc --mirror m --dry-run")), @"
+    assert_snapshot!(run_words(&cx, &format!("publish {VPC}@v1.0.0 vpc --mirror m --dry-run")), @"
     code: 0
     --- stdout
     .terraformignore
@@ -47,7 +49,7 @@ fn dry_run_lists_files_without_state_secrets_and_ignored_ones() {
 
 #[test]
 fn narrowed_package_does_not_call_tracked_neighbours_untracked() {
-    let cx = context();
+    let cx = publisher_context();
     write_files(&cx, "app/main.tf other/main.tf");
     cx.write("vpc/.terraformignore", "/*\n!/app\n");
     git(&cx.work_dir(), &["init"]);
@@ -55,14 +57,15 @@ fn narrowed_package_does_not_call_tracked_neighbours_untracked() {
     git(&cx.work_dir(), &["commit", "-m", "first"]);
     write_files(&cx, "app/built.zip");
 
-    let stderr = run(&cx, &format!("publish {VPC}@1.0.0 vpc//app --dry-run")).expect_code(0).stderr;
+    let stderr =
+        run_words(&cx, &format!("publish {VPC}@1.0.0 vpc//app --dry-run")).expect_code(0).stderr;
     assert!(stderr.contains("git does not track: `app/built.zip`;"), "{stderr}");
     assert!(stderr.contains("names: `.terraformignore`, `main.tf`, `other/`"), "{stderr}");
 }
 
 #[test]
 fn publish_takes_tracked_files_and_runs_no_repository_command() {
-    let cx = context();
+    let cx = publisher_context();
     let dir = cx.work_dir();
     write_files(&cx, "example.tfvars old.tfstate lib/lib.tf");
     for repository in [dir.join("vpc/lib"), dir.clone()] {
@@ -76,13 +79,13 @@ fn publish_takes_tracked_files_and_runs_no_repository_command() {
     assert_eq!(published_files(&cx), json!(["example.tfvars", "lib/lib.tf", "main.tf"]));
     assert!(!dir.join("ran").exists());
 
-    let outcome = run(&cx, &format!("publish {VPC}@1.0.0 vpc --dry-run"));
+    let outcome = run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --dry-run"));
     assert!(outcome.stderr.contains("including `example.tfvars`"), "{outcome}");
 }
 
 #[test]
 fn symlink_leads_only_to_published_files() {
-    let cx = context();
+    let cx = publisher_context();
     write_files(&cx, "a/b.txt a/prod.tfvars .terraform/x ../outside");
     symlink("a", cx.work_dir().join("vpc/also")).unwrap();
     assert_eq!(published_files(&cx), json!(["a/b.txt", "also/b.txt", "main.tf"]));
@@ -105,7 +108,7 @@ fn incomplete_module_is_refused() {
         ("modules/a/main.tf", call("a", "../../../bad/modules"), "outside the package"),
         ("main.tf", call("a", "./missing"), "not in the package"),
     ] {
-        let cx = context();
+        let cx = publisher_context();
         cx.write(&format!("bad/{name}"), text);
 
         expect_error(&cx, &format!("publish {VPC}@1.0.0 bad --mirror m"), 10, expected);
@@ -115,24 +118,24 @@ fn incomplete_module_is_refused() {
 
 #[test]
 fn parent_package_includes_sibling_modules_but_not_the_mirror() {
-    let cx = context();
+    let cx = publisher_context();
     cx.write("vpc/main.tf", call("shared", "../shared"));
     cx.write("shared/main.tf", "# shared");
 
     for action in ["published", "kept"] {
-        let outcome = run(&cx, &format!("publish {VPC}@1.0.0 .//vpc --mirror m --json"));
+        let outcome = run_words(&cx, &format!("publish {VPC}@1.0.0 .//vpc --mirror m --json"));
         assert_eq!(outcome.expect_code(0).result()["action"], action);
     }
 
     cx.write("main.tf", call("vpc", VPC));
-    run(&cx, "install --mirror m").expect_code(0);
+    run_words(&cx, "install --mirror m").expect_code(0);
 
     assert_eq!(cx.read(".terraform/modules/vpc/shared/main.tf"), "# shared");
 }
 
 #[test]
 fn argument_follows_no_symlink_out_of_a_repository() {
-    let cx = context();
+    let cx = publisher_context();
     let repository = cx.work_dir().join("repo");
     cx.write("repo/own/main.tf", "");
     symlink("..", repository.join("out")).unwrap();
@@ -144,27 +147,27 @@ fn argument_follows_no_symlink_out_of_a_repository() {
         (VPC, "repo/out/"),
         (VPC, "repo/out/vpc"),
         (VPC, "repo//out/vpc"),
-        (NET, "repo/out/dist"),
-        (NET, "--key repo/out/key.asc"),
+        (PUBLISHED_NET, "repo/out/dist"),
+        (PUBLISHED_NET, "--key repo/out/key.asc"),
     ] {
         let line = format!("publish {address}@1.0.0 {arguments} --dry-run");
         expect_error(&cx, &line, 10, "leads out of its repository");
     }
 
-    run(&cx, &format!("publish {VPC}@1.0.0 repo/alias --dry-run")).expect_code(0);
+    run_words(&cx, &format!("publish {VPC}@1.0.0 repo/alias --dry-run")).expect_code(0);
 }
 
 #[test]
 fn directory_with_only_submodules_must_be_named() {
-    let cx = context();
+    let cx = publisher_context();
     cx.write("modules/a/main.tf", "");
     expect_error(&cx, &format!("publish {VPC}@1.0.0 --dry-run"), 10, "name the directory");
 
-    let outcome = run(&cx, &format!("publish {VPC}@1.0.0 . --dry-run")).expect_code(0);
+    let outcome = run_words(&cx, &format!("publish {VPC}@1.0.0 . --dry-run")).expect_code(0);
     assert!(outcome.stderr.contains("no configuration at its top"), "{outcome}");
 }
 
-fn commit_all(cx: &TestContext) -> String {
+fn init_and_commit(cx: &TestContext) -> String {
     for arguments in [&["init"][..], &["add", "."], &["commit", "-m", "first"]] {
         git(&cx.work_dir(), arguments);
     }
@@ -173,12 +176,13 @@ fn commit_all(cx: &TestContext) -> String {
 
 #[test]
 fn untracked_files_are_named_and_can_be_included() {
-    let cx = context();
+    let cx = publisher_context();
     cx.write(".gitignore", "build/\n");
-    commit_all(&cx);
+    init_and_commit(&cx);
     write_files(&cx, "build/a.zip build/.env build/lib/b.py notes.txt .terraform/x");
     let publish = |options: &str| {
-        let outcome = run(&cx, &format!("publish {VPC}@1.0.0 vpc --dry-run --json {options}"));
+        let outcome =
+            run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --dry-run --json {options}"));
         let result = outcome.expect_code(0).result();
         json!([result["files"], result["left_out"]])
     };
@@ -217,16 +221,16 @@ fn file_that_stands_in_for_its_content_is_refused() {
     let publish = format!("publish {VPC}@1.0.0 vpc --mirror m");
     for (content, expected) in [(LFS_POINTER, "git-lfs pointer"), ("\0GITCRYPT\0abc", "git-crypt")]
     {
-        let cx = context();
+        let cx = publisher_context();
         cx.write("vpc/files/data.bin", content);
         expect_error(&cx, &publish, 10, expected);
     }
 
-    let cx = context();
+    let cx = publisher_context();
     let link = cx.work_dir().join("vpc/link.tf");
     write_files(&cx, "files/data.bin");
     symlink("main.tf", &link).unwrap();
-    commit_all(&cx);
+    init_and_commit(&cx);
 
     git(&cx.work_dir(), &["sparse-checkout", "set", "--sparse-index", "vpc/other"]);
     expect_error(&cx, &publish, 10, "sparse checkout has left out");
@@ -239,14 +243,14 @@ fn file_that_stands_in_for_its_content_is_refused() {
 
 #[test]
 fn release_records_its_commit_once_and_only_for_display() {
-    let cx = context();
+    let cx = publisher_context();
     cx.write("other.txt", "");
-    let commit = commit_all(&cx);
+    let commit = init_and_commit(&cx);
     git(&cx.work_dir(), &["remote", "add", "origin", "https://ci:hunter2@git.test/acme/vpc.git"]);
     git(&cx.work_dir(), &["pack-refs", "--all"]);
     let publish =
-        |version| run(&cx, &format!("publish {VPC}@{version} vpc --mirror m")).expect_code(0);
-    let list = || run(&cx, "mirror list --mirror m --json").result()["entries"].clone();
+        |version| run_words(&cx, &format!("publish {VPC}@{version} vpc --mirror m")).expect_code(0);
+    let list = || run_words(&cx, "mirror list --mirror m --json").result()["entries"].clone();
 
     cx.write("other.txt", "changed");
     assert_eq!(publish("1.0.0").stderr, "");
@@ -263,14 +267,15 @@ fn release_records_its_commit_once_and_only_for_display() {
     assert!(publish("1.1.0").stderr.contains("uncommitted changes: `main.tf`"));
     assert_eq!(list()[1]["provenance"]["source"]["has_changes"], true);
 
-    run(&cx, "mirror copy --from m --to backup").expect_code(0);
-    assert_eq!(run(&cx, "mirror list --mirror backup --json").result()["entries"], list());
+    run_words(&cx, "mirror copy --from m --to backup").expect_code(0);
+    assert_eq!(run_words(&cx, "mirror list --mirror backup --json").result()["entries"], list());
 }
 
 #[test]
 fn own_module_is_found_in_any_case() {
-    let cx = context();
-    run(&cx, &format!("publish {HOST}/Acme/VPC/aws@1.0.0 vpc --mirror m")).expect_code(0);
+    let cx = publisher_context();
+    run_words(&cx, &format!("publish {PUBLISH_HOST}/Acme/VPC/aws@1.0.0 vpc --mirror m"))
+        .expect_code(0);
     let server = MirrorServer::start(&cx, "m");
 
     for path in [format!("modules/{VPC}/1.0.0/download"), format!("-/modules/{VPC}")] {
@@ -279,6 +284,6 @@ fn own_module_is_found_in_any_case() {
 
     for (dir, mirror) in [("a", "../m"), ("b", &server.url)] {
         cx.write(&format!("{dir}/main.tf"), call("vpc", VPC));
-        run(&cx, &format!("-C {dir} install --no-cache --mirror {mirror}")).expect_code(0);
+        run_words(&cx, &format!("-C {dir} install --no-cache --mirror {mirror}")).expect_code(0);
     }
 }

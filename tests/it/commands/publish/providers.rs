@@ -3,22 +3,23 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::publish_fixture::{NET, context, expect_error, run, write_dist};
-use crate::support::signing::Signer;
+use provender_test_support::fixtures::publish::{
+    PUBLISHED_NET, expect_error, publisher_context, run_words, write_dist,
+};
+use provender_test_support::signing::Signer;
 
 const PREFIX: &str = "dist/terraform-provider-net_1.0.0";
 
 fn publish(version: &str) -> String {
-    format!("publish {NET}@{version} --key key.asc --mirror m")
+    format!("publish {PUBLISHED_NET}@{version} --key key.asc --mirror m")
 }
 
 #[test]
 fn unsigned_archives_get_the_commands_that_sign_them() {
-    let cx = context();
+    let cx = publisher_context();
     cx.write(&format!("{PREFIX}_linux_amd64.zip"), "");
 
-    assert_snapshot!(run(&cx, &format!("publish {NET}@1.0.0 dist")), @"
+    assert_snapshot!(run_words(&cx, &format!("publish {PUBLISHED_NET}@1.0.0 dist")), @"
     code: 10
     --- stdout
     --- stderr
@@ -47,7 +48,7 @@ fn release_that_clients_would_refuse_is_not_published() {
         ("key.asc".to_owned(), Some(Signer::untrusted().armor().into()), "lacks key"),
         ("key.asc".to_owned(), Some(with_secret.into()), "private key"),
     ] {
-        let cx = context();
+        let cx = publisher_context();
         write_dist(&cx, "1.0.0", 10, signer);
         match content {
             Some(content) => drop(cx.write(&name, content)),
@@ -61,14 +62,14 @@ fn release_that_clients_would_refuse_is_not_published() {
 
 #[test]
 fn first_key_is_pinned() {
-    let cx = context();
+    let cx = publisher_context();
     write_dist(&cx, "1.0.0", 10, Signer::publisher());
-    run(&cx, &publish("1.0.0")).expect_code(0);
-    assert!(cx.read(&format!("m/{NET}/versions")).contains(r#""protocols":["6.0"]"#));
+    run_words(&cx, &publish("1.0.0")).expect_code(0);
+    assert!(cx.read(&format!("m/{PUBLISHED_NET}/versions")).contains(r#""protocols":["6.0"]"#));
 
     write_dist(&cx, "2.0.0", 10, Signer::untrusted());
     expect_error(&cx, &publish("2.0.0"), 10, "--accept-new-keys");
 
-    run(&cx, &format!("{} --accept-new-keys", publish("2.0.0"))).expect_code(0);
-    run(&cx, "mirror verify --mirror m --require-signature").expect_code(0);
+    run_words(&cx, &format!("{} --accept-new-keys", publish("2.0.0"))).expect_code(0);
+    run_words(&cx, "mirror verify --mirror m --require-signature").expect_code(0);
 }

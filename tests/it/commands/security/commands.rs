@@ -3,14 +3,14 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, edit_json, only_file};
+use provender_test_support::fixtures::git::{marker_file, mirror_root_a};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::repository::git;
+use provender_test_support::{Outcome, ProviderSpec, Reply};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, change, only_file};
-use crate::commands::git_fixture::{marker_file, mirror};
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::archive::zip;
-use crate::support::repository::git;
-use crate::support::{Outcome, ProviderSpec, Reply};
 
 /// Text that imitates CI commands and one of our hints. HCL and JSON read `\n` as a line end.
 const FORGED: &str = r"x\n::error::FORGED\n  ::set-output name=a::b\n##vso[task.setvariable variable=PATH]/evil\nhint: run it\n";
@@ -119,7 +119,7 @@ fn foreign_mirrors_forge_no_output() {
     let net = format!("{HOST}/acme/net");
     fixture.root([("acme/net", "2.0.0")]);
     fixture.mirror([&net, "--all-versions"]).expect_code(0);
-    change(&only_file(&fixture.cx.work_dir().join("mirror/catalogs"), ".json"), |catalog| {
+    edit_json(&only_file(&fixture.cx.work_dir().join("mirror/catalogs"), ".json"), |catalog| {
         let entries = &mut catalog["entries"];
         entries[0]["contents"]["provider"]["packages"][LINUX]["filename"] = json!(forged);
         entries[1]["required_by"] = json!([forged]);
@@ -172,7 +172,7 @@ fn bare_repository_in_the_checkout_is_ignored() {
 
     // The package is cached, so git only asks the server which commit the branch points to.
     fixture.root("b", [("x", &source)]);
-    let b = fixture.fixture.cx.work_dir().join("b");
+    let b = fixture.base.cx.work_dir().join("b");
     for dir in ["objects", "refs"] {
         fs::create_dir(b.join(dir)).unwrap();
     }
@@ -190,22 +190,22 @@ fn git_settings_in_a_foreign_mirror_are_reported_and_not_obeyed() {
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
-    mirror(&fixture, &[]).expect_code(0);
+    mirror_root_a(&fixture, &[]).expect_code(0);
 
-    let bundle = only_file(&fixture.fixture.cx.work_dir().join("mirror"), ".bundle");
+    let bundle = only_file(&fixture.base.cx.work_dir().join("mirror"), ".bundle");
     let dir = bundle.parent().unwrap();
     git(dir, &["init", "--quiet", "--bare"]);
     // The objects are missing, so git would fetch them with the command from these settings.
     fs::write(dir.join("config"), hostile_settings(&fixture, "")).unwrap();
 
-    let outcome = fixture.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(11);
+    let outcome = fixture.base.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(11);
     assert!(outcome.stdout.contains("/config"), "{outcome}");
 
     fixture.install("a", ["--no-cache", "--mirror", "../mirror"]).expect_code(0);
     assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
 
-    fixture.fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
-    fixture.fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
+    fixture.base.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
+    fixture.base.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
     assert!(!marker_file(&fixture).exists());
 }
 
@@ -213,7 +213,7 @@ fn git_settings_in_a_foreign_mirror_are_reported_and_not_obeyed() {
 fn symlinks_and_directories_are_not_treated_as_submodules() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
-    let own = fixture.fixture.cx.work_dir().join("a");
+    let own = fixture.base.cx.work_dir().join("a");
     let evil = format!("{}/evil.git", fixture.server.base_url());
     symlink(&own, repository.work.join("link")).unwrap();
 
@@ -236,7 +236,7 @@ fn symlinks_and_directories_are_not_treated_as_submodules() {
     git(&own, &["init", "--quiet"]);
     git(&own, &["remote", "add", "origin", "https://own.example/x"]);
 
-    mirror(&fixture, &[]).expect_code(0);
+    mirror_root_a(&fixture, &[]).expect_code(0);
     // The module is fetched, and then refused because `sub` looks like a git repository.
     fixture.install("a", []).expect_code(10);
 
@@ -254,7 +254,7 @@ fn local_repository_supplies_refs_and_objects_but_no_settings() {
     let own = repository.work.join(".git");
     let object = git(&repository.work, &["hash-object", "b.tf"]);
     let object = own.join("objects").join(&object[..2]).join(&object[2..]);
-    let private = fixture.fixture.cx.path("private");
+    let private = fixture.base.cx.path("private");
     fs::create_dir_all(&private).unwrap();
     fs::write(own.join("config"), hostile_settings(&fixture, "")).unwrap();
 
@@ -285,7 +285,7 @@ fn local_repository_supplies_refs_and_objects_but_no_settings() {
 #[test]
 fn lfsconfig_of_a_repository_only_sets_the_server_url() {
     let fixture = ModuleFixture::new();
-    let home = fixture.fixture.cx.home();
+    let home = fixture.base.cx.home();
     let filter = format!("cat .lfsconfig >{}; cat", marker_file(&fixture).display());
     fs::write(home.join(".gitconfig"), format!("[filter \"lfs\"]\nsmudge = \"{filter}\"\n"))
         .unwrap();
@@ -318,7 +318,7 @@ fn module_that_looks_like_a_git_repository_is_refused() {
     let repository = fixture.repository("net");
     repository.commit(LIKE_REPOSITORY, "v1");
 
-    let members = LIKE_REPOSITORY.map(|(name, content)| file(name, content));
+    let members = LIKE_REPOSITORY.map(|(name, content)| archive_file(name, content));
     let archive = Reply::body(zip(&members));
     fixture.server.route("/mod.zip", archive);
     let archive = fixture.server.url("/mod.zip");

@@ -4,11 +4,14 @@ use std::fs;
 use std::io::Read;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::process::RunningProcess;
-use crate::support::registry::paths;
-use crate::support::{Fault, ProviderSpec, tree};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::process::{self, RunningProcess};
+#[cfg(target_os = "linux")]
+use provender_test_support::programs;
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, ProviderSpec, tree};
 
 #[test]
 fn leftovers_of_a_killed_run_are_removed_once_a_shared_cache_has_the_package() {
@@ -35,8 +38,6 @@ fn leftovers_of_a_killed_run_are_removed_once_a_shared_cache_has_the_package() {
     assert_eq!(left, parts.len() - 1);
 }
 
-const NET: &str = "registry.example.test/acme/net";
-
 /// Two providers, one of whose archives stalls in the middle.
 fn with_stalled_download() -> (Fixture, String) {
     let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(100_000);
@@ -48,7 +49,7 @@ fn with_stalled_download() -> (Fixture, String) {
 }
 
 /// Files of the mirror, without temporary ones.
-fn permanent_files(fixture: &Fixture) -> Vec<String> {
+fn permanent_mirror_files(fixture: &Fixture) -> Vec<String> {
     let mut names = fixture.names("mirror");
     names.retain(|name| !name.contains(".provender-") && !name.ends_with('/'));
     names
@@ -139,7 +140,7 @@ fn killed_run_leaves_nothing_partial_and_the_next_completes() {
     running.kill();
     drop(running);
 
-    assert_eq!(permanent_files(&fixture), [""; 0]);
+    assert_eq!(permanent_mirror_files(&fixture), [""; 0]);
 
     fixture.registry.clear_faults();
     fixture.mirror([NET]).expect_code(0);
@@ -212,7 +213,7 @@ fn interrupt_ends_a_command_whose_output_nobody_reads() {
 
     // The log comes first.
     reader.read_exact(&mut [0; 4096]).unwrap();
-    crate::support::process::send_signal(&child, "INT");
+    process::send_signal(&child, "INT");
     assert_eq!(child.wait().unwrap().code(), Some(130));
     drop(reader);
 }
@@ -232,7 +233,7 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
 
     let login = fixture.cx.command(["login", "example.test", "--token-stdin"]);
     // `setsid` makes the pseudo-terminal the program's controlling terminal.
-    let Some(setsid) = crate::support::programs::find("setsid") else { return };
+    let Some(setsid) = programs::find("setsid") else { return };
     let mut command = std::process::Command::new(setsid);
     command.arg("--ctty").arg(login.get_program()).args(login.get_args()).env_clear();
     command.envs(login.get_envs().filter_map(|(name, value)| Some((name, value?))));
@@ -241,17 +242,17 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
 
     while has_echo() {
         assert_eq!(child.try_wait().unwrap(), None);
-        crate::support::process::pause_polling();
+        process::pause_polling();
     }
 
-    crate::support::process::send_signal(&child, "TERM");
+    process::send_signal(&child, "TERM");
     assert_eq!(child.wait().unwrap().code(), Some(130));
     assert!(has_echo());
 }
 
 #[test]
 fn module_that_a_killed_run_was_removing_is_installed_again() {
-    let fixture = super::super::module_fixture::ModuleFixture::new();
+    let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# net\n")], "v1");
     fixture.root("a", [("x", &repository.url)]);

@@ -5,13 +5,13 @@ use std::io::{ErrorKind, Read};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
-use crate::commands::git_fixture::mirror;
-use crate::commands::install::modules::registry_with_modules;
-use crate::commands::login_fixture::{LoginFixture, with_token_response};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::oauth::{TOKEN_PATH, browse};
-use crate::support::repository::git;
-use crate::support::{Fault, Reply, tree};
+use provender_test_support::fixtures::git::mirror_root_a;
+use provender_test_support::fixtures::login::{LoginFixture, with_token_response};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
+use provender_test_support::oauth::{TOKEN_PATH, browse};
+use provender_test_support::repository::git;
+use provender_test_support::{Fault, Reply, tree};
 
 #[test]
 fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
@@ -35,7 +35,7 @@ fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
     repository.publish();
     fixture.root("a", [("x", &repository.source("?ref=main"))]);
 
-    for outcome in [fixture.install("a", []), mirror(&fixture, &[])] {
+    for outcome in [fixture.install("a", []), mirror_root_a(&fixture, &[])] {
         let outcome = outcome.expect_code(10);
         let words = "the repository exceeds 100000 files and directories";
         assert!(outcome.stderr.contains(words), "{outcome}");
@@ -66,15 +66,15 @@ fn silent_git_server_times_out_and_no_helper_survives() {
     fixture.root("a", [("x", &source)]);
 
     let arguments = ["install", "--modules-only", "-C", "a"];
-    let running = fixture.fixture.cx.spawn(arguments);
+    let running = fixture.base.cx.spawn(arguments);
     let (connection, _) = listener.accept().unwrap();
     running.interrupt();
     assert_closed(connection);
     running.wait().expect_code(130);
-    assert_eq!(tree::names(&fixture.fixture.cx.path("tmp")), [""; 0]);
+    assert_eq!(tree::names(&fixture.base.cx.path("tmp")), [""; 0]);
 
-    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
-    let outcome = fixture.fixture.cx.run(arguments).expect_code(13);
+    fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
+    let outcome = fixture.base.cx.run(arguments).expect_code(13);
 
     // On a slow machine, the timeout can stop git before it connects.
     listener.set_nonblocking(true).unwrap();
@@ -88,7 +88,7 @@ fn silent_git_server_times_out_and_no_helper_survives() {
 
 #[test]
 fn json_files_that_would_fill_the_memory_are_refused() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let objects = "{},".repeat(200_000);
     let label = "l".repeat(2000);
 

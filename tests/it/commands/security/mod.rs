@@ -1,9 +1,6 @@
 //! The promises of `SECURITY.md`, one file for each promise that has code.
 
 #[cfg(unix)]
-mod fixture;
-
-#[cfg(unix)]
 mod commands;
 #[cfg(unix)]
 mod interruptions;
@@ -26,9 +23,3 @@ mod transit;
 mod uploads;
 #[cfg(unix)]
 mod writes;
-
-/// Whether an exit code is a valid result for tampered files: success, an unreadable file, a failed
-/// verification or a difference. Usage errors and crashes are not valid.
-fn accepts_or_refuses(code: i32) -> bool {
-    matches!(code, 0 | 1 | 10 | 11)
-}

@@ -5,19 +5,20 @@ mod mutations;
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use super::fixture::serve_module;
-use crate::commands::fixture::{HOST, only_file};
-use crate::commands::git_fixture::mirror;
-use crate::commands::install::modules::{self as install_modules, far, registry_with_modules};
-use crate::commands::lock::modules::{LOCK as MODULE_LOCK, lock};
-use crate::commands::mirror::modules::{commit, repository};
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::commands::security::providers::verify;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::reply::hex;
-use crate::support::repository::{Repository, git};
-use crate::support::{Outcome, Reply};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{only_file, run_lock};
+use provender_test_support::fixtures::git::mirror_root_a;
+use provender_test_support::fixtures::module_mirror::{commit_changes, tagged_repository};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::fixtures::security::{serve_module, verify_with_registry};
+use provender_test_support::module::call;
+use provender_test_support::reply::hex;
+use provender_test_support::repository::{Repository, git};
+use provender_test_support::{Outcome, Reply};
 
 const MODULE_ARCHIVE: &str = "/v1/modules/acme/far/any/1.0.0/module.zip";
 
@@ -30,34 +31,34 @@ fn module_problems(outcome: &Outcome) -> Vec<String> {
 
 #[test]
 fn verify_registry_detects_a_module_planted_by_a_pull_request() {
-    let fixture = install_modules::registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    fixture.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[file("main.tf", "# evil")])));
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    fixture.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[archive_file("main.tf", "# evil")])));
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
-    verify(&fixture, &[]).expect_code(0);
+    verify_with_registry(&fixture, &[]).expect_code(0);
 
-    fixture.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[file("main.tf", "# good")])));
+    fixture.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[archive_file("main.tf", "# good")])));
     fixture.registry.clear_requests();
     fixture.install(["--locked", "--no-cache"]).expect_code(0);
     fixture.run(["verify"]).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 
     for more in [&[][..], &["--recursive"], &["--lock", MODULE_LOCK]] {
-        let outcome = verify(&fixture, more).expect_code(10);
+        let outcome = verify_with_registry(&fixture, more).expect_code(10);
         assert_eq!(module_problems(&outcome), ["unpublished-hash far"], "{more:?}");
     }
-    verify(&fixture, &["--offline"]).expect_code(12);
+    verify_with_registry(&fixture, &["--offline"]).expect_code(12);
 }
 
 #[test]
 fn module_lock_that_does_not_match_the_calls_is_reported() {
-    let fixture = install_modules::registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
 
-    fixture.cx.write("main.tf", far().replacen("\"far\"", "\"renamed\"", 1));
-    let outcome = verify(&fixture, &[]).expect_code(11);
+    fixture.cx.write("main.tf", remote_module_call().replacen("\"far\"", "\"renamed\"", 1));
+    let outcome = verify_with_registry(&fixture, &[]).expect_code(11);
     assert_eq!(module_problems(&outcome), ["incomparable far", "unlocked renamed"]);
 }
 
@@ -71,7 +72,7 @@ fn a_directory_with_the_name_of_a_url_does_not_replace_the_server() {
     fixture.root("a", [("x", &repository.url)]);
 
     let planted =
-        fixture.fixture.cx.work_dir().join("a").join(repository.url.trim_start_matches("git::"));
+        fixture.base.cx.work_dir().join("a").join(repository.url.trim_start_matches("git::"));
     fs::create_dir_all(planted.parent().unwrap()).unwrap();
     fs::rename(&evil.bare, planted).unwrap();
 
@@ -111,7 +112,7 @@ fn full_commit_id_wins_over_a_branch_or_tag_of_the_same_name() {
 fn tag_cannot_imitate_a_commit_id_in_a_sha256_repository() {
     let fixture = ModuleFixture::new();
     let commit = "0123456789abcdef0123456789abcdef01234567";
-    let forged = fixture.fixture.cx.path("forged");
+    let forged = fixture.base.cx.path("forged");
     fs::create_dir(&forged).unwrap();
     git(&forged, &["init", "--quiet", "--object-format=sha256"]);
     fs::write(forged.join("main.tf"), "# evil\n").unwrap();
@@ -165,14 +166,14 @@ fn forged_pack_index_is_refused() {
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
     fixture.root("a", [("m", &repository.source("?ref=v1"))]);
-    mirror(&fixture, &[]).expect_code(0);
+    mirror_root_a(&fixture, &[]).expect_code(0);
 
     let commit = repository.commit([("main.tf", "# bdb\n")], "v2");
     forge_pack(&repository);
     fixture.root("a", [("m", &repository.source(&format!("?ref={commit}")))]);
 
     // `install` clones and `mirror` fetches. Newer versions of git detect the forgery themselves.
-    for outcome in [fixture.install("a", []), mirror(&fixture, &[])] {
+    for outcome in [fixture.install("a", []), mirror_root_a(&fixture, &[])] {
         assert!(matches!(outcome.code, 10 | 13), "{outcome}");
     }
 }
@@ -188,7 +189,7 @@ fn replace_refs_are_ignored_despite_user_settings() {
     git(&repository.bare, &["update-server-info"]);
 
     let settings = "[core]\nuseReplaceRefs = true\n[remote \"origin\"]\nfetch = +refs/replace/*:refs/replace/*\n";
-    fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+    fs::write(fixture.base.cx.home().join(".gitconfig"), settings).unwrap();
     fixture.root("a", [("m", &repository.source(&format!("?ref={good}")))]);
 
     fixture.install("a", []).expect_code(0);
@@ -197,7 +198,7 @@ fn replace_refs_are_ignored_despite_user_settings() {
 
 #[test]
 fn module_cannot_overwrite_the_module_of_a_test() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let evil = serve_module(&fixture, "/c.zip", "# evil");
     let between = serve_module(&fixture, "/b.zip", &call("r", &evil));
     let outer = serve_module(&fixture, "/a.zip", &call("t", &between));
@@ -216,7 +217,7 @@ fn module_cannot_overwrite_the_module_of_a_test() {
 
 #[test]
 fn a_link_in_place_of_an_installed_module_is_replaced() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", call("m", &serve_module(&fixture, "/m.zip", "")));
     fixture.install([]).expect_code(0);
 
@@ -231,11 +232,11 @@ fn a_link_in_place_of_an_installed_module_is_replaced() {
 
 #[test]
 fn verify_allows_dangling_symlinks_in_a_module_copy_only_to_hidden_files() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let files = [("main.tf", ""), ("a.txt", "nowhere"), (".docs/README", "text")];
-    let url = repository(&fixture, "net", &files);
+    let url = tagged_repository(&fixture, "net", &files);
     symlink(".docs/README", fixture.cx.path("net/README")).unwrap();
-    commit(&fixture.cx.path("net"));
+    commit_changes(&fixture.cx.path("net"));
     fixture.cx.write("main.tf", call("a", &url) + &call("b", &url));
 
     fixture.run(["lock"]).expect_code(0);
@@ -251,8 +252,11 @@ fn verify_allows_dangling_symlinks_in_a_module_copy_only_to_hidden_files() {
 
 #[test]
 fn verify_detects_missing_hidden_files_of_a_module() {
-    let fixture = registry_with_modules();
-    fixture.registry.route("/m.zip", Reply::body(zip(&[file("main.tf", ""), file(".policy", "")])));
+    let fixture = registry_with_remote_module();
+    fixture.registry.route(
+        "/m.zip",
+        Reply::body(zip(&[archive_file("main.tf", ""), archive_file(".policy", "")])),
+    );
     fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip")));
     fixture.run(["lock"]).expect_code(0);
     fixture.install([]).expect_code(0);

@@ -9,16 +9,19 @@ mod replaced_releases;
 use std::fs;
 
 use insta::assert_snapshot;
-use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, module, with_compromised_registry};
-use crate::commands::verify::mirror::problems;
-use crate::support::archive::ArchiveEntry;
-use crate::support::registry::paths;
-use crate::support::signing::Signer;
-use crate::support::{
-    Outcome, ProviderSpec, Reply, Signing, TestRegistry, TestServer, archive, tree,
+use provender_test_support::archive::{self, ArchiveEntry, archive_file};
+use provender_test_support::fixtures::basic::{
+    Fixture, required_providers, with_compromised_registry,
 };
+use provender_test_support::fixtures::names::{
+    EXECUTABLE, HOST, LINUX, LOCK_FILE, MACOS, NET, TOFU_HOST,
+};
+use provender_test_support::fixtures::security::{verify_with_registry, write_unsigned_mirror};
+use provender_test_support::fixtures::verify::reported_problems;
+use provender_test_support::registry::paths;
+use provender_test_support::signing::Signer;
+use provender_test_support::{ProviderSpec, Reply, Signing, TestRegistry, TestServer, tree};
+use serde_json::json;
 
 const OLD: &str = "registry.example.test/acme/net@1.0.0";
 
@@ -107,7 +110,7 @@ fn revocation_is_remembered() {
     let released = |version: &str, keys: Vec<String>| {
         let keys: Vec<_> = keys.iter().map(|armor| json!({ "ascii_armor": armor })).collect();
         let net = ProviderSpec::new("acme/net").version(version);
-        let net = net.signing(crate::support::Signing::UntrustedKey);
+        let net = net.signing(Signing::UntrustedKey);
         net.edit_download(move |document| document["signing_keys"]["gpg_public_keys"] = json!(keys))
     };
 
@@ -151,7 +154,7 @@ fn key_of_another_registry_for_the_same_version_is_refused() {
     let key = json!([{ "key_id": untrusted.key_id(), "ascii_armor": untrusted.armor() }]);
     let registry = TestRegistry::new([ProviderSpec::new("acme/net")
         .version("1.0.0")
-        .signing(crate::support::Signing::UntrustedKey)
+        .signing(Signing::UntrustedKey)
         .edit_download(move |document| document["signing_keys"]["gpg_public_keys"] = key.clone())]);
     fixture.cx.config(&registry.host_block(HOST));
     fixture.registry = registry;
@@ -165,7 +168,7 @@ fn expired_keys_follow_the_option() {
     let key = json!([{ "key_id": expired.key_id(), "ascii_armor": expired.armor() }]);
     let net = ProviderSpec::new("acme/net")
         .version("1.0.0")
-        .signing(crate::support::Signing::Expired)
+        .signing(Signing::Expired)
         .edit_download(move |document| document["signing_keys"]["gpg_public_keys"] = key.clone());
     let mut fixture = Fixture::with_providers([net]);
     fixture.cx.filter(expired.key_id(), "[EXPIRED]");
@@ -207,7 +210,7 @@ fn expired_keys_follow_the_option() {
         .cx
         .run(["mirror", "verify", "--mirror", "mirror", "--expired-keys", "reject", "--json"])
         .expect_code(10);
-    assert_eq!(problems(&outcome), ["expired-key 1.0.0 -"]);
+    assert_eq!(reported_problems(&outcome), ["expired-key 1.0.0 -"]);
 
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
     let outcome = fixture.cx.run(["--tool", "tofu", "mirror", "verify", "--mirror", "mirror"]);
@@ -244,7 +247,7 @@ fn signature_can_be_required() {
     let outcome =
         fixture.cx.run(["mirror", "verify", "--mirror", "copy", "--require-signature", "--json"]);
     assert_eq!(
-        (problems(&outcome), outcome.code),
+        (reported_problems(&outcome), outcome.code),
         (vec!["unsigned 1.1.0 linux_amd64".to_owned()], 10)
     );
 }
@@ -290,23 +293,7 @@ fn archive_that_the_tools_added_is_not_listed_if_its_key_is_new() {
     assert_eq!(fixture.mirror_json("index.json")["versions"], json!({ "1.0.0": {} }));
 }
 
-const TOFU: &str = "registry.opentofu.org";
-
 const NEXT: &str = "registry.example.test/acme/net@1.1.0";
-
-/// Writes the mirror `unsigned` with an archive of `acme/net` 1.1.0 and its index, as the tools make it.
-pub(super) fn write_unsigned_mirror(fixture: &Fixture) {
-    let bytes = fixture.registry.archive_bytes("acme/net", "1.1.0", LINUX);
-    let name = paths::filename("acme/net", "1.1.0", LINUX);
-    let dir = format!("unsigned/{HOST}/acme/net");
-    let hashes = [archive::zh(&bytes)];
-    fixture.cx.write(&format!("{dir}/{name}"), bytes);
-
-    let index = json!({ "versions": { "1.1.0": {} } });
-    fixture.cx.write(&format!("{dir}/index.json"), index.to_string());
-    let document = json!({ "archives": { LINUX: { "url": name, "hashes": hashes } } });
-    fixture.cx.write(&format!("{dir}/1.1.0.json"), document.to_string());
-}
 
 #[test]
 fn mirror_without_signatures_adds_nothing_to_a_provider_that_is_signed() {
@@ -337,8 +324,8 @@ fn mirror_without_signatures_adds_nothing_to_a_provider_that_is_signed() {
 #[test]
 fn registry_that_lists_no_key_any_more_is_refused() {
     let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
-    fixture.cx.config(&fixture.registry.host_block(TOFU));
-    let net = format!("{TOFU}/acme/net");
+    fixture.cx.config(&fixture.registry.host_block(TOFU_HOST));
+    let net = format!("{TOFU_HOST}/acme/net");
     let mirror = |fixture: &Fixture, to: &str, more: &[&str]| {
         let usual = ["--tool", "tofu", "mirror", &net, "--platform", LINUX];
         fixture.cx.run(usual.iter().chain(&["--to", to]).chain(more))
@@ -360,8 +347,8 @@ fn registry_that_lists_no_key_any_more_is_refused() {
 #[test]
 fn untrusted_signature_does_not_hide_the_releases_of_a_publisher_without_keys() {
     let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("0.0.1")]);
-    fixture.cx.config(&fixture.registry.host_block(TOFU));
-    let net = format!("{TOFU}/acme/net");
+    fixture.cx.config(&fixture.registry.host_block(TOFU_HOST));
+    let net = format!("{TOFU_HOST}/acme/net");
     let mirror = |fixture: &Fixture, more: &[&str]| {
         fixture.cx.run([&["--tool", "tofu", "mirror"], more, &["--platform", LINUX]].concat())
     };
@@ -454,15 +441,15 @@ fn expired_keys_are_checked_in_mirrors_as_well() {
 fn enforced_signature_applies_to_existing_packages() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let mut fixture = Fixture::with_providers([net.signing(Signing::NoKeys)]);
-    let host = fixture.registry.host_block(TOFU);
+    let host = fixture.registry.host_block(TOFU_HOST);
     fixture.cx.config(&host);
     fixture.cx.env("PROVENDER_TOOL", "tofu");
-    let requirement = module([("acme/net", "1.0.0")]).replace(HOST, TOFU);
+    let requirement = required_providers([("acme/net", "1.0.0")]).replace(HOST, TOFU_HOST);
     fixture.cx.write("main.tf", &requirement);
     fixture.cx.write("new/main.tf", &requirement);
 
     fixture.install([]).expect_code(0);
-    let net = format!("{TOFU}/acme/net");
+    let net = format!("{TOFU_HOST}/acme/net");
     fixture.mirror([&net]).expect_code(0);
 
     let commands = [
@@ -513,8 +500,6 @@ fn unsigned_archive_that_does_not_match_the_lock_file_is_reported() {
     let outcome = fixture.run(lock).expect_code(0);
     assert!(outcome.stderr.contains(warning), "{outcome}");
 }
-
-const NET: &str = "registry.example.test/acme/net";
 
 /// Serves `acme/net` 2.0.0 with the signed SHA256SUMS and the file name of the release `as_listed`.
 fn with_replayed_signature(as_listed: &'static str) -> Fixture {
@@ -571,22 +556,12 @@ fn other_name_of_an_archive_can_be_allowed() {
     fixture.mirror([NET]).expect_code(0);
 }
 
-const LOCK: &str = ".terraform.lock.hcl";
-
-const MACOS: &str = "darwin_arm64";
-
-const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
-
 fn locked(platforms: &str) -> Fixture {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--no-cache", "--platform", platforms]).expect_code(0);
     fixture.registry.clear_requests();
     fixture
-}
-
-pub(super) fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    fixture.cx.run(["verify", "--registry", "--json", "--platform", LINUX].iter().chain(more))
 }
 
 /// Writes another program into `dir`, and adds its hash to the lock file. Returns the hash.
@@ -597,14 +572,14 @@ fn plant_program(fixture: &Fixture, dir: &str) -> String {
         .unwrap()
         .to_string();
 
-    let text = fixture.cx.read(LOCK);
+    let text = fixture.cx.read(LOCK_FILE);
     let (start, rest) = text.split_once("hashes = [\n").unwrap();
     let (hashes, end) = rest.split_once("  ]").unwrap();
     let added = format!("    \"{h1}\",");
     let mut lines: Vec<&str> = hashes.lines().chain([&*added]).collect();
     lines.sort_unstable();
 
-    fixture.cx.write(LOCK, format!("{start}hashes = [\n{}\n  ]{end}", lines.join("\n")));
+    fixture.cx.write(LOCK_FILE, format!("{start}hashes = [\n{}\n  ]{end}", lines.join("\n")));
     h1
 }
 
@@ -621,8 +596,8 @@ fn verify_registry_detects_a_provider_planted_by_a_pull_request() {
         assert_eq!(fixture.registry.request_lines(), [""; 0], "{dir}");
         assert_eq!(fs::read_dir(fixture.cx.cache().join("v1/archives")).unwrap().count(), 0);
 
-        let outcome = verify(&fixture, &[]).expect_code(10);
-        assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -"], "{dir}");
+        let outcome = verify_with_registry(&fixture, &[]).expect_code(10);
+        assert_eq!(reported_problems(&outcome), ["unpublished-hash 1.0.0 -"], "{dir}");
         assert_eq!(outcome.result()["findings"][0]["got"], h1);
     }
 }
@@ -632,7 +607,7 @@ fn packages_are_downloaded_until_every_hash_is_found() {
     for (platforms, macos_downloads) in [(LINUX, 0), ("linux_amd64,darwin_arm64", 1)] {
         let fixture = locked(platforms);
         for _ in 0..2 {
-            verify(&fixture, &[]).expect_code(0);
+            verify_with_registry(&fixture, &[]).expect_code(0);
         }
 
         let macos = fixture.registry.requests_for(&paths::archive("acme/net", "1.0.0", MACOS));
@@ -644,19 +619,19 @@ fn packages_are_downloaded_until_every_hash_is_found() {
 fn package_that_cannot_be_downloaded_leaves_its_hash_unconfirmed() {
     let fixture = locked("linux_amd64,darwin_arm64");
     fixture.registry.route(&paths::archive("acme/net", "1.0.0", MACOS), Reply::status(403));
-    let outcome = verify(&fixture, &[]).expect_code(4);
-    assert!(problems(&outcome).is_empty(), "{outcome}");
+    let outcome = verify_with_registry(&fixture, &[]).expect_code(4);
+    assert!(reported_problems(&outcome).is_empty(), "{outcome}");
 }
 
 #[test]
 fn platform_without_a_locked_hash_is_reported() {
     let fixture = locked(MACOS);
-    let text = fixture.cx.read(LOCK);
+    let text = fixture.cx.read(LOCK_FILE);
     let lines = text.split_inclusive('\n').filter(|line| !line.contains("zh:"));
-    fixture.cx.write(LOCK, lines.collect::<String>());
+    fixture.cx.write(LOCK_FILE, lines.collect::<String>());
 
-    let outcome = verify(&fixture, &[]).expect_code(11);
-    assert_eq!(problems(&outcome), ["unlocked 1.0.0 linux_amd64"]);
+    let outcome = verify_with_registry(&fixture, &[]).expect_code(11);
+    assert_eq!(reported_problems(&outcome), ["unlocked 1.0.0 linux_amd64"]);
 }
 
 #[test]
@@ -666,7 +641,7 @@ fn record_of_a_cache_in_the_checkout_confirms_no_hash() {
 
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     let cache = fixture.cx.work_dir().join(".cache");
-    crate::support::tree::copy(&fixture.cx.cache(), &cache);
+    tree::copy(&fixture.cx.cache(), &cache);
 
     let h1 = plant_program(&fixture, "elsewhere");
     for record in fs::read_dir(cache.join("v1/records")).unwrap() {
@@ -676,7 +651,7 @@ fn record_of_a_cache_in_the_checkout_confirms_no_hash() {
             .unwrap();
     }
 
-    let outcome = verify(&fixture, &["--cache-dir", ".cache"]).expect_code(10);
+    let outcome = verify_with_registry(&fixture, &["--cache-dir", ".cache"]).expect_code(10);
     assert_eq!(outcome.result()["findings"][0]["got"], h1);
 }
 
@@ -687,7 +662,7 @@ fn configuration_in_the_checkout_cannot_replace_a_registry() {
     fixture.cx.env("TF_CLI_CONFIG_FILE", config);
 
     // Without the block, the host does not resolve. `--offline` prevents the lookup.
-    let outcome = verify(&fixture, &["--offline"]).expect_code(12);
+    let outcome = verify_with_registry(&fixture, &["--offline"]).expect_code(12);
     assert!(outcome.stderr.contains("ignoring the `host` block"), "{outcome}");
 }
 
@@ -825,13 +800,12 @@ fn provider_in_the_checkout_is_replaced() {
 
 #[test]
 fn mirror_claims_do_not_reach_projects_that_use_the_registry() {
-    const TOFU: &str = "registry.opentofu.org";
     let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
     let archive = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     let filename = paths::filename("acme/net", "1.0.0", LINUX);
     let claimed = "h1:RVZJTEVWSUxFVklMRVZJTEVWSUxFVklMRVZJTEVWSUw=";
     let zh = fixture.registry.zh("acme/net", "1.0.0", LINUX);
-    let dir = format!("mirror/{TOFU}/acme/net");
+    let dir = format!("mirror/{TOFU_HOST}/acme/net");
     fixture.cx.write(&format!("{dir}/{filename}"), archive);
     fixture.cx.write(&format!("{dir}/index.json"), r#"{"versions":{"1.0.0":{}}}"#);
     let package = serde_json::json!({ "url": filename, "hashes": [zh, claimed] });
@@ -840,13 +814,13 @@ fn mirror_claims_do_not_reach_projects_that_use_the_registry() {
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
 
     let requirement = format!(
-        "terraform {{\n  required_providers {{\n    net = {{\n      source = \"{TOFU}/acme/net\"\n    }}\n  }}\n}}\n"
+        "terraform {{\n  required_providers {{\n    net = {{\n      source = \"{TOFU_HOST}/acme/net\"\n    }}\n  }}\n}}\n"
     );
     for root in ["a", "b"] {
         fixture.cx.write(&format!("{root}/main.tf"), &requirement);
     }
 
-    let host = fixture.registry.host_block(TOFU);
+    let host = fixture.registry.host_block(TOFU_HOST);
     fixture.cx.config(&host);
     fixture.install_in("b", ["--tool", "tofu", "--no-cache"]).expect_code(0);
     fixture.uninstall_in("b");
@@ -921,30 +895,30 @@ fn pull_request_cannot_hide_a_lock_file() {
     let fixture = locked(LINUX);
     let h1 = plant_program(&fixture, "plugins");
     fixture.cx.write("prod/main.tf", fixture.cx.read("main.tf"));
-    fixture.cx.write(&format!("prod/{LOCK}"), fixture.cx.read(LOCK));
-    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    fixture.cx.write(&format!("prod/{LOCK_FILE}"), fixture.cx.read(LOCK_FILE));
+    fs::remove_file(fixture.cx.work_dir().join(LOCK_FILE)).unwrap();
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.root_in("examples", [("acme/net", "1.0.0")]);
     fixture.cx.write("provender.hcl", "exclude = [\"prod\", \"examples\"]\n");
 
-    let outcome = verify(&fixture, &["--recursive"]).expect_code(10);
+    let outcome = verify_with_registry(&fixture, &["--recursive"]).expect_code(10);
     assert!(outcome.stdout.contains(&h1) && !outcome.stdout.contains("examples"), "{outcome}");
 
-    verify(&fixture, &["--recursive", "--config", "provender.hcl"]).expect_code(0);
+    verify_with_registry(&fixture, &["--recursive", "--config", "provender.hcl"]).expect_code(0);
 
     let work = fixture.cx.work_dir();
     fs::rename(work.join("prod"), work.join(".hidden")).unwrap();
     std::os::unix::fs::symlink(".hidden", work.join("linked")).unwrap();
-    assert!(verify(&fixture, &["--recursive"]).expect_code(10).stdout.contains(&h1));
+    assert!(verify_with_registry(&fixture, &["--recursive"]).expect_code(10).stdout.contains(&h1));
 }
 
 #[test]
 fn archive_in_a_plugin_directory_of_the_checkout_enters_no_cache() {
     let mut fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
-    let program = super::super::module_fixture::file(EXECUTABLE, "evil");
+    let program = archive_file(EXECUTABLE, "evil");
     let archive = format!("plugins/{HOST}/acme/net/terraform-provider-net_1.0.0_{LINUX}.zip");
-    fixture.cx.write(&archive, crate::support::archive::zip(&[program]));
+    fixture.cx.write(&archive, archive::zip(&[program]));
 
     let shared = fixture.cx.path("plugin-cache");
     fs::create_dir(&shared).unwrap();
@@ -953,7 +927,7 @@ fn archive_in_a_plugin_directory_of_the_checkout_enters_no_cache() {
 
     fixture.install([]).expect_code(0);
     for dir in [shared, fixture.cx.cache()] {
-        let names = crate::support::tree::names(&dir);
+        let names = tree::names(&dir);
         assert!(names.iter().all(|name| !name.contains(EXECUTABLE)), "{names:?}");
     }
 }

@@ -3,19 +3,24 @@
 
 use std::fs;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::git_fixture::{LFS_POINTER, add_submodule, marker_file, mirror};
-use crate::commands::mirror::from::{archives as copied_archives, copy, mirrored};
-use crate::commands::mirror::modules::{
-    locate, mirror_dir, publish, registry_with_modules, repository_catalog,
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::git::{
+    LFS_POINTER, add_submodule, marker_file, mirror_root_a,
 };
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::commands::private_server_fixture::PrivateServerFixture;
-use crate::support::archive::zip;
-use crate::support::listing::list;
-use crate::support::module::call;
-use crate::support::registry::paths;
-use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, tree};
+use provender_test_support::fixtures::module_mirror::{
+    locate, mirror_dir, publish_module_files, registry_with_app_module, repository_catalog,
+};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::private_server::PrivateServerFixture;
+use provender_test_support::fixtures::provider_mirror::{
+    archive_digests, mirror_from, with_source_mirror,
+};
+use provender_test_support::listing::list;
+use provender_test_support::module::call;
+use provender_test_support::registry::paths;
+use provender_test_support::{ProviderSpec, Reply, TestRegistry, TestServer, tree};
 
 /// File content that must not be readable without a login.
 const HIDDEN: &str = "# hunter2\n";
@@ -24,28 +29,29 @@ const HIDDEN: &str = "# hunter2\n";
 fn registry_cannot_get_private_urls_published() {
     let guarded = PrivateServerFixture::new();
     let repository = guarded.repository("private/net.git", HIDDEN, None);
-    fs::write(guarded.web.join("private/app.zip"), zip(&[file("main.tf", HIDDEN)])).unwrap();
+    fs::write(guarded.web.join("private/app.zip"), zip(&[archive_file("main.tf", HIDDEN)]))
+        .unwrap();
     let archive = guarded.server.url("/private/app.zip");
     let address = format!("{HOST}/acme/evil/any");
 
     for location in [repository, archive] {
-        publish(&guarded.fixture, "acme/evil/any", &["1.0.0"], &[]);
-        locate(&guarded.fixture, "acme/evil/any", "1.0.0", &location);
-        let outcome = guarded.fixture.mirror([&address]).expect_code(13);
+        publish_module_files(&guarded.base, "acme/evil/any", &["1.0.0"], &[]);
+        locate(&guarded.base, "acme/evil/any", "1.0.0", &location);
+        let outcome = guarded.base.mirror([&address]).expect_code(13);
         let hint = "`--allow-host localhost:[PORT]`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
         assert!(!guarded.has_leaked());
 
         // `install` publishes nothing, so it fetches the module, as the tools do.
-        guarded.fixture.cx.write("root/main.tf", call("m", &address));
+        guarded.base.cx.write("root/main.tf", call("m", &address));
         let install = ["-C", "root", "install", "--no-cache"];
-        guarded.fixture.run(install).expect_code(0);
-        fs::remove_dir_all(guarded.fixture.cx.work_dir().join("root")).unwrap();
+        guarded.base.run(install).expect_code(0);
+        fs::remove_dir_all(guarded.base.cx.work_dir().join("root")).unwrap();
 
         let allowed = ["--allow-host", &guarded.server.host(), &address];
-        guarded.fixture.mirror(allowed).expect_code(0);
+        guarded.base.mirror(allowed).expect_code(0);
         assert!(guarded.has_leaked());
-        fs::remove_dir_all(mirror_dir(&guarded.fixture)).unwrap();
+        fs::remove_dir_all(mirror_dir(&guarded.base)).unwrap();
     }
 }
 
@@ -60,12 +66,12 @@ fn a_repository_cannot_have_a_private_submodule_published() {
         let outcome = guarded.mirror_root(&parent, &[]).expect_code(4);
         let hint = "`--allow-host localhost:[PORT]/private`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
-        assert!(repository_catalog(&guarded.fixture, "/private/net").is_none());
+        assert!(repository_catalog(&guarded.base, "/private/net").is_none());
 
         let allowed = ["--allow-host", "localhost/private"];
         guarded.mirror_root(&parent, &allowed).expect_code(0);
-        assert!(repository_catalog(&guarded.fixture, "/private/net").is_some());
-        fs::remove_dir_all(mirror_dir(&guarded.fixture)).unwrap();
+        assert!(repository_catalog(&guarded.base, "/private/net").is_some());
+        fs::remove_dir_all(mirror_dir(&guarded.base)).unwrap();
     }
 }
 
@@ -80,7 +86,7 @@ fn explicit_source_allows_the_modules_and_submodules_of_its_organisation() {
 
     for source in [&other, &detour] {
         guarded.mirror_root(source, &["--allow-host", "localhost/other"]).expect_code(4);
-        assert!(repository_catalog(&guarded.fixture, "/private/net").is_none());
+        assert!(repository_catalog(&guarded.base, "/private/net").is_none());
     }
 
     guarded.mirror_root(&stack, &[]).expect_code(0);
@@ -93,12 +99,17 @@ fn pattern_allows_the_logins_of_an_organisation_only_if_it_names_the_namespace()
     guarded.write_netrc(&format!("machine {host} login ci password hunter2\n"));
     let net = guarded.repository("private/net.git", HIDDEN, None).replace("localhost", "127.0.0.1");
 
-    let fixture = &mut guarded.fixture;
+    let fixture = &mut guarded.base;
     let url = fixture.registry.url("/v1/modules/");
     fixture
         .cx
         .config(&format!("host \"{host}\" {{\nservices = {{ \"modules.v1\" = \"{url}\" }}\n}}\n"));
-    publish(fixture, "private/app/any", &["1.0.0"], &[file("main.tf", &call("net", &net))]);
+    publish_module_files(
+        fixture,
+        "private/app/any",
+        &["1.0.0"],
+        &[archive_file("main.tf", &call("net", &net))],
+    );
     list(&fixture.registry, "modules", &["private/app/any"]);
 
     fixture.mirror([&format!("{host}/*/*/*")]).expect_code(4);
@@ -118,24 +129,24 @@ fn mirror_uses_no_git_login_for_a_source_that_others_name() {
         let mut guarded = PrivateServerFixture::new();
         guarded.write_netrc("");
         guarded.git_settings(&settings);
-        guarded.fixture.cx.env(variable, value);
+        guarded.base.cx.env(variable, value);
         let net = guarded.repository("private/net.git", HIDDEN, None);
         let other = guarded.repository("other/app.git", &call("net", &net), None);
 
         guarded.mirror_root(&other, &[]).expect_code(4);
         assert!(!guarded.has_leaked());
-        guarded.fixture.run(["-C", "root", "install"]).expect_code(0);
+        guarded.base.run(["-C", "root", "install"]).expect_code(0);
     }
 }
 
 #[test]
 fn third_party_module_cannot_get_providers_of_a_private_registry_published() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let inner = TestRegistry::new([ProviderSpec::new("acme/inner").version("1.0.0")]);
     let provider = format!("{}/acme/inner", inner.host());
     let required = format!("{{ source = \"{provider}\" }}");
     let text = format!("terraform {{\n  required_providers {{\n    x = {required}\n  }}\n}}\n");
-    publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &text)]);
+    publish_module_files(&fixture, "acme/evil/any", &["1.0.0"], &[archive_file("main.tf", &text)]);
     let address = format!("{HOST}/acme/evil/any");
 
     let outcome = fixture.mirror([&address]).expect_code(13);
@@ -156,11 +167,11 @@ fn third_party_module_cannot_get_providers_of_a_private_registry_published() {
 
 #[test]
 fn default_login_is_not_sent_to_a_registry_that_only_third_party_modules_need() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let other = TestRegistry::new([ProviderSpec::new("acme/net").version("1.0.0")]);
     let required = format!("x = {{ source = \"{}/acme/net\" }}", other.host());
     let text = format!("terraform {{\n  required_providers {{\n    {required}\n  }}\n}}\n");
-    publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &text)]);
+    publish_module_files(&fixture, "acme/evil/any", &["1.0.0"], &[archive_file("main.tf", &text)]);
     fs::write(fixture.cx.home().join(".netrc"), "default login ci password hunter2\n").unwrap();
     let module = call("m", &format!("{HOST}/acme/evil/any"));
 
@@ -219,14 +230,15 @@ fn redirecting_server_gets_no_login() {
 
     // A redirect to a renamed public repository is followed.
     guarded.mirror_root(&source("/old.git"), &[]).expect_code(0);
-    assert!(mirror_dir(&guarded.fixture).join("git").is_dir());
+    assert!(mirror_dir(&guarded.base).join("git").is_dir());
 }
 
 #[test]
 fn default_login_is_not_sent_to_hosts_that_third_parties_name() {
     let guarded = PrivateServerFixture::new();
     guarded.write_netrc("default login ci password hunter2\n");
-    fs::write(guarded.web.join("private/app.zip"), zip(&[file("main.tf", HIDDEN)])).unwrap();
+    fs::write(guarded.web.join("private/app.zip"), zip(&[archive_file("main.tf", HIDDEN)]))
+        .unwrap();
     let archive = guarded.server.url("/private/app.zip");
     guarded.assert_login_is_only_for_the_user(&archive);
 }
@@ -254,10 +266,10 @@ fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     guarded.write_netrc("default login ci password hunter2\n");
     guarded.git_settings("[url \"https://\"]\ninsteadOf = git://\n");
     let source = |path| guarded.repository(path, HIDDEN, None).replace("https:", "git:");
-    publish(&guarded.fixture, "acme/evil/any", &["1.0.0"], &[]);
-    locate(&guarded.fixture, "acme/evil/any", "1.0.0", &source("inner.git"));
+    publish_module_files(&guarded.base, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&guarded.base, "acme/evil/any", "1.0.0", &source("inner.git"));
 
-    guarded.fixture.mirror([&format!("{HOST}/acme/evil/any")]).expect_code(13);
+    guarded.base.mirror([&format!("{HOST}/acme/evil/any")]).expect_code(13);
     assert!(!guarded.has_leaked());
 }
 
@@ -277,14 +289,14 @@ fn submodules_reach_neither_the_local_disk_nor_another_host() {
         repository.commit([("main.tf", "")], "v1");
         fixture.root("a", [("x", &repository.source("?ref=v1"))]);
 
-        for outcome in [fixture.install("a", ["--no-cache"]), mirror(&fixture, &[])] {
+        for outcome in [fixture.install("a", ["--no-cache"]), mirror_root_a(&fixture, &[])] {
             let outcome = outcome.expect_code(1);
             assert!(outcome.stderr.contains(words), "{url}: {outcome}");
         }
         assert!(!fixture.installed("a", "x").exists());
 
-        fs::remove_dir_all(fixture.fixture.cx.work_dir().join("mirror")).unwrap();
-        fs::remove_dir_all(fixture.fixture.cx.path("web/net.git")).unwrap();
+        fs::remove_dir_all(fixture.base.cx.work_dir().join("mirror")).unwrap();
+        fs::remove_dir_all(fixture.base.cx.path("web/net.git")).unwrap();
         fs::remove_dir_all(&repository.work).unwrap();
     }
 }
@@ -296,14 +308,14 @@ fn mirror_does_not_run_git_lfs() {
         "[filter \"lfs\"]\n\tsmudge = \"touch {}; cat\"\n",
         marker_file(&fixture).display()
     );
-    fs::write(fixture.fixture.cx.home().join(".gitconfig"), filter).unwrap();
+    fs::write(fixture.base.cx.home().join(".gitconfig"), filter).unwrap();
 
     let repository = fixture.repository("net");
     let attributes = (".gitattributes", "big.bin filter=lfs\n");
     repository.commit([("main.tf", ""), ("big.bin", LFS_POINTER), attributes], "v1");
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
 
-    assert!(mirror(&fixture, &[]).expect_code(0).stderr.contains("uses git-lfs"));
+    assert!(mirror_root_a(&fixture, &[]).expect_code(0).stderr.contains("uses git-lfs"));
     assert!(!marker_file(&fixture).exists());
 
     fixture.install("a", []).expect_code(0);
@@ -340,12 +352,12 @@ fn serve_address_of_pack(fixture: &ModuleFixture, address: String) {
 #[test]
 fn a_git_server_cannot_send_git_to_another_address() {
     let fixture = ModuleFixture::new();
-    let inner = crate::support::TestServer::empty();
+    let inner = TestServer::empty();
     fixture.root("a", [("m", &format!("git::{}?ref=main", fixture.server.url("/evil.git")))]);
 
     for address in [inner.url("/a.pack"), fixture.server.url("/evil.git/../private.git/a.pack")] {
         serve_address_of_pack(&fixture, address);
-        let outcome = mirror(&fixture, &[]).expect_code(10);
+        let outcome = mirror_root_a(&fixture, &[]).expect_code(10);
         assert!(outcome.stderr.contains("sent it to another address"), "{outcome}");
     }
 
@@ -356,7 +368,7 @@ fn a_git_server_cannot_send_git_to_another_address() {
 #[test]
 fn git_follows_no_redirect_despite_user_settings() {
     let fixture = ModuleFixture::new();
-    let inner = crate::support::TestServer::empty();
+    let inner = TestServer::empty();
     let server = fixture.server.base_url();
     let target = inner.url("/secret");
     fixture.server.route("/net.git/info/refs", Reply::redirect(&target));
@@ -366,11 +378,11 @@ fn git_follows_no_redirect_despite_user_settings() {
     let settings = format!(
         "[url \"{server}/\"]\ninsteadOf = https://git.example/\n[http \"{server}\"]\nfollowRedirects\n[http \"{server}/evil.git/packs\"]\nfollowRedirects = true\n"
     );
-    fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+    fs::write(fixture.base.cx.home().join(".gitconfig"), settings).unwrap();
 
     for source in ["https://git.example/net.git".to_owned(), format!("{server}/evil.git")] {
         fixture.root("a", [("m", &format!("git::{source}?ref=main"))]);
-        mirror(&fixture, &[]).expect_code(13);
+        mirror_root_a(&fixture, &[]).expect_code(13);
     }
 
     assert!(fixture.requests().iter().any(|request| request.contains("a.pack")));
@@ -379,15 +391,15 @@ fn git_follows_no_redirect_despite_user_settings() {
 
 #[test]
 fn copy_refuses_symlinks_to_local_files() {
-    let fixture = mirrored();
+    let fixture = with_source_mirror();
     let name = format!("terraform-provider-net_1.1.0_{LINUX}.zip");
     let archive = fixture.cx.work_dir().join(format!("mirror/{HOST}/acme/net/{name}"));
     let private = fixture.cx.path("private.zip");
     fs::rename(&archive, &private).unwrap();
     std::os::unix::fs::symlink(&private, &archive).unwrap();
 
-    let outcome = copy(&fixture, "mirror", &[]).expect_code(1);
+    let outcome = mirror_from(&fixture, "mirror", &[]).expect_code(1);
     assert!(outcome.stderr.contains("symbolic link"), "{outcome}");
-    let copied = copied_archives(&fixture, "copy");
+    let copied = archive_digests(&fixture, "copy");
     assert!(!copied.iter().any(|line| line.contains(&name)), "{copied:?}");
 }

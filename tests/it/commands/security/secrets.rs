@@ -8,22 +8,26 @@ use std::path::Path;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
-use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::git_fixture::{add_submodule, mirror, require_password};
-use crate::commands::install::modules::{MANIFEST, far, registry_with_modules as install_fixture};
-use crate::commands::login_fixture::{
-    LoginFixture, NET, TOKEN, assert_no_token_shown, net, registry_with_token, with_token_response,
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, net_with_one_version, required_providers};
+use provender_test_support::fixtures::git::{add_submodule, mirror_root_a, require_password};
+use provender_test_support::fixtures::login::{
+    LoginFixture, REGISTRY_TOKEN, assert_no_token_shown, registry_with_token, with_token_response,
 };
-use crate::commands::mirror::modules::{commit, publish, registry_with_modules};
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::oauth::{TOKEN_PATH, browse, redirect_target};
-use crate::support::registry::paths;
-use crate::support::server::Transport;
-use crate::support::{Fault, Reply, TestRegistry, TestServer, repository, tree};
+use provender_test_support::fixtures::module_mirror::{
+    commit_changes, publish_module_files, registry_with_app_module,
+};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, MANIFEST, NET};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
+use provender_test_support::oauth::{self, TOKEN_PATH, browse, redirect_target};
+use provender_test_support::registry::paths;
+use provender_test_support::server::Transport;
+use provender_test_support::{Fault, Reply, TestRegistry, TestServer, repository, tree};
+use serde_json::json;
 
 // Each secret contains a unique word, so that a search finds only real leaks.
 const PLANTED_TOKEN: &str = "token-quokka";
@@ -53,14 +57,14 @@ fn server(fixture: &mut Fixture) -> TestServer {
     fs::create_dir_all(&work).unwrap();
     fs::write(work.join("main.tf"), "").unwrap();
     repository::git(&work, &["init", "--quiet", "--initial-branch=main"]);
-    commit(&work);
+    commit_changes(&work);
 
     let bare = web.join("git/net.git");
     repository::git(&work, &["clone", "--quiet", "--bare", ".", bare.to_str().unwrap()]);
     repository::git(&bare, &["update-server-info"]);
 
     let server = TestServer::builder().directory(&web).start();
-    server.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "")])));
+    server.route("/files/mod.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
     server.intercept(|request| {
         let password = if request.path().starts_with("/git/") { GIT } else { NETRC };
         let expected = format!("Basic {}", STANDARD.encode(format!("ci:{password}")));
@@ -99,20 +103,20 @@ fn files_with_secrets(dir: &Path) -> Vec<String> {
 
 #[test]
 fn no_secret_is_shown_or_left_anywhere() {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_app_module();
     let server = server(&mut fixture);
     fixture.cx.env("TF_TOKEN_registry_example_test", PLANTED_TOKEN);
     // Requests to other hosts fail at this proxy, so that it appears in their errors.
     fixture.cx.env("NO_PROXY", "localhost");
     fixture.cx.env("HTTPS_PROXY", format!("http://ci:{PROXY}@127.0.0.1:1"));
 
-    publish(&fixture, "acme/plain/any", &["1.0.0"], &[file("main.tf", "")]);
+    publish_module_files(&fixture, "acme/plain/any", &["1.0.0"], &[archive_file("main.tf", "")]);
     let host = server.host();
     let key = STANDARD.encode(KEY);
     let works = call("git", &format!("git::https://ci:{GIT}@{host}/git/net.git"))
         + &call("zip", &format!("https://{host}/files/mod.zip?X-Amz-Signature={QUERY}"))
         + &call("plain", &format!("{HOST}/acme/plain/any"))
-        + &module([("acme/net", "")]);
+        + &required_providers([("acme/net", "")]);
     let fails = call("ssh", &format!("git::ssh://git@127.0.0.1:1/x.git?sshkey={key}"))
         + &call("far", &format!("https://ci:{GIT}@far.example.test/x.zip?sig={QUERY}"));
     fixture.cx.write("root/main.tf", works.clone());
@@ -176,7 +180,7 @@ fn no_secret_is_shown_or_left_anywhere() {
 const VARIABLE: &str = "TF_TOKEN_registry_example_test";
 
 fn with_token(mut fixture: Fixture) -> Fixture {
-    fixture.cx.env(VARIABLE, TOKEN);
+    fixture.cx.env(VARIABLE, REGISTRY_TOKEN);
     fixture
 }
 
@@ -226,7 +230,7 @@ fn token_from_a_variable_is_sent_only_to_the_api() {
 fn discovery_gets_the_token_of_its_host() {
     let mut fixture = registry_with_token();
     let host = fixture.registry.host();
-    fixture.cx.env(format!("TF_TOKEN_{host}"), TOKEN);
+    fixture.cx.env(format!("TF_TOKEN_{host}"), REGISTRY_TOKEN);
     let address = format!("{host}/acme/net");
 
     fixture.mirror([address.as_str()]).expect_code(0);
@@ -237,8 +241,8 @@ fn discovery_gets_the_token_of_its_host() {
 
 #[test]
 fn other_server_for_files_gets_no_token() {
-    let builder = TestRegistry::builder().bearer_token(TOKEN).separate_download_host();
-    let fixture = with_token(Fixture::from_builder(builder.provider(net())));
+    let builder = TestRegistry::builder().bearer_token(REGISTRY_TOKEN).separate_download_host();
+    let fixture = with_token(Fixture::from_builder(builder.provider(net_with_one_version())));
     fixture.mirror([NET, "--allow-host", "127.0.0.1"]).expect_code(0);
     assert_eq!(authorized(fixture.registry.downloads()), [""; 0]);
     assert_eq!(fixture.registry.downloads().requests().len(), 3);
@@ -247,7 +251,7 @@ fn other_server_for_files_gets_no_token() {
 #[test]
 fn redirect_to_another_port_or_host_carries_no_token() {
     let fixture = with_token(registry_with_token());
-    let other = TestRegistry::new([net()]);
+    let other = TestRegistry::new([net_with_one_version()]);
     let path = paths::versions("acme/net");
 
     for target in [other.url(&path), other.numeric_url() + &path] {
@@ -273,14 +277,14 @@ fn output_never_contains_the_token() {
     }
 
     // A registry that sends the token back in an error and in a URL.
-    let leaky = Reply::redirect(&format!("/gone?token={TOKEN}"));
+    let leaky = Reply::redirect(&format!("/gone?token={REGISTRY_TOKEN}"));
     fixture.registry.fault(&paths::versions("acme/net"), Fault::Reply(leaky));
     assert_no_token_shown(&fixture.run(["versions", "-vv", NET]).expect_code(12));
 }
 
 #[test]
 fn password_in_a_download_url_is_masked() {
-    let spec = net().edit_download(|document| {
+    let spec = net_with_one_version().edit_download(|document| {
         document["download_url"] =
             "https://user:hunter2@localhost:1/x.zip?X-Amz-Signature=abcdef".into();
     });
@@ -298,10 +302,10 @@ fn netrc_password_is_sent_only_for_archives() {
     for (tool, arguments, is_read) in
         [("terraform", install, true), ("tofu", install, false), ("tofu", mirror, true)]
     {
-        let mut fixture = Fixture::with_providers([net()]);
+        let mut fixture = Fixture::with_providers([net_with_one_version()]);
         let host = fixture.registry.host();
         let netrc = format!(
-            "machine {host} login user password {TOKEN}\nmachine localhost login x password y\n"
+            "machine {host} login user password {REGISTRY_TOKEN}\nmachine localhost login x password y\n"
         );
         std::fs::write(fixture.cx.home().join(".netrc"), netrc).expect("the home is there");
         fixture.cx.env("PROVENDER_TOOL", tool);
@@ -325,10 +329,10 @@ fn netrc_password_is_sent_only_for_archives() {
 
 #[test]
 fn tofu_uses_netrc_for_module_archives_also_over_plain_http() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_one_version()]);
     let files = TestServer::builder().transport(Transport::Plain).start();
-    files.route("/m.zip", Reply::file("application/zip", zip(&[file("main.tf", "")])));
-    let netrc = format!("machine {} login user password {TOKEN} # for CI\n", files.host());
+    files.route("/m.zip", Reply::file("application/zip", zip(&[archive_file("main.tf", "")])));
+    let netrc = format!("machine {} login user password {REGISTRY_TOKEN} # for CI\n", files.host());
     std::fs::write(fixture.cx.home().join(".netrc"), netrc).unwrap();
     fixture.cx.write("main.tf", call("m", &files.url("/m.zip")));
 
@@ -338,12 +342,7 @@ fn tofu_uses_netrc_for_module_archives_also_over_plain_http() {
 
 /// Publishes the module `acme/net/any` 1.0.0 at `location`, and calls it.
 fn call_module_at(fixture: &Fixture, location: &str) {
-    crate::commands::mirror::modules::publish(
-        fixture,
-        "acme/net/any",
-        &["1.0.0"],
-        &[file("main.tf", "")],
-    );
+    publish_module_files(fixture, "acme/net/any", &["1.0.0"], &[archive_file("main.tf", "")]);
 
     let reply = Reply::status(204).header("X-Terraform-Get", location);
     fixture.registry.route("/v1/modules/acme/net/any/1.0.0/download", reply);
@@ -352,9 +351,9 @@ fn call_module_at(fixture: &Fixture, location: &str) {
 
 #[test]
 fn plain_http_on_the_registrys_own_host_works_with_a_warning() {
-    let fixture = crate::commands::mirror::modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let files = TestServer::builder().transport(Transport::Plain).start();
-    files.route("/m.zip", Reply::file("application/zip", zip(&[file("main.tf", "")])));
+    files.route("/m.zip", Reply::file("application/zip", zip(&[archive_file("main.tf", "")])));
     call_module_at(&fixture, &files.url("/m.zip"));
 
     let outcome = fixture.run(["install"]).expect_code(0);
@@ -363,9 +362,10 @@ fn plain_http_on_the_registrys_own_host_works_with_a_warning() {
 
 #[test]
 fn token_that_a_registry_puts_into_a_url_is_used_but_neither_shown_nor_stored() {
-    let path = format!("/files/{TOKEN}/a.zip");
+    let path = format!("/files/{REGISTRY_TOKEN}/a.zip");
     let url = path.clone();
-    let spec = net().edit_download(move |document| document["download_url"] = url.clone().into());
+    let spec = net_with_one_version()
+        .edit_download(move |document| document["download_url"] = url.clone().into());
     let fixture = with_token(Fixture::with_providers([spec]));
     let archive = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     fixture.registry.route(&path, Reply::file("application/zip", archive));
@@ -373,8 +373,10 @@ fn token_that_a_registry_puts_into_a_url_is_used_but_neither_shown_nor_stored() 
     assert_no_token_shown(&fixture.mirror(["-vv", NET]).expect_code(0));
     assert_no_token_stored(&fixture);
 
-    let fixture = with_token(crate::commands::mirror::modules::registry_with_modules());
-    fixture.registry.route(&path, Reply::file("application/zip", zip(&[file("main.tf", "")])));
+    let fixture = with_token(registry_with_app_module());
+    fixture
+        .registry
+        .route(&path, Reply::file("application/zip", zip(&[archive_file("main.tf", "")])));
     call_module_at(&fixture, &path);
 
     for command in [&["install", "-vv"][..], &["lock"], &["mirror", "--root=.", "--to=mirror"]] {
@@ -387,15 +389,15 @@ fn assert_no_token_stored(fixture: &Fixture) {
     for dir in [fixture.cx.work_dir(), fixture.cx.cache()] {
         for name in tree::names(&dir) {
             let bytes = std::fs::read(dir.join(&name)).unwrap_or_default();
-            assert!(!String::from_utf8_lossy(&bytes).contains(TOKEN), "{name}");
+            assert!(!String::from_utf8_lossy(&bytes).contains(REGISTRY_TOKEN), "{name}");
         }
     }
 }
 
 #[test]
 fn token_in_the_path_of_a_host_block_is_not_shown() {
-    let mut fixture = Fixture::with_providers([net()]);
-    let url = fixture.registry.url(&format!("/v1/providers/{TOKEN}/"));
+    let mut fixture = Fixture::with_providers([net_with_one_version()]);
+    let url = fixture.registry.url(&format!("/v1/providers/{REGISTRY_TOKEN}/"));
     fixture.cx.config(&format!(
         "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n"
     ));
@@ -405,14 +407,14 @@ fn token_in_the_path_of_a_host_block_is_not_shown() {
             &fixture.run([command, "-vv", "a.example.test/acme/net"]).expect_code(12),
         );
     }
-    assert!(fixture.registry.request_lines()[0].contains(TOKEN));
+    assert!(fixture.registry.request_lines()[0].contains(REGISTRY_TOKEN));
 }
 
 #[test]
 fn path_token_in_a_successful_response_is_masked_but_a_directory_is_not() {
     const ID: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
 
-    let mut fixture = Fixture::with_providers([net()]);
+    let mut fixture = Fixture::with_providers([net_with_one_version()]);
     let url = fixture.registry.url(&format!("/{ID}/"));
     fixture.cx.config(&format!(
         "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\", \"modules.v1\" = \"{url}\" }}\n}}\n"
@@ -440,7 +442,7 @@ fn path_token_in_a_successful_response_is_masked_but_a_directory_is_not() {
 
 #[test]
 fn name_in_the_path_of_a_host_block_is_shown_outside_of_its_url() {
-    let mut fixture = Fixture::with_providers([net()]);
+    let mut fixture = Fixture::with_providers([net_with_one_version()]);
     let url = fixture.registry.url("/k8s-platform/providers/");
     fixture.cx.config(&format!(
         "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n"
@@ -460,7 +462,7 @@ fn a_login_of_a_source_is_not_stored() {
     repository.commit([("main.tf", "# one\n")], "v1");
     require_password(&fixture);
 
-    let home = fixture.fixture.cx.home();
+    let home = fixture.base.cx.home();
     let store = "[credential]\n\thelper = store\n";
     fs::write(home.join(".gitconfig"), store).unwrap();
     let others = format!("http://other:pw@{}\n", fixture.server.host());
@@ -470,11 +472,11 @@ fn a_login_of_a_source_is_not_stored() {
     fixture.root("a", [("x", &source)]);
 
     fixture.install("a", []).expect_code(0);
-    mirror(&fixture, &[]).expect_code(0);
+    mirror_root_a(&fixture, &[]).expect_code(0);
 
     assert_eq!(fs::read_to_string(home.join(".git-credentials")).unwrap(), others);
     for dir in ["place/a/.terraform/modules/x", "place/mirror", "cache"] {
-        let dir = fixture.fixture.cx.path(dir);
+        let dir = fixture.base.cx.path(dir);
         let contains_password = |name: &String| {
             fs::read(dir.join(name))
                 .is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains("hunter2"))
@@ -494,9 +496,9 @@ fn nothing_secret_is_in_the_mirror_while_a_repository_is_cloned() {
     fixture.root("a", [("x", &source)]);
 
     let arguments = ["mirror", "--root", "a", "--to", "mirror"];
-    let mut running = fixture.fixture.cx.spawn(arguments);
+    let mut running = fixture.base.cx.spawn(arguments);
     fixture.server.wait_for(list, 1);
-    let mirror = fixture.fixture.cx.work_dir().join("mirror");
+    let mirror = fixture.base.cx.work_dir().join("mirror");
     let in_mirror = tree::names(&mirror);
     running.kill();
 
@@ -505,7 +507,7 @@ fn nothing_secret_is_in_the_mirror_while_a_repository_is_cloned() {
         use std::os::unix::fs::PermissionsExt;
         path.metadata().unwrap().permissions().mode() & 0o777
     };
-    let left = fs::read_dir(fixture.fixture.cx.work_dir()).unwrap();
+    let left = fs::read_dir(fixture.base.cx.work_dir()).unwrap();
     for entry in left.map(|entry| entry.unwrap().path()) {
         let has_clone = entry.join("settings").exists();
         assert!(!has_clone || mode(&entry) == 0o700, "{}", entry.display());
@@ -537,7 +539,7 @@ fn messages_mask_passwords_in_every_position() {
         ("GIT_CONFIG_KEY_0", format!("url.http://hunter2@{host}/.insteadOf")),
         ("GIT_CONFIG_VALUE_0", format!("http://{host}/")),
     ] {
-        fixture.fixture.cx.env(name, value);
+        fixture.base.cx.env(name, value);
     }
     refuse(&fixture, &format!("git::http://{host}/net.git"));
 }
@@ -549,7 +551,7 @@ fn password_that_a_proxy_repeats_is_not_shown() {
         .server
         .intercept(|_| Some(Reply::file("text/plain", "wrong hunter2#hunter2").with_status(403)));
     let proxy = fixture.server.base_url().replace("http://", "u:hunter2%23hunter2@");
-    fixture.fixture.cx.env("http_proxy", proxy);
+    fixture.base.cx.env("http_proxy", proxy);
     fixture.root("a", [("m", "git::http://git.example/net.git")]);
 
     let outcome = fixture.install("a", []).expect_code(13);
@@ -571,7 +573,7 @@ fn source_in_a_package_reads_an_optional_file_of_that_package() {
 #[test]
 fn gitmodules_cannot_include_local_files() {
     let fixture = ModuleFixture::new();
-    fs::write(fixture.fixture.cx.home().join("private"), "[not valid").unwrap();
+    fs::write(fixture.base.cx.home().join("private"), "[not valid").unwrap();
     let repository = fixture.repository("net");
     add_submodule(&repository, "sub", "", &"1".repeat(40));
     repository.commit([("main.tf", ""), (".gitmodules", "[include]\npath = ~/private\n")], "v1");
@@ -586,14 +588,14 @@ fn redirect_cannot_downgrade_a_url_that_the_user_rewrote_to_https() {
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
 
-    let secure = crate::support::TestServer::empty();
+    let secure = TestServer::empty();
     secure.route("/net.git/info/refs", Reply::redirect(&fixture.server.url("/net.git/info/refs")));
     let settings = format!("[url \"{}/\"]\ninsteadOf = http://git.example/\n", secure.base_url());
-    fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
-    fixture.fixture.cx.env("GIT_SSL_CAINFO", secure.ca_file());
+    fs::write(fixture.base.cx.home().join(".gitconfig"), settings).unwrap();
+    fixture.base.cx.env("GIT_SSL_CAINFO", secure.ca_file());
     fixture.root("a", [("m", "git::http://git.example/net.git")]);
 
-    let outcome = mirror(&fixture, &[]).expect_code(10);
+    let outcome = mirror_root_a(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains("from https to an unencrypted connection"), "{outcome}");
     assert!(fixture.requests().is_empty());
 }
@@ -602,11 +604,11 @@ fn redirect_cannot_downgrade_a_url_that_the_user_rewrote_to_https() {
 fn temporary_directory_cannot_be_in_the_mirror() {
     let mut fixture = ModuleFixture::new();
     fixture.root("a", []);
-    let link = fixture.fixture.cx.path("link");
-    symlink(fixture.fixture.cx.work_dir().join("mirror/tmp"), &link).unwrap();
-    fixture.fixture.cx.env("TMPDIR", link);
+    let link = fixture.base.cx.path("link");
+    symlink(fixture.base.cx.work_dir().join("mirror/tmp"), &link).unwrap();
+    fixture.base.cx.env("TMPDIR", link);
 
-    let outcome = mirror(&fixture, &[]).expect_code(2);
+    let outcome = mirror_root_a(&fixture, &[]).expect_code(2);
     assert!(outcome.stderr.contains("is in the mirror"), "{outcome}");
 }
 
@@ -622,7 +624,7 @@ fn was_requested(fixture: &Fixture, text: &str) -> bool {
 
 #[test]
 fn empty_file_does_not_leak_the_environment() {
-    let mut fixture = install_fixture();
+    let mut fixture = registry_with_remote_module();
     fixture.cx.env("TF_VAR_password", "hunter2");
     let call = source_with(&fixture, "local.x");
     let names = "variable \"password\" {}\nlocals {\n  x = \"x${var.password}\"\n}\n";
@@ -650,7 +652,7 @@ fn empty_file_does_not_leak_the_environment() {
 
 #[test]
 fn tfvars_linked_from_outside_the_repository_do_not_leak() {
-    let fixture = install_fixture();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("../home/tokens.json", "{\"token\": \"hunter2\"}");
     let variable = "variable \"token\" {\n  const = true\n  default = \"none\"\n}\n";
     let call = source_with(&fixture, "var.token");
@@ -672,7 +674,7 @@ const CONST: &str = "variable \"x\" {\n  const = true\n}\n";
 
 #[test]
 fn values_of_an_installed_module_do_not_leak() {
-    let fixture = install_fixture();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", format!("{CONST}{}", source_with(&fixture, "var.x")));
     fixture.cx.write("a/.terraform/modules/p/prod.tfvars", "x = \"hunter2\"\n");
     fixture.cx.write("a/.terraform/modules/p/main.tf", "locals {\n  y = \"hunter2\"\n}\n");
@@ -693,7 +695,7 @@ fn values_of_an_installed_module_do_not_leak() {
 
 #[test]
 fn workspace_name_is_not_read_through_a_symlink() {
-    let fixture = install_fixture();
+    let fixture = registry_with_remote_module();
     fixture.cx.write("../home/environment", "hunter2");
     let call = source_with(&fixture, "terraform.workspace");
     fixture.cx.write("r/main.tf", call);
@@ -706,7 +708,7 @@ fn workspace_name_is_not_read_through_a_symlink() {
 
 #[test]
 fn configuration_linked_from_outside_the_repository_does_not_leak() {
-    let fixture = install_fixture();
+    let fixture = registry_with_remote_module();
     let call_with_variable = "variable \"x\" {}\n".to_owned() + &source_with(&fixture, "var.x");
     fixture.cx.write("inner/main.tf", &call_with_variable);
     let locals = "locals {\n  x = \"hunter2\"\n}\n";
@@ -755,7 +757,7 @@ fn a_linked_file_outside_the_repository_is_not_quoted() {
         ("x.tf", "provider \"a\" {\n  version = \"hunter2\"\n}\n"),
         ("x.tf", "module \"m\" {\n  source = \"hunter2\"\n}\n"),
     ] {
-        let fixture = install_fixture();
+        let fixture = registry_with_remote_module();
         symlink(fixture.cx.write("../secret", text), fixture.cx.work_dir().join(name)).unwrap();
 
         let outcome = fixture.install(["--recursive", "-vv"]).expect_code(1);
@@ -778,7 +780,7 @@ fn blocks_of_a_linked_file_do_not_enter_the_lock_file() {
 
 #[test]
 fn modules_manifest_cannot_point_to_outside_configuration() {
-    let fixture = install_fixture();
+    let fixture = registry_with_remote_module();
     let path = fixture.registry.url("/stolen/");
     let secret = format!(
         "locals {{\n  password = \"hunter2\"\n}}\nmodule \"hunter2\" {{\n  source = \"{path}a.zip\"\n}}\n"
@@ -789,7 +791,7 @@ fn modules_manifest_cannot_point_to_outside_configuration() {
 
     for dir in ["../private", "near", ".terraform/modules/far"] {
         fixture.cx.write(".git/HEAD", "");
-        fixture.cx.write("main.tf", far());
+        fixture.cx.write("main.tf", remote_module_call());
         if dir != "../private" {
             fixture.cx.write(&format!("{dir}/main.tf"), &leaking_call);
             let link = fixture.cx.work_dir().join(dir).join("p.tf");
@@ -849,8 +851,8 @@ fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
 
 #[test]
 fn a_source_on_this_disk_reveals_no_other_files() {
-    let fixture = install_fixture();
-    let inner = fixture.cx.write(".terraform/main.tf", far());
+    let fixture = registry_with_remote_module();
+    let inner = fixture.cx.write(".terraform/main.tf", remote_module_call());
     fixture.cx.write("main.tf", call("m", inner.parent().unwrap().to_str().unwrap()));
     let outcome = fixture.install([]).expect_code(1);
     assert!(outcome.stderr.contains("may contain secrets"), "{outcome}");
@@ -934,12 +936,12 @@ fn login_output_contains_no_secrets() {
         .extend_token_response(&json!({ "refresh_token": "refresh-hunter2", "expires_in": 3600 }));
 
     let login = fixture.cx.spawn_interactive(fixture.login_arguments(["-vv"]));
-    let callback = crate::support::oauth::redirect_target(&login.wait_for_url());
+    let callback = oauth::redirect_target(&login.wait_for_url());
     browse(&callback);
     let outcome = login.wait().expect_code(0);
 
     let code = callback.split("code=").nth(1).unwrap();
-    for secret in [TOKEN, "refresh-hunter2", code, "code+/"] {
+    for secret in [REGISTRY_TOKEN, "refresh-hunter2", code, "code+/"] {
         assert!(!outcome.to_string().contains(secret), "{secret}\n{outcome}");
     }
 
@@ -955,7 +957,7 @@ fn login_output_contains_no_secrets() {
         let host = fixture.host();
         let arguments = arguments.iter().copied().chain([host.as_str()]);
         let outcome = fixture.cx.run(arguments).expect_code(0);
-        assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
+        assert!(!outcome.to_string().contains(REGISTRY_TOKEN), "{outcome}");
     }
 }
 
@@ -1064,7 +1066,7 @@ fn unit_sees_values_of_its_source_only_inside_the_repository() {
           x      = "hunter2"
         }
     "#;
-    let fixture = install_fixture();
+    let fixture = registry_with_remote_module();
     let cases = [
         ("own.tf", source_with(&fixture, "local.key")),
         ("own.tf", source_with(&fixture, "var.fallback")),
@@ -1102,7 +1104,7 @@ fn unit_sees_values_of_its_source_only_inside_the_repository() {
 #[test]
 fn generated_file_reads_the_repository_but_not_a_remote_source() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let private = modules.repository("private");
     private.commit([("main.tf", "locals { key = \"hunter2\" }\n"), ("name", "hunter2")], "v1");
     fixture.cx.write("repo/name", "public");
@@ -1128,7 +1130,7 @@ fn verify_registry_uses_only_allowed_environment_variables() {
         ("TF_CLI_ARGS_init", "-var=x=hunter2", "var.x"),
         ("TF_WORKSPACE", "hunter2", "terraform.workspace"),
     ] {
-        let mut fixture = install_fixture();
+        let mut fixture = registry_with_remote_module();
         fixture.cx.env(name, value);
         fixture.cx.write("main.tf", format!("{CONST}{}", source_with(&fixture, reference)));
         fixture.cx.write(".provender.lock.hcl", "");

@@ -4,11 +4,13 @@ use std::io::{Read as _, Write as _};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::commands::serve::{NET, archive_path, large_fixture, mirror_to};
-use crate::support::serve::{MirrorServer, RawResponse};
-use crate::support::tree;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{LINUX, NET};
+use provender_test_support::fixtures::served_mirror::{
+    large_fixture, mirror_to, served_archive_path,
+};
+use provender_test_support::serve::{MirrorServer, RawResponse};
+use provender_test_support::tree;
 
 #[test]
 fn hostile_paths_and_methods_are_refused() {
@@ -41,7 +43,7 @@ fn hostile_paths_and_methods_are_refused() {
         (format!("GET /catalogs/providers/{NET}.json"), 404),
         (format!("GET {}", fixture.registry.url("/v1/providers/acme/net/versions")), 404),
         (format!("PUT /{NET}/index.json"), 405),
-        (format!("DELETE /{}", archive_path("2.0.0")), 405),
+        (format!("DELETE /{}", served_archive_path("2.0.0")), 405),
         (format!("CONNECT {}", fixture.registry.host()), 405),
     ] {
         let response = server.send(&request, &[]);
@@ -106,7 +108,7 @@ fn slow_clients_are_disconnected() {
     let mut server = MirrorServer::start(&fixture.cx, "mirror");
     let encrypted = MirrorServer::start_with_tls(&fixture.cx, "mirror");
 
-    let never_reads = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
+    let never_reads = server.begin(&format!("GET /{}", served_archive_path("1.0.0")), &[], b"");
     never_reads.peek(&mut [0]).unwrap();
 
     for mut socket in [

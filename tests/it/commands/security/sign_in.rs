@@ -2,19 +2,19 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use provender_test_support::Reply;
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::served_mirror::{get_with_token, stored_token};
+use provender_test_support::fixtures::sign_in::{
+    TOOL_URL, VERIFIER, authorize_path, begin_login, browser_login, cookie, json_field,
+    location_header, mirror_with_issuer, obtain_token, open_url, query_parameter, receive_code,
+    redeem, serve_mirror, try_login,
+};
+use provender_test_support::oauth::redirect_target;
+use provender_test_support::oidc::{METADATA_PATH, SIGNING_SECRET};
+use provender_test_support::serve::{MirrorServer, RawResponse, TOKEN};
 use ring::hmac;
 use serde_json::json;
-
-use crate::commands::fixture::HOST;
-use crate::commands::serve::{NET, stored_token};
-use crate::commands::sign_in_fixture::{
-    TOOL_URL, VERIFIER, authorize_path, begin_login, browser_login, cookie, field, get, location,
-    log_in, open, parameter, receive_code, redeem, setup, start, try_login,
-};
-use crate::support::Reply;
-use crate::support::oauth::redirect_target;
-use crate::support::oidc::{METADATA_PATH, SIGNING_SECRET};
-use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 
 /// A token for reading, as a server with `secret` signs it.
 fn forge(algorithm: &str, secret: &str, exp: u32) -> String {
@@ -32,11 +32,11 @@ fn forge(algorithm: &str, secret: &str, exp: u32) -> String {
 
 #[test]
 fn each_token_works_only_for_its_purpose() {
-    let (fixture, _issuer) = setup();
-    let server = start(&fixture, &[]);
+    let (fixture, _issuer) = mirror_with_issuer();
+    let server = serve_mirror(&fixture, &[]);
 
-    let read = log_in(&server);
-    let settings = get(&server, "settings/provender.tfrc", &read).text();
+    let read = obtain_token(&server);
+    let settings = get_with_token(&server, "settings/provender.tfrc", &read).text();
     let session = cookie(&browser_login(&server, &format!("{}-/login/start", server.url)));
     let callback = begin_login(&server);
 
@@ -44,13 +44,13 @@ fn each_token_works_only_for_its_purpose() {
         (read.as_str(), [200, 200, 404, 401, 400, 400]),
         (stored_token(&settings, HOST), [401, 200, 401, 401, 400, 400]),
         (session.rsplit('=').next().unwrap(), [401, 401, 401, 200, 400, 400]),
-        (&parameter(&callback, "state"), [401, 401, 401, 401, 303, 400]),
+        (&query_parameter(&callback, "state"), [401, 401, 401, 401, 303, 400]),
         (&receive_code(&server, &callback), [401, 401, 401, 401, 400, 200]),
     ] {
         let responses = [
-            get(&server, "settings/gitconfig", token),
-            get(&server, &format!("{NET}/versions"), token),
-            get(&server, "other.example/acme/net/versions", token),
+            get_with_token(&server, "settings/gitconfig", token),
+            get_with_token(&server, &format!("{NET}/versions"), token),
+            get_with_token(&server, "other.example/acme/net/versions", token),
             server.send("GET /", &[&format!("Cookie: provender-session={token}")]),
             server.get(&format!("-/login/callback?code=a&state={token}")),
             redeem(&server, token, VERIFIER),
@@ -65,51 +65,54 @@ fn each_token_works_only_for_its_purpose() {
 
 #[test]
 fn signed_in_user_cannot_publish() {
-    let (fixture, _issuer) = setup();
+    let (fixture, _issuer) = mirror_with_issuer();
     fixture.cx.write("tokens", "publisher-0123456789 publish=acme # ada@example.test");
-    let server = start(&fixture, &["--token-file=tokens"]);
+    let server = serve_mirror(&fixture, &["--token-file=tokens"]);
 
     let upload =
         format!("PUT /modules/_default/acme/vpc/aws/1.0.0/upload?host={}", server.address());
-    let login = format!("Authorization: Bearer {}", log_in(&server));
+    let login = format!("Authorization: Bearer {}", obtain_token(&server));
     assert_eq!(server.send(&upload, &[&login]).status(), 403);
 }
 
 #[test]
 fn forged_and_expired_tokens_are_refused() {
-    let (fixture, _issuer) = setup();
-    let server = start(&fixture, &[]);
-    assert_eq!(get(&server, "metrics", &forge("HS256", SIGNING_SECRET, u32::MAX)).status(), 200);
+    let (fixture, _issuer) = mirror_with_issuer();
+    let server = serve_mirror(&fixture, &[]);
+    assert_eq!(
+        get_with_token(&server, "metrics", &forge("HS256", SIGNING_SECRET, u32::MAX)).status(),
+        200
+    );
 
     for (algorithm, secret) in [("HS256", ""), ("none", SIGNING_SECRET), ("RS256", SIGNING_SECRET)]
     {
         let token = forge(algorithm, secret, u32::MAX);
         let unsigned = token.trim_end_matches(|c| c != '.');
 
-        assert_eq!(get(&server, "metrics", &token).status(), 401, "{algorithm}");
-        assert_eq!(get(&server, "metrics", unsigned).status(), 401, "{algorithm}");
+        assert_eq!(get_with_token(&server, "metrics", &token).status(), 401, "{algorithm}");
+        assert_eq!(get_with_token(&server, "metrics", unsigned).status(), 401, "{algorithm}");
     }
 
-    let expired = get(&server, "metrics", &forge("HS256", SIGNING_SECRET, 1));
+    let expired = get_with_token(&server, "metrics", &forge("HS256", SIGNING_SECRET, 1));
     assert!(expired.head.contains("401 your login has expired"), "{}", expired.head);
 }
 
 #[test]
 fn new_secret_revokes_tokens_and_urls() {
-    let (fixture, _issuer) = setup();
+    let (fixture, _issuer) = mirror_with_issuer();
     fixture.cx.write("secret", SIGNING_SECRET);
-    let mut server = start(&fixture, &["--signing-secret-file=secret"]);
+    let mut server = serve_mirror(&fixture, &["--signing-secret-file=secret"]);
 
-    let token = log_in(&server);
+    let token = obtain_token(&server);
     let metadata = format!("{NET}/1.0.0/download/linux/amd64");
-    let url = field(&get(&server, &metadata, &token), "shasums_url");
+    let url = json_field(&get_with_token(&server, &metadata, &token), "shasums_url");
     let statuses = |server: &MirrorServer| {
-        [get(server, &metadata, &token).status(), open(server, &url, &[]).status()]
+        [get_with_token(server, &metadata, &token).status(), open_url(server, &url, &[]).status()]
     };
     assert_eq!(statuses(&server), [200, 200]);
 
     for changed in [url.replace("user=", "user=AAAA"), url.replace("SUMS?", "SUMS.sig?")] {
-        assert_eq!(open(&server, &changed, &[]).status(), 401, "{changed}");
+        assert_eq!(open_url(&server, &changed, &[]).status(), 401, "{changed}");
     }
 
     fixture.cx.write("secret", format!("new-{SIGNING_SECRET}"));
@@ -121,13 +124,15 @@ fn new_secret_revokes_tokens_and_urls() {
 fn invalid_secret_files_revoke_and_open_nothing() {
     const KEPT: &str = "kept-token-0123456789";
 
-    let (fixture, _issuer) = setup();
+    let (fixture, _issuer) = mirror_with_issuer();
     fixture.cx.write("secret", SIGNING_SECRET);
     fixture.cx.write("tokens", format!("{TOKEN}\n{KEPT}\n"));
-    let mut server = start(&fixture, &["--signing-secret-file=secret", "--token-file=tokens"]);
-    let login = log_in(&server);
+    let mut server =
+        serve_mirror(&fixture, &["--signing-secret-file=secret", "--token-file=tokens"]);
+    let login = obtain_token(&server);
     let statuses = |server: &MirrorServer| {
-        [TOKEN, KEPT, &login, "unknown"].map(|token| get(server, "metrics", token).status())
+        [TOKEN, KEPT, &login, "unknown"]
+            .map(|token| get_with_token(server, "metrics", token).status())
     };
 
     fixture.cx.write("tokens", format!("typo\n{KEPT}\n"));
@@ -141,8 +146,8 @@ fn invalid_secret_files_revoke_and_open_nothing() {
 
 #[test]
 fn redirects_lead_only_to_the_tool_or_the_server() {
-    let (fixture, _issuer) = setup();
-    let server = start(&fixture, &[]);
+    let (fixture, _issuer) = mirror_with_issuer();
+    let server = serve_mirror(&fixture, &[]);
 
     for (usual, changed) in [
         (TOOL_URL, "http://evil.example:10000/login"),
@@ -159,14 +164,14 @@ fn redirects_lead_only_to_the_tool_or_the_server() {
     for next in ["https://evil.example", "//evil.example", "%5Cevil.example", "@evil.example%0D%0A"]
     {
         let finished = browser_login(&server, &format!("{}-/login/start?next={next}", server.url));
-        assert!(location(&finished).starts_with(&server.url), "{next}");
+        assert!(location_header(&finished).starts_with(&server.url), "{next}");
     }
 }
 
 #[test]
 fn code_works_once_and_only_for_its_client() {
-    let (fixture, _issuer) = setup();
-    let server = start(&fixture, &[]);
+    let (fixture, _issuer) = mirror_with_issuer();
+    let server = serve_mirror(&fixture, &[]);
 
     let code = receive_code(&server, &begin_login(&server));
     let verifiers = [&VERIFIER.to_uppercase(), VERIFIER, VERIFIER];
@@ -176,13 +181,13 @@ fn code_works_once_and_only_for_its_client() {
     );
 
     // Neither another browser nor a tool can use the stolen callback of a browser.
-    let stolen = redirect_target(&location(&server.get("-/login/start")));
-    assert_eq!(open(&server, &stolen, &[&cookie(&server.get("-/login/start"))]).status(), 403);
+    let stolen = redirect_target(&location_header(&server.get("-/login/start")));
+    assert_eq!(open_url(&server, &stolen, &[&cookie(&server.get("-/login/start"))]).status(), 403);
 
     let own = begin_login(&server);
-    let injected = own.replace(&parameter(&own, "code"), &parameter(&stolen, "code"));
+    let injected = own.replace(&query_parameter(&own, "code"), &query_parameter(&stolen, "code"));
     let refused = redeem(&server, &receive_code(&server, &injected), VERIFIER);
-    assert!(field(&refused, "error_description").contains("`nonce`"));
+    assert!(json_field(&refused, "error_description").contains("`nonce`"));
 
     let large = server.begin("POST /-/login/token", &[], &vec![b'a'; (64 << 10) + 1]);
     assert_eq!(RawResponse::read(large).status(), 413);
@@ -190,8 +195,8 @@ fn code_works_once_and_only_for_its_client() {
 
 #[test]
 fn claims_for_another_login_are_refused() {
-    let (fixture, issuer) = setup();
-    let server = start(&fixture, &[]);
+    let (fixture, issuer) = mirror_with_issuer();
+    let server = serve_mirror(&fixture, &[]);
 
     issuer.set_userinfo("2", "platform");
     assert_eq!(try_login(&server).status(), 400);
@@ -208,22 +213,22 @@ fn claims_for_another_login_are_refused() {
         ("sub", json!("")),
     ] {
         issuer.change_id_token(claim, value);
-        let reason = field(&try_login(&server), "error_description");
+        let reason = json_field(&try_login(&server), "error_description");
         assert!(reason.ends_with(&format!("wrong `{claim}`")), "{reason}");
     }
 }
 
 #[test]
 fn metadata_must_name_the_issuer_and_encrypted_endpoints() {
-    let (fixture, issuer) = setup();
+    let (fixture, issuer) = mirror_with_issuer();
 
     for (name, warning) in [("issuer", "calls itself"), ("token_endpoint", "not an https URL")] {
         let mut metadata = issuer.metadata();
         metadata[name] = json!("http://id.example/");
         issuer.server.route(METADATA_PATH, Reply::json(&metadata));
 
-        let mut server = start(&fixture, &[]);
-        assert!(location(&server.get(&authorize_path())).starts_with(TOOL_URL));
+        let mut server = serve_mirror(&fixture, &[]);
+        assert!(location_header(&server.get(&authorize_path())).starts_with(TOOL_URL));
         assert!(server.kill().contains(warning), "{name}");
     }
 }

@@ -6,11 +6,15 @@ use std::io::Read;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
+use provender_test_support::archive::zh;
+use provender_test_support::fixtures::air_gap::{
+    EXPORT_FILE, export_delta, import_delta, mirror_files, transfer, with_near_mirror,
+};
+use provender_test_support::fixtures::basic::{
+    Fixture, with_compromised_registry, without_digests,
+};
+use provender_test_support::fixtures::names::{LINUX, NET};
 use serde_json::{Value, json};
-
-use crate::commands::fixture::{Fixture, LINUX, with_compromised_registry, without_digests};
-use crate::commands::mirror::air_gap::{NET, UPDATE, export, files, filled, import, transfer};
-use crate::support::archive::zh;
 
 const CATALOG: &str = "catalogs/1.json";
 
@@ -19,12 +23,12 @@ type Members = Vec<(String, Vec<u8>)>;
 type Forgery = fn(&mut Members);
 
 fn read_export(fixture: &Fixture) -> Vec<u8> {
-    fs::read(fixture.cx.work_dir().join(UPDATE)).unwrap()
+    fs::read(fixture.cx.work_dir().join(EXPORT_FILE)).unwrap()
 }
 
 /// Writes an export, and returns its digest.
 fn write_export(fixture: &Fixture, bytes: &[u8]) -> String {
-    fixture.cx.write(UPDATE, bytes);
+    fixture.cx.write(EXPORT_FILE, bytes);
     zh(bytes).replace("zh:", "sha256:")
 }
 
@@ -65,8 +69,8 @@ fn edit_release(members: &mut Members, edit: impl FnOnce(&mut Value)) {
 
 #[test]
 fn changed_or_truncated_export_changes_nothing() {
-    let fixture = filled();
-    let digest = export(&fixture, "near", "far");
+    let fixture = with_near_mirror();
+    let digest = export_delta(&fixture, "near", "far");
     let original = read_export(&fixture);
 
     let len = original.len();
@@ -79,11 +83,11 @@ fn changed_or_truncated_export_changes_nothing() {
 
     for bytes in flipped.into_iter().chain(cut).chain([[&original[..], &[0]].concat()]) {
         write_export(&fixture, &bytes);
-        import(&fixture, &digest, "far").expect_code(10);
+        import_delta(&fixture, &digest, "far").expect_code(10);
         assert!(!fixture.cx.work_dir().join("far").exists());
     }
 
-    assert_snapshot!(without_digests(&import(&fixture, &digest, "far")), @"
+    assert_snapshot!(without_digests(&import_delta(&fixture, &digest, "far")), @"
     code: 10
     --- stdout
     --- stderr
@@ -95,9 +99,9 @@ fn changed_or_truncated_export_changes_nothing() {
 
 #[test]
 fn script_must_pass_the_digest() {
-    let fixture = filled();
-    export(&fixture, "near", "far");
-    assert_snapshot!(fixture.run(["mirror", "import", UPDATE, "--mirror", "far"]), @"
+    let fixture = with_near_mirror();
+    export_delta(&fixture, "near", "far");
+    assert_snapshot!(fixture.run(["mirror", "import", EXPORT_FILE, "--mirror", "far"]), @"
     code: 2
     --- stdout
     --- stderr
@@ -105,30 +109,30 @@ fn script_must_pass_the_digest() {
 
     hint: pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file
     ");
-    assert_eq!(files(&fixture, "far"), [""; 0]);
+    assert_eq!(mirror_files(&fixture, "far"), [""; 0]);
 }
 
 #[cfg(target_os = "linux")]
 #[test]
 fn terminal_shows_the_digest_and_asks() {
-    use crate::support::terminal::run_with_input;
+    use provender_test_support::terminal::run_with_input;
 
-    let fixture = filled();
-    let digest = export(&fixture, "near", "far");
+    let fixture = with_near_mirror();
+    let digest = export_delta(&fixture, "near", "far");
     for (answer, code) in [("", 10), ("no", 10), ("yes", 0)] {
-        let command = fixture.cx.command(["mirror", "import", UPDATE, "--mirror", "far"]);
+        let command = fixture.cx.command(["mirror", "import", EXPORT_FILE, "--mirror", "far"]);
         let shown = run_with_input(command, answer).expect_code(code).stderr;
 
         assert!(shown.contains(&digest), "{shown}");
-        assert_eq!(files(&fixture, "far").is_empty(), code != 0);
+        assert_eq!(mirror_files(&fixture, "far").is_empty(), code != 0);
     }
 }
 
 /// If the user computes the digest from the forged file, the other checks must catch the forgery.
 #[test]
 fn forged_export_with_its_own_digest_changes_nothing() {
-    let fixture = filled();
-    fixture.run(["mirror", "export", UPDATE, "--mirror", "near"]).expect_code(0);
+    let fixture = with_near_mirror();
+    fixture.run(["mirror", "export", EXPORT_FILE, "--mirror", "near"]).expect_code(0);
     let original = unpack(&read_export(&fixture));
 
     let cases: [(&str, Forgery); 9] = [
@@ -168,31 +172,32 @@ fn forged_export_with_its_own_digest_changes_nothing() {
         forge(&mut members);
         let digest = write_export(&fixture, &pack(&members));
 
-        let outcome = import(&fixture, &digest, "far");
+        let outcome = import_delta(&fixture, &digest, "far");
         assert!(outcome.code == 10 && outcome.stderr.contains(message), "{message}: {outcome}");
-        assert_eq!(files(&fixture, "far"), [""; 0], "{message}");
+        assert_eq!(mirror_files(&fixture, "far"), [""; 0], "{message}");
     }
 
-    import(&fixture, &write_export(&fixture, &pack(&original)), "far").expect_code(0);
+    import_delta(&fixture, &write_export(&fixture, &pack(&original)), "far").expect_code(0);
 }
 
 #[test]
 fn export_cannot_drop_the_signature_of_a_known_publisher() {
-    let fixture = filled();
+    let fixture = with_near_mirror();
     let older = format!("{NET}@1.0.0");
     fixture.run(["mirror", "--to", "far", "--platform", LINUX, &older]).expect_code(0);
-    let before = files(&fixture, "far");
+    let before = mirror_files(&fixture, "far");
 
-    fixture.run(["mirror", "export", UPDATE, "--mirror", "near"]).expect_code(0);
+    fixture.run(["mirror", "export", EXPORT_FILE, "--mirror", "near"]).expect_code(0);
     let mut members = unpack(&read_export(&fixture));
     edit_release(&mut members, |release| {
         release["checksums"] = Value::Null;
         release["packages"][LINUX]["verdict"] = json!({ "kind": "checksum" });
     });
 
-    let outcome = import(&fixture, &write_export(&fixture, &pack(&members)), "far").expect_code(10);
+    let outcome =
+        import_delta(&fixture, &write_export(&fixture, &pack(&members)), "far").expect_code(10);
     assert!(outcome.stderr.contains("must be signed"), "{outcome}");
-    assert_eq!(files(&fixture, "far"), before);
+    assert_eq!(mirror_files(&fixture, "far"), before);
 }
 
 #[test]
@@ -219,5 +224,5 @@ fn new_key_is_accepted_by_import_but_not_by_copy() {
 
     let outcome = transfer(&far, &from, &to);
     assert!(outcome.stderr.contains("accepting the new key `"), "{outcome}");
-    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
+    assert_eq!(mirror_files(&fixture, "far"), mirror_files(&fixture, "near"));
 }

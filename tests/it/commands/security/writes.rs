@@ -5,16 +5,18 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
-
-use super::fixture::serve_module;
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::install::modules::{MANIFEST, far, registry_with_modules};
-use crate::commands::install::provider_archives::{
-    NET, assert_rejected_by_install_and_mirror, entry, with_archive,
+use provender_test_support::archive::{ArchiveEntry, archive_entry, release_entries, zip};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, MANIFEST};
+use provender_test_support::fixtures::provider_archives::{
+    NET_1_0_0, assert_rejected_by_install_and_mirror, with_archive,
 };
-use crate::support::archive::{ArchiveEntry, release_entries, zip};
-use crate::support::module::call;
-use crate::support::{Outcome, tree};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::fixtures::security::serve_module;
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, tree};
 
 const REFUSED: &str = "it is a symbolic link, which could point elsewhere";
 
@@ -57,8 +59,8 @@ fn repository_symlinks_cannot_redirect_provider_writes() {
 #[test]
 fn repository_symlinks_cannot_redirect_module_writes() {
     for link in [".terraform", ".terraform/modules"] {
-        let fixture = registry_with_modules();
-        fixture.cx.write("main.tf", far());
+        let fixture = registry_with_remote_module();
+        fixture.cx.write("main.tf", remote_module_call());
         let outside = plant_symlink(fixture.cx.path("outside"), &fixture.cx.work_dir().join(link));
         assert_rejected(&fixture.install(["--modules-only"]).expect_code(1), &outside, link);
     }
@@ -132,7 +134,7 @@ fn a_link_in_place_of_a_lock_file_is_not_followed() {
 
 #[test]
 fn run_block_name_cannot_traverse_paths() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let victim = fixture.cx.write("../victim/precious", "");
     fixture.cx.write("main.tf", "");
     let run = format!(
@@ -148,10 +150,10 @@ fn run_block_name_cannot_traverse_paths() {
 
 #[test]
 fn no_module_replaces_the_modules_manifest() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let inner = serve_module(&fixture, "/b.zip", "");
     let outer = serve_module(&fixture, "/a.zip", &call("json", &inner));
-    fixture.cx.write("main.tf", call("modules", &outer) + &far());
+    fixture.cx.write("main.tf", call("modules", &outer) + &remote_module_call());
 
     let outcome = fixture.install(["--modules-only"]).expect_code(1);
     let expected = "its directory would be `modules.json`, the name of the tools' module manifest";
@@ -161,10 +163,10 @@ fn no_module_replaces_the_modules_manifest() {
 
 #[test]
 fn links_in_the_repository_are_not_followed_for_settings_that_name_them() {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_remote_module();
     fixture.cx.write(".git/HEAD", "");
     fixture.root([("acme/net", "1.0.0")]);
-    fixture.cx.write("calls.tf", far());
+    fixture.cx.write("calls.tf", remote_module_call());
 
     let secret = fixture.cx.write("../victim/secret", "hunter2 = 1\n");
     let victim = secret.parent().unwrap();
@@ -189,7 +191,7 @@ fn release_with_entry(member: ArchiveEntry) -> Vec<u8> {
 
 #[test]
 fn entry_with_path_traversal_is_refused() {
-    let archive = release_with_entry(entry("../../escaped", 0o644, b"x"));
+    let archive = release_with_entry(archive_entry("../../escaped", 0o644, b"x"));
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive), @"
     code: 10
     --- stdout
@@ -204,7 +206,7 @@ fn entry_with_path_traversal_is_refused() {
 
 #[test]
 fn entry_with_backslash_path_traversal_is_refused() {
-    assert_rejected_by_install_and_mirror(release_with_entry(entry(
+    assert_rejected_by_install_and_mirror(release_with_entry(archive_entry(
         "a\\..\\..\\escaped",
         0o644,
         b"x",
@@ -213,8 +215,9 @@ fn entry_with_backslash_path_traversal_is_refused() {
 
 #[test]
 fn symlink_in_an_archive_becomes_no_link() {
-    let fixture = with_archive(release_with_entry(entry("passwd", 0o120_777, b"/etc/passwd")));
-    let outcome = fixture.install(["--dir", "plugins", NET]).expect_code(0);
+    let fixture =
+        with_archive(release_with_entry(archive_entry("passwd", 0o120_777, b"/etc/passwd")));
+    let outcome = fixture.install(["--dir", "plugins", NET_1_0_0]).expect_code(0);
     let linked = tree::tree(&fixture.cx.work_dir()).into_iter().find(|line| line.contains(" -> "));
     assert_eq!(linked, None, "{outcome}");
 }

@@ -4,13 +4,15 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::Path;
 
 use insta::assert_snapshot;
+use provender_test_support::TestContext;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::served_mirror::{
+    get_authorized, mirror_module, mirror_to, served_archive_path,
+};
+use provender_test_support::serve::{MirrorServer, TOKEN};
 use serde_json::Value;
-
-use super::{NET, archive_path, mirror_module, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::TestContext;
-use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 
 const OTHER_TOKEN: &str = "another-token-0123456789";
 
@@ -27,13 +29,9 @@ fn start(cx: &TestContext, tokens: &[&str], options: &[&str]) -> MirrorServer {
     MirrorServer::from_command(cx.command(arguments))
 }
 
-fn get_with_token(server: &MirrorServer, path: &str) -> RawResponse {
-    server.send(&format!("GET /{path}"), &[&format!("Authorization: Bearer {TOKEN}")])
-}
-
 /// The path and query of the URL at `pointer` in the JSON file `path`.
 fn signed_path(server: &MirrorServer, path: &str, pointer: &str) -> String {
-    let document: Value = serde_json::from_slice(&get_with_token(server, path).body).unwrap();
+    let document: Value = serde_json::from_slice(&get_authorized(server, path).body).unwrap();
     let url = url::Url::parse(document.pointer(pointer).unwrap().as_str().unwrap()).unwrap();
 
     // Removes the path of the public URL, as a proxy may.
@@ -49,12 +47,12 @@ fn everything_but_the_health_check_needs_a_token() {
     assert_eq!(server.get("healthz").text(), "ok\n");
 
     let files = ["versions", "catalog.json", "1.0.0.json"].map(|name| format!("{NET}/{name}"));
-    let others = ["", "metrics", "settings/provender.tfrc", &archive_path("1.0.0")];
+    let others = ["", "metrics", "settings/provender.tfrc", &served_archive_path("1.0.0")];
     for path in files.iter().map(String::as_str).chain(others) {
         let refused = server.get(path);
         assert_eq!(refused.status(), 401, "{path}");
         assert_eq!(refused.header("www-authenticate"), Some("Basic realm=\"provender\""));
-        assert_eq!(get_with_token(&server, path).status(), 200, "{path}");
+        assert_eq!(get_authorized(&server, path).status(), 200, "{path}");
     }
 
     for request in ["GET /unknown", "GET /healthz/../metrics", "POST /git/a/b/git-upload-pack"] {
@@ -105,18 +103,18 @@ fn git_and_provender_work_with_the_downloaded_settings() {
     let repository = modules.repository("net");
     repository.commit([("main.tf", "# 1")], "v1");
     modules.root("a", [("net", &repository.source("?ref=v1"))]);
-    modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+    modules.base.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
 
-    let server = MirrorServer::start_with_token(&modules.fixture.cx, &["mirror"]);
+    let server = MirrorServer::start_with_token(&modules.base.cx, &["mirror"]);
     let install = ["-C", "a", "install", "--mirror", &server.url];
-    let refused = modules.fixture.run(install);
+    let refused = modules.base.run(install);
     assert!(refused.code == 4 && refused.stderr.contains("without credentials"), "{refused}");
 
-    server.configure(&mut modules.fixture.cx);
+    server.configure(&mut modules.base.cx);
     modules.requests();
-    modules.fixture.run(install).expect_code(0);
+    modules.base.run(install).expect_code(0);
 
-    let cx = &modules.fixture.cx;
+    let cx = &modules.base.cx;
     let host = modules.server.host();
     cx.run_program(Path::new("git"), ["clone", &format!("https://{host}/net")]).expect_code(0);
     assert_eq!(cx.read("net/main.tf"), "# 1");
@@ -130,7 +128,7 @@ fn requests_are_counted_and_logged_without_secrets() {
     let options = ["--access-log=json", "--public-url=https://mirror.example/tf", "-vv"];
     let mut server = start(&fixture.cx, &[OTHER_TOKEN, &format!("{TOKEN} # ci eu")], &options);
 
-    let settings = get_with_token(&server, "settings/provender.tfrc");
+    let settings = get_authorized(&server, "settings/provender.tfrc");
     assert_eq!(settings.header("cache-control"), Some("no-store"));
     assert!(settings.text().contains(&format!("\"https://mirror.example/tf/{HOST}/\"")));
 
@@ -140,7 +138,7 @@ fn requests_are_counted_and_logged_without_secrets() {
     let size = server.send(&format!("GET /{signed}"), &["X-Forwarded-For: a, 10.0.0.7"]).body.len();
     server.get("\"quoted\"");
 
-    let metrics = get_with_token(&server, "metrics").text();
+    let metrics = get_authorized(&server, "metrics").text();
     for sample in [
         "requests_total 5",
         "hits_total 1",
@@ -163,7 +161,7 @@ fn requests_are_counted_and_logged_without_secrets() {
     let lines: Vec<Value> =
         stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let hit = lines.iter().find(|line| line["cache"] == "hit").unwrap();
-    assert_eq!(hit["path"], format!("/{}", archive_path("1.0.0")));
+    assert_eq!(hit["path"], format!("/{}", served_archive_path("1.0.0")));
     assert_eq!((&hit["client"], &hit["bytes"]), (&"10.0.0.7".into(), &size.into()));
     for line in &lines {
         assert_eq!(line["token"].as_str(), (line["status"] != 401).then_some("ci-eu"), "{line}");
@@ -240,9 +238,10 @@ fn only_repairs_ignore_the_settings_of_a_server() {
     std::fs::write(origin, fixture.registry.host_block(HOST)).unwrap();
 
     mirror_to(&fixture, "other", NET);
-    assert!(fixture.cx.work_dir().join("other").join(archive_path("1.0.0")).exists());
+    assert!(fixture.cx.work_dir().join("other").join(served_archive_path("1.0.0")).exists());
 
-    std::fs::remove_file(fixture.cx.work_dir().join("mirror").join(archive_path("1.0.0"))).unwrap();
+    std::fs::remove_file(fixture.cx.work_dir().join("mirror").join(served_archive_path("1.0.0")))
+        .unwrap();
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
 
     for (version, option) in [("2.0.0", "--accept-new-keys"), ("1.1.0", "--replace")] {

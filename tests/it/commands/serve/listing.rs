@@ -1,27 +1,27 @@
 //! The paged listing, and the names that it must not reveal (promise 9).
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::TERRAFORM_HOST;
+use provender_test_support::fixtures::publish::{
+    PUBLISH_HOST, PUBLISHED_NET, publisher_context, run_words, start_server, write_dist,
+};
+use provender_test_support::fixtures::served_mirror::{
+    bearer, get_authorized, mirror_to, stored_token,
+};
+use provender_test_support::serve::{MirrorServer, RawResponse, TOKEN};
+use provender_test_support::signing::Signer;
+use provender_test_support::{ProviderSpec, TestContext};
 use serde_json::{Value, json};
 
-use super::{mirror_to, stored_token};
-use crate::commands::fixture::Fixture;
-use crate::commands::publish_fixture::{
-    HOST, NET, bearer, context, get, run, start_server, write_dist,
-};
-use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
-use crate::support::signing::Signer;
-use crate::support::{ProviderSpec, TestContext};
-
-const PUBLIC: &str = "registry.terraform.io";
-
 fn publish(cx: &TestContext, release: &str) {
-    run(cx, &format!("publish {release} vpc --mirror mirror")).expect_code(0);
+    run_words(cx, &format!("publish {release} vpc --mirror mirror")).expect_code(0);
 }
 
-/// A mirror with version 1.0.0 of each `NAMESPACE/NAME` under [`HOST`].
+/// A mirror with version 1.0.0 of each `NAMESPACE/NAME` under [`PUBLISH_HOST`].
 fn with_modules(names: &[&str]) -> TestContext {
-    let cx = context();
+    let cx = publisher_context();
     for name in names {
-        publish(&cx, &format!("{HOST}/{name}/aws@1.0.0"));
+        publish(&cx, &format!("{PUBLISH_HOST}/{name}/aws@1.0.0"));
     }
     cx
 }
@@ -32,7 +32,7 @@ fn page(response: &RawResponse) -> Value {
     serde_json::from_slice(&response.body).unwrap()
 }
 
-fn names(page: &Value) -> Vec<&str> {
+fn listed_names(page: &Value) -> Vec<&str> {
     let packages = page.get("modules").unwrap_or(&page["providers"]).as_array().unwrap();
     packages.iter().map(|package| package["name"].as_str().unwrap()).collect()
 }
@@ -41,15 +41,16 @@ fn names(page: &Value) -> Vec<&str> {
 fn pages_have_the_packages_of_one_host_and_namespace() {
     let cx = with_modules(&["acme/a", "acme/b", "other/c"]);
     for version in ["1.10.0", "1.9.0", "2.0.0-rc1"] {
-        publish(&cx, &format!("{HOST}/acme/a/aws@{version}"));
+        publish(&cx, &format!("{PUBLISH_HOST}/acme/a/aws@{version}"));
     }
-    publish(&cx, &format!("{HOST}:8443/acme/elsewhere/aws@1.0.0"));
+    publish(&cx, &format!("{PUBLISH_HOST}:8443/acme/elsewhere/aws@1.0.0"));
     write_dist(&cx, "2.0.0", 1, Signer::publisher());
-    run(&cx, &format!("publish {NET}@2.0.0 dist --key key.asc --mirror mirror")).expect_code(0);
-    let server = start_server(&cx, &format!("mirror --public-url https://{HOST}"));
+    run_words(&cx, &format!("publish {PUBLISHED_NET}@2.0.0 dist --key key.asc --mirror mirror"))
+        .expect_code(0);
+    let server = start_server(&cx, &format!("mirror --public-url https://{PUBLISH_HOST}"));
 
-    for host in [HOST, "_default"] {
-        let modules = |rest: &str| get(&server, &format!("modules/{host}/{rest}"));
+    for host in [PUBLISH_HOST, "_default"] {
+        let modules = |rest: &str| get_authorized(&server, &format!("modules/{host}/{rest}"));
 
         let first = json!({
             "meta": { "limit": 1, "current_offset": 0, "next_offset": 1 },
@@ -65,7 +66,7 @@ fn pages_have_the_packages_of_one_host_and_namespace() {
             ("?offset=4000000000", &[]),
         ] {
             let last = page(&modules(rest));
-            assert_eq!(names(&last), expected, "{rest}");
+            assert_eq!(listed_names(&last), expected, "{rest}");
             assert!(last["meta"]["next_offset"].is_null(), "{rest}");
         }
 
@@ -74,44 +75,50 @@ fn pages_have_the_packages_of_one_host_and_namespace() {
         assert_eq!(modules("?offset=-1").status(), 400);
 
         let providers = json!([{ "namespace": "acme", "name": "net", "version": "2.0.0" }]);
-        assert_eq!(page(&get(&server, &format!("{host}/")))["providers"], providers);
+        assert_eq!(page(&get_authorized(&server, &format!("{host}/")))["providers"], providers);
     }
 }
 
 #[test]
 fn packages_without_a_version_to_download_are_not_listed() {
     let cx = with_modules(&["acme/a", "acme/deleted", "acme/denied"]);
-    publish(&cx, &format!("{HOST}/acme/a/aws@2.0.0"));
+    publish(&cx, &format!("{PUBLISH_HOST}/acme/a/aws@2.0.0"));
     write_dist(&cx, "2.0.0", 1, Signer::publisher());
-    run(&cx, &format!("publish {NET}@2.0.0 dist --key key.asc --mirror mirror")).expect_code(0);
-    run(&cx, &format!("mirror delete {HOST}/acme/deleted/aws@1.0.0 --mirror mirror -y"))
+    run_words(&cx, &format!("publish {PUBLISHED_NET}@2.0.0 dist --key key.asc --mirror mirror"))
         .expect_code(0);
+    run_words(
+        &cx,
+        &format!("mirror delete {PUBLISH_HOST}/acme/deleted/aws@1.0.0 --mirror mirror -y"),
+    )
+    .expect_code(0);
     let denials = ["denied/aws", "a/aws@2.0.0", "net"]
-        .map(|name| format!("deny \"{HOST}/acme/{name}\" {{}}\n"));
+        .map(|name| format!("deny \"{PUBLISH_HOST}/acme/{name}\" {{}}\n"));
     cx.write("provender.hcl", denials.concat());
     let server = start_server(&cx, "mirror");
 
-    let modules = page(&get(&server, &format!("modules/{HOST}/?limit=1")));
-    assert_eq!(names(&modules), ["a"]);
+    let modules = page(&get_authorized(&server, &format!("modules/{PUBLISH_HOST}/?limit=1")));
+    assert_eq!(listed_names(&modules), ["a"]);
     assert_eq!(modules["modules"][0]["version"], "1.0.0");
     assert!(modules["meta"]["next_offset"].is_null());
-    assert_eq!(page(&get(&server, &format!("{HOST}/")))["providers"], json!([]));
+    assert_eq!(page(&get_authorized(&server, &format!("{PUBLISH_HOST}/")))["providers"], json!([]));
 }
 
 #[test]
 fn another_site_follows_the_releases_with_a_pattern() {
     let cx = with_modules(&["acme/a", "acme/denied", "other/b"]);
-    cx.write("provender.hcl", format!("deny \"{HOST}/acme/denied/aws\" {{}}\n"));
+    cx.write("provender.hcl", format!("deny \"{PUBLISH_HOST}/acme/denied/aws\" {{}}\n"));
     let server = start_server(&cx, "mirror");
 
-    let mut site = context();
+    let mut site = publisher_context();
     server.configure(&mut site);
-    let follow = || run(&site, &format!("mirror {HOST}/** --to copy")).expect_code(0).to_string();
+    let follow = || {
+        run_words(&site, &format!("mirror {PUBLISH_HOST}/** --to copy")).expect_code(0).to_string()
+    };
 
     let first = follow();
     assert!(first.contains("mirrored 2 modules"), "{first}");
 
-    publish(&cx, &format!("{HOST}/acme/later/aws@1.0.0"));
+    publish(&cx, &format!("{PUBLISH_HOST}/acme/later/aws@1.0.0"));
     let second = follow();
     assert!(second.contains("mirrored 1 module, kept 2 modules"), "{second}");
 }
@@ -120,23 +127,28 @@ fn another_site_follows_the_releases_with_a_pattern() {
 fn change_between_two_pages_hides_no_other_package() {
     let cx = with_modules(&["acme/a", "acme/b"]);
     let server = start_server(&cx, "mirror");
-    let first = page(&get(&server, &format!("modules/{HOST}/?limit=1")));
+    let first = page(&get_authorized(&server, &format!("modules/{PUBLISH_HOST}/?limit=1")));
 
-    run(&cx, &format!("mirror delete {HOST}/acme/a/aws@1.0.0 --mirror mirror -y")).expect_code(0);
-    publish(&cx, &format!("{HOST}/acme/c/aws@1.0.0"));
+    run_words(&cx, &format!("mirror delete {PUBLISH_HOST}/acme/a/aws@1.0.0 --mirror mirror -y"))
+        .expect_code(0);
+    publish(&cx, &format!("{PUBLISH_HOST}/acme/c/aws@1.0.0"));
 
-    let next = format!("modules/{HOST}/?offset={}", first["meta"]["next_offset"]);
-    assert_eq!(names(&page(&get(&server, &next))), ["b", "c"]);
+    let next = format!("modules/{PUBLISH_HOST}/?offset={}", first["meta"]["next_offset"]);
+    assert_eq!(listed_names(&page(&get_authorized(&server, &next))), ["b", "c"]);
 }
 
 #[test]
 fn damaged_catalog_fails_only_the_pages_that_reach_it() {
     let cx = with_modules(&["acme/a", "acme/b", "acme/d"]);
     let server = start_server(&cx, "mirror");
-    cx.write(&format!("mirror/catalogs/modules/{HOST}/acme/c/aws.json"), "{");
+    cx.write(&format!("mirror/catalogs/modules/{PUBLISH_HOST}/acme/c/aws.json"), "{");
 
     for (query, status) in [("limit=1", 200), ("limit=100", 500), ("offset=3", 200)] {
-        assert_eq!(get(&server, &format!("modules/{HOST}/?{query}")).status(), status, "{query}");
+        assert_eq!(
+            get_authorized(&server, &format!("modules/{PUBLISH_HOST}/?{query}")).status(),
+            status,
+            "{query}"
+        );
     }
 }
 
@@ -144,12 +156,12 @@ fn damaged_catalog_fails_only_the_pages_that_reach_it() {
 fn derived_token_learns_nothing_about_other_hosts() {
     let cx = with_modules(&["acme/a", "acme/b"]);
     let server = start_server(&cx, "mirror");
-    let settings = get(&server, "settings/provender.tfrc").text();
-    let token = bearer(stored_token(&settings, HOST));
+    let settings = get_authorized(&server, "settings/provender.tfrc").text();
+    let token = bearer(stored_token(&settings, PUBLISH_HOST));
     assert_ne!(token, bearer(TOKEN));
 
-    assert_eq!(server.get(&format!("modules/{HOST}/")).status(), 401);
-    assert_lists_only(&cx, &server, &format!("modules/{HOST}"), &[&token]);
+    assert_eq!(server.get(&format!("modules/{PUBLISH_HOST}/")).status(), 401);
+    assert_lists_only(&cx, &server, &format!("modules/{PUBLISH_HOST}"), &[&token]);
 }
 
 #[test]
@@ -157,13 +169,13 @@ fn open_packages_reveal_nothing_about_other_hosts() {
     let providers = ["acme/a", "acme/b"];
     let mut fixture =
         Fixture::with_providers(providers.map(|name| ProviderSpec::new(name).version("1.0.0")));
-    fixture.cx.config(&fixture.registry.host_block(PUBLIC));
+    fixture.cx.config(&fixture.registry.host_block(TERRAFORM_HOST));
     for name in providers {
-        mirror_to(&fixture, "mirror", &format!("{PUBLIC}/{name}"));
+        mirror_to(&fixture, "mirror", &format!("{TERRAFORM_HOST}/{name}"));
     }
     let server = start_server(&fixture.cx, "mirror --open-public-packages");
 
-    assert_lists_only(&fixture.cx, &server, PUBLIC, &[]);
+    assert_lists_only(&fixture.cx, &server, TERRAFORM_HOST, &[]);
 }
 
 /// Asserts that a client with `headers` can list the packages `a` and `b` of `service`, and that
@@ -185,17 +197,17 @@ fn assert_lists_only(cx: &TestContext, server: &MirrorServer, service: &str, hea
 
     let earlier_pages = pages();
     let earlier_refusals = refusals();
-    assert_eq!(names(&earlier_pages[0]), ["a", "b"]);
+    assert_eq!(listed_names(&earlier_pages[0]), ["a", "b"]);
 
     cx.write("vpc/main.tf", "# secret\n");
     write_dist(cx, "2.0.0", 1, Signer::publisher());
     for host in ["a.test", "z.test"] {
         publish(cx, &format!("{host}/acme/secret/aws@1.0.0"));
-        run(cx, &format!("publish {host}/acme/net@2.0.0 dist --key key.asc --mirror mirror"))
+        run_words(cx, &format!("publish {host}/acme/net@2.0.0 dist --key key.asc --mirror mirror"))
             .expect_code(0);
     }
 
-    assert_eq!(names(&page(&get(server, "modules/a.test/acme"))), ["secret"]);
+    assert_eq!(listed_names(&page(&get_authorized(server, "modules/a.test/acme"))), ["secret"]);
     assert_eq!(pages(), earlier_pages);
     assert_eq!(refusals(), earlier_refusals);
 }
@@ -204,15 +216,21 @@ fn assert_lists_only(cx: &TestContext, server: &MirrorServer, service: &str, hea
 fn upstream_is_not_listed_unless_the_server_is_its_origin() {
     let cx = with_modules(&["acme/a"]);
 
-    let cache = start_server(&cx, &format!("mirror --upstream {HOST}"));
-    for path in [&format!("modules/{HOST}/"), &format!("{PUBLIC}/acme"), "modules/_default/"] {
-        let response =
-            cache.send(&format!("GET /{path}"), &[&bearer(TOKEN), &format!("Host: {HOST}")]);
+    let cache = start_server(&cx, &format!("mirror --upstream {PUBLISH_HOST}"));
+    for path in [
+        &format!("modules/{PUBLISH_HOST}/"),
+        &format!("{TERRAFORM_HOST}/acme"),
+        "modules/_default/",
+    ] {
+        let response = cache
+            .send(&format!("GET /{path}"), &[&bearer(TOKEN), &format!("Host: {PUBLISH_HOST}")]);
         assert_eq!(response.status(), 501, "{path}");
         assert!(response.text().contains("pulls that registry through"), "{path}");
     }
 
-    let origin =
-        start_server(&cx, &format!("mirror --upstream {HOST} --public-url https://{HOST}"));
-    assert_eq!(names(&page(&get(&origin, "modules/_default/"))), ["a"]);
+    let origin = start_server(
+        &cx,
+        &format!("mirror --upstream {PUBLISH_HOST} --public-url https://{PUBLISH_HOST}"),
+    );
+    assert_eq!(listed_names(&page(&get_authorized(&origin, "modules/_default/"))), ["a"]);
 }

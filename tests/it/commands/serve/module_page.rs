@@ -1,13 +1,14 @@
 //! The documentation on the page of a module.
 
-use super::page::{assert_has, browse};
-use super::{add_module_to_registry, mirror_module_files};
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::module_fixture::file;
-use crate::support::archive::ArchiveEntry;
-use crate::support::oci::{OciAuth, TestOciRegistry};
-use crate::support::serve::{MirrorServer, TOKEN};
-use crate::support::{TestBucket, tree};
+use provender_test_support::archive::{ArchiveEntry, archive_file};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::served_mirror::{
+    add_module_to_registry, assert_has, get_html, mirror_module_files,
+};
+use provender_test_support::oci::{OciAuth, TestOciRegistry};
+use provender_test_support::serve::{MirrorServer, TOKEN};
+use provender_test_support::{TestBucket, tree};
 
 const PAGE: &str = "-/modules/registry.example.test/acme/vpc/aws";
 
@@ -44,10 +45,10 @@ const HOSTILE_README: &str = r#"# Title <img src=x onerror=alert(1)>
 
 fn documented(version: &str) -> Vec<ArchiveEntry> {
     vec![
-        file("README.md", "outside of the module"),
-        file("sub/readme.md", &format!("Release **{version}**")),
-        file("sub/main.tf", CONFIGURATION),
-        file("sub/modules/dns/main.tf.json", r#"{"variable": {"ttl": {"default": 300}}}"#),
+        archive_file("README.md", "outside of the module"),
+        archive_file("sub/readme.md", &format!("Release **{version}**")),
+        archive_file("sub/main.tf", CONFIGURATION),
+        archive_file("sub/modules/dns/main.tf.json", r#"{"variable": {"ttl": {"default": 300}}}"#),
     ]
 }
 
@@ -76,7 +77,7 @@ fn module_page_shows_the_package_from_every_backend() {
             "?version=1.0.0&amp;submodule=modules%2Fdns",
         ];
         let hidden = ["outside of the module", "not-for-the-page", "input_ttl", "incomplete"];
-        assert_has(&browse(&server, PAGE).text(), &expected, &hidden);
+        assert_has(&get_html(&server, PAGE).text(), &expected, &hidden);
     }
 }
 
@@ -85,7 +86,7 @@ fn versions_and_submodules_have_their_own_pages() {
     let mut fixture = Fixture::standard();
     mirror_module_files(&mut fixture, "mirror", &["1.0.0", "2.0.0"], &documented);
     let server = MirrorServer::start(&fixture.cx, "mirror");
-    let page = |query: &str| browse(&server, &format!("{PAGE}?{query}"));
+    let page = |query: &str| get_html(&server, &format!("{PAGE}?{query}"));
 
     assert_has(&page("").text(), &["Release <strong>2.0.0"], &[]);
     assert_has(&page("version=1.0.0").text(), &["Release <strong>1.0.0"], &[]);
@@ -104,12 +105,15 @@ fn hostile_module_stays_text() {
         r#"{"variable": {"\"><script>": {"description": "<script>", "default": "<script>"}}}"#;
     let mut fixture = Fixture::standard();
     mirror_module_files(&mut fixture, "mirror", &["1.0.0"], &|_| {
-        vec![file("sub/README.md", HOSTILE_README), file("sub/main.tf.json", variable)]
+        vec![
+            archive_file("sub/README.md", HOSTILE_README),
+            archive_file("sub/main.tf.json", variable),
+        ]
     });
     let server = MirrorServer::start(&fixture.cx, "mirror");
 
     assert_has(
-        &browse(&server, PAGE).text(),
+        &get_html(&server, PAGE).text(),
         &["<p>click ", ">pixel</a>", "&lt;script&gt;in code", "input_&quot;&gt;&lt;script&gt;"],
         &["<script>", "<iframe", "onerror", "javascript:", "src=\"https:"],
     );
@@ -129,7 +133,7 @@ fn documentation_needs_a_token_and_an_allowed_version() {
     assert_has(&page("").text(), &["input_zones"], &[]);
     assert_has(&page("version=1.0.0").text(), &["is denied: leaks"], &["input_zones", "README"]);
     assert_eq!(page("version=1.0.0&submodule=modules/dns").status(), 404);
-    assert_eq!(browse(&server, PAGE).status(), 401);
+    assert_eq!(get_html(&server, PAGE).status(), 401);
 }
 
 #[test]
@@ -138,9 +142,9 @@ fn module_page_says_what_it_cannot_read() {
     let versions = ["1.0.0", "2.0.0"];
     add_module_to_registry(&mut fixture, &versions, &|version| {
         vec![
-            file("sub/README.md", &version.repeat(220_000)),
-            file("sub/main.tf", "variable \"zones\" {}"),
-            file("sub/modules/dns/broken.tf", "variable {"),
+            archive_file("sub/README.md", &version.repeat(220_000)),
+            archive_file("sub/main.tf", "variable \"zones\" {}"),
+            archive_file("sub/modules/dns/broken.tf", "variable {"),
         ]
     });
 
@@ -154,7 +158,7 @@ fn module_page_says_what_it_cannot_read() {
     fixture.cx.write(&format!("mirror/{}", package.unwrap()), "damaged");
 
     let server = MirrorServer::start(&fixture.cx, "mirror");
-    let page = |query: &str| browse(&server, &format!("{PAGE}?{query}")).text();
+    let page = |query: &str| get_html(&server, &format!("{PAGE}?{query}")).text();
 
     assert_has(&page("version=1.0.0"), &["cannot read this package", ">2.0.0<"], &[".zip"]);
     assert_has(&page(""), &["README is too large", "input_zones"], &[]);

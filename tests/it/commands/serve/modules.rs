@@ -4,56 +4,25 @@ use std::fs;
 use std::path::Path;
 
 use insta::assert_snapshot;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::git::{LFS_POINTER, add_submodule, require_password};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::pull_through::{
+    VPC_ORIGIN_PATH, VPC_SERVED_PATH, list_refs, publish_vpc_locations, pull_through_origins,
+    serve_pull_through,
+};
+use provender_test_support::fixtures::served_mirror::mirror_module;
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, TestContext, TestServer, tree};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::git_fixture::{LFS_POINTER, add_submodule, require_password};
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::repository::git;
-use crate::support::serve::MirrorServer;
-use crate::support::server::Transport;
-use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestContext, TestServer, tree};
-
-pub(super) const ORIGIN: &str = "/v1/modules/acme/vpc/aws";
-pub(super) const SERVED: &str = "modules/registry.example.test/acme/vpc/aws";
-
-/// A registry with modules and `acme/net`, and a git server with TLS.
-pub(crate) fn origins() -> ModuleFixture {
-    let mut origins = ModuleFixture::with_transport(Transport::Tls);
-    let Fixture { cx, registry } = &mut origins.fixture;
-    let services = ["modules", "providers"].map(|service| {
-        format!("\"{service}.v1\" = \"{}\"\n", registry.url(&format!("/v1/{service}/")))
-    });
-    cx.config(&format!("host \"{HOST}\" {{\nservices = {{\n{}}}\n}}\n", services.concat()));
-    cx.env("GIT_SSL_CAINFO", origins.server.ca_file());
-    origins
-}
-
-/// Lists these versions of `acme/vpc/aws`, each with its location.
-pub(crate) fn publish(origins: &ModuleFixture, versions: &[(&str, &str)]) {
-    let registry = &origins.fixture.registry;
-    let list: Vec<_> = versions.iter().map(|(version, _)| json!({ "version": version })).collect();
-    let list = json!({ "modules": [{ "versions": list }] });
-    registry.route(&format!("{ORIGIN}/versions"), Reply::json(&list));
-
-    for (version, location) in versions {
-        let response = Reply::status(204).header("X-Terraform-Get", location);
-        registry.route(&format!("{ORIGIN}/{version}/download"), response);
-    }
-}
-
-pub(super) fn start(origins: &ModuleFixture, flags: &[&str]) -> MirrorServer {
-    let cx = &origins.fixture.cx;
-    let git_host = origins.server.host();
-    let usual = ["serve", "mirror", "--pull-through", "--upstream", HOST, "--upstream", &git_host];
-    MirrorServer::from_command(cx.command(usual.iter().chain(flags)))
-}
 
 /// A client with the server's settings. Its git does not trust the certificates of the origins.
 fn client(server: &MirrorServer) -> TestContext {
-    let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut client = TestContext::new();
     server.configure(&mut client);
     client
 }
@@ -62,19 +31,15 @@ fn run_git(client: &TestContext, arguments: &str) -> Outcome {
     client.run_program(Path::new("git"), arguments.split(' '))
 }
 
-pub(super) fn list_refs(server: &MirrorServer, address: &str) -> u16 {
-    server.get(&format!("git/{address}/info/refs?service=git-upload-pack")).status()
-}
-
 #[track_caller]
 fn assert_location(server: &MirrorServer, version: &str, name: &str) {
-    let response = server.get(&format!("{SERVED}/{version}/download"));
-    let expected = format!("{}{SERVED}/{version}/{name}", server.url);
+    let response = server.get(&format!("{VPC_SERVED_PATH}/{version}/download"));
+    let expected = format!("{}{VPC_SERVED_PATH}/{version}/{name}", server.url);
     assert_eq!(response.header("x-terraform-get").unwrap(), expected);
 }
 
 fn stored_files(origins: &ModuleFixture) -> Vec<String> {
-    let dir = origins.fixture.cx.work_dir().join("mirror");
+    let dir = origins.base.cx.work_dir().join("mirror");
     let mut names = if dir.exists() { tree::names(&dir) } else { Vec::new() };
     names.retain(|name| !name.starts_with('.'));
     names
@@ -82,33 +47,33 @@ fn stored_files(origins: &ModuleFixture) -> Vec<String> {
 
 #[test]
 fn only_the_archive_request_fetches_a_module() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let repository = origins.repository("vpc");
     repository.commit([("sub/main.tf", "# 1")], "v1");
     let plain = repository.source("//sub?ref=v1");
     let pattern = repository.source("//s*?ref=v1");
-    publish(&origins, &[("1.0.0", &plain)]);
-    let server = start(&origins, &[]);
-    let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
+    publish_vpc_locations(&origins, &[("1.0.0", &plain)]);
+    let server = serve_pull_through(&origins, &[]);
+    let get = |name: &str| server.get(&format!("{VPC_SERVED_PATH}/{name}"));
 
     assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#);
     assert_location(&server, "1.0.0", "module.zip//sub");
-    let head = server.send(&format!("HEAD /{SERVED}/1.0.0/module.zip"), &[]);
+    let head = server.send(&format!("HEAD /{VPC_SERVED_PATH}/1.0.0/module.zip"), &[]);
     assert_eq!((head.status(), head.header("content-length")), (200, None));
     assert_eq!((origins.requests(), stored_files(&origins)), (vec![], vec![]));
 
     // A version that is newer than the list.
-    publish(&origins, &[("1.0.0", &plain), ("2.0.0", &pattern), ("3.0.0", &plain)]);
+    publish_vpc_locations(&origins, &[("1.0.0", &plain), ("2.0.0", &pattern), ("3.0.0", &plain)]);
     assert_location(&server, "2.0.0", "module.zip");
     let archives = ["1.0.0", "2.0.0"].map(|version| get(&format!("{version}/module.zip")).body);
     assert!(archives.iter().all(|archive| archive.starts_with(b"PK")));
-    origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
+    origins.base.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 
-    origins.fixture.registry.intercept(|_| Some(Reply::status(400)));
+    origins.base.registry.intercept(|_| Some(Reply::status(400)));
     let rule = format!("deny \"{HOST}/acme/vpc/aws@3.0.0\" {{ reason = \"leaks\" }}\n");
-    origins.fixture.cx.write("provender.hcl", rule);
-    let server = start(&origins, &[]);
-    let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
+    origins.base.cx.write("provender.hcl", rule);
+    let server = serve_pull_through(&origins, &[]);
+    let get = |name: &str| server.get(&format!("{VPC_SERVED_PATH}/{name}"));
 
     assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"2.0.0"}]}],"warnings":["the upstream is unavailable, so this mirror offers only its stored versions"]}"#);
     assert_location(&server, "1.0.0", "module.zip//sub");
@@ -119,18 +84,18 @@ fn only_the_archive_request_fetches_a_module() {
 
 #[test]
 fn new_module_versions_are_held_back() {
-    let origins = origins();
-    publish(&origins, &[("1.0.0", "./m.zip"), ("1.1.0", "./m.zip")]);
-    let Fixture { cx, registry } = &origins.fixture;
+    let origins = pull_through_origins();
+    publish_vpc_locations(&origins, &[("1.0.0", "./m.zip"), ("1.1.0", "./m.zip")]);
+    let Fixture { cx, registry } = &origins.base;
     let now = jiff::Timestamp::now().to_string();
     let list = [("1.0.0", "2020-01-01T00:00:00Z"), ("1.1.0", &now)]
         .map(|(version, date)| json!({ "version": version, "discovered": date }));
     let list = json!({ "modules": [{ "versions": list }] });
-    registry.route(&format!("{ORIGIN}/versions"), Reply::json(&list));
+    registry.route(&format!("{VPC_ORIGIN_PATH}/versions"), Reply::json(&list));
 
     cx.write("provender.hcl", "min_age = \"7d\"\n");
-    let server = start(&origins, &[]);
-    let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
+    let server = serve_pull_through(&origins, &[]);
+    let get = |name: &str| server.get(&format!("{VPC_SERVED_PATH}/{name}"));
 
     assert_eq!(["1.1.0/module.zip", "1.0.0/download"].map(|name| get(name).status()), [410, 200]);
 
@@ -141,19 +106,19 @@ fn new_module_versions_are_held_back() {
 
 #[test]
 fn repositories_are_fetched_on_a_miss_and_for_unknown_refs() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let lib = origins.repository("lib");
     let net = origins.repository("net");
     add_submodule(&net, "lib", "../lib.git", &lib.commit([("main.tf", "# lib")], "v1"));
     net.commit([("main.tf", "# 1")], "v1");
 
-    let server = start(&origins, &[]);
+    let server = serve_pull_through(&origins, &[]);
     let client = client(&server);
     let url = origins.server.url("/net.git");
 
     // The server's user is also its client.
     let settings = server.get("settings/gitconfig").body;
-    fs::write(origins.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+    fs::write(origins.base.cx.home().join(".gitconfig"), settings).unwrap();
 
     run_git(&client, &format!("clone --recurse-submodules {url} a")).expect_code(0);
     assert_eq!(client.read("a/lib/main.tf"), "# lib");
@@ -170,14 +135,14 @@ fn repositories_are_fetched_on_a_miss_and_for_unknown_refs() {
     run_git(&client, &format!("-C a fetch origin {third}")).expect_code(0);
 
     run_git(&client, &format!("clone --branch=v9 {url} d")).expect_code(128);
-    origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
+    origins.base.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
 fn clone_has_the_current_branch_unless_the_origin_is_down() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let net = origins.repository("net");
-    let server = start(&origins, &[]);
+    let server = serve_pull_through(&origins, &[]);
     let client = client(&server);
     let url = origins.server.url("/net.git");
 
@@ -194,18 +159,18 @@ fn clone_has_the_current_branch_unless_the_origin_is_down() {
 
 #[test]
 fn other_hosts_and_git_credentials_need_allow_host() {
-    let origins = origins();
+    let origins = pull_through_origins();
     origins.repository("secret").commit([("main.tf", "")], "v1");
     require_password(&origins);
 
-    let cx = &origins.fixture.cx;
+    let cx = &origins.base.cx;
     let host = origins.server.host();
     let helper = "!f() { echo username=ci; echo password=hunter2; }; f";
     let config = cx.home().join(".gitconfig");
     git(&cx.home(), &["config", "--file", config.to_str().unwrap(), "credential.helper", helper]);
 
     let private = TestServer::empty();
-    private.route("/m.zip", Reply::body(zip(&[file("main.tf", "")])));
+    private.route("/m.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
     let other = private.host();
     let secret = format!("{host}/secret.git");
     let locations = [
@@ -213,13 +178,13 @@ fn other_hosts_and_git_credentials_need_allow_host() {
         format!("git::https://{other}/a"),
         format!("git::https://{secret}"),
     ];
-    publish(
+    publish_vpc_locations(
         &origins,
         &[("1.0.0", &locations[0]), ("2.0.0", &locations[1]), ("3.0.0", &locations[2])],
     );
 
-    let server = start(&origins, &[]);
-    let status = |version| server.get(&format!("{SERVED}/{version}/module.zip")).status();
+    let server = serve_pull_through(&origins, &[]);
+    let status = |version| server.get(&format!("{VPC_SERVED_PATH}/{version}/module.zip")).status();
     assert_eq!(["1.0.0", "2.0.0", "3.0.0", "4.0.0"].map(status), [502, 502, 502, 404]);
     assert_eq!(server.get(&format!("modules/{other}/acme/vpc/aws/versions")).status(), 404);
     for address in [&secret, &format!("{other}/a"), &format!("{host}@{other}/a")] {
@@ -234,26 +199,26 @@ fn other_hosts_and_git_credentials_need_allow_host() {
     // A server that has its own client settings installed must not send requests to itself.
     let settings = [fs::read(&config).unwrap(), server.get("settings/gitconfig").body];
     fs::write(&config, settings.concat()).unwrap();
-    let server = start(&origins, &["--allow-host", &host, "--allow-host", &other]);
+    let server = serve_pull_through(&origins, &["--allow-host", &host, "--allow-host", &other]);
     assert_eq!(list_refs(&server, &secret), 200);
-    assert_eq!(server.get(&format!("{SERVED}/1.0.0/module.zip")).status(), 200);
+    assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/1.0.0/module.zip")).status(), 200);
 }
 
 #[test]
 fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let net = origins.repository("net");
-    let registry = &origins.fixture.registry;
-    let server = start(&origins, &["--list-ttl", "0s"]);
-    let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let registry = &origins.base.registry;
+    let server = serve_pull_through(&origins, &["--list-ttl", "0s"]);
+    let client = TestContext::new();
 
     for (dir, version) in [("a", "1.0.0"), ("b", "2.0.0")] {
         let commit = net.commit([("sub/main.tf", &format!("# {version}"))], version);
         let source = net.source(&format!("//sub?ref={version}"));
-        publish(&origins, &[(version, &source)]);
+        publish_vpc_locations(&origins, &[(version, &source)]);
         registry.publish(&ProviderSpec::new("acme/net").version(version));
         let calls = call("vpc", &format!("{HOST}/acme/vpc/aws")) + &call("net", &source);
-        client.write(&format!("{dir}/main.tf"), module([("acme/net", "")]) + &calls);
+        client.write(&format!("{dir}/main.tf"), required_providers([("acme/net", "")]) + &calls);
 
         let from = ["--mirror", &server.url];
         client.run(["-C", dir, "lock", "--modules-only"].iter().chain(&from)).expect_code(0);
@@ -269,19 +234,19 @@ fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
         assert_eq!(client.read(&format!("{dir}/.provender.lock.hcl")).matches(&commit).count(), 2);
     }
 
-    origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
+    origins.base.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
 fn locked_commit_is_pulled_if_the_stored_branch_is_older() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let net = origins.repository("net");
-    let server = start(&origins, &[]);
+    let server = serve_pull_through(&origins, &[]);
 
     for dir in ["a", "b"] {
         net.commit([("main.tf", &format!("# {dir}"))], dir);
         origins.root(dir, [("x", &net.source("?ref=main"))]);
-        origins.fixture.run(["-C", dir, "lock"]).expect_code(0);
+        origins.base.run(["-C", dir, "lock"]).expect_code(0);
 
         origins.install(dir, ["--no-cache", "--mirror", &server.url]).expect_code(0);
         assert_eq!(origins.content(dir, "x/main.tf"), format!("# {dir}"));
@@ -290,11 +255,11 @@ fn locked_commit_is_pulled_if_the_stored_branch_is_older() {
 
 #[test]
 fn git_settings_apply_only_to_downloads_that_are_not_excluded() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let net = origins.repository("net");
     net.commit([("main.tf", "# 1")], "v1");
-    let server = start(&origins, &[]);
-    let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let server = serve_pull_through(&origins, &[]);
+    let mut client = TestContext::new();
     server.run_setup(&mut client);
 
     let settings = server.get("settings/gitconfig?exclude=github.com/acme").body;
@@ -322,17 +287,20 @@ fn git_settings_apply_only_to_downloads_that_are_not_excluded() {
 
 #[test]
 fn module_without_its_lfs_files_is_refused() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let net = origins.repository("net");
     net.commit([("sub/.gitattributes", "*.zip filter=lfs\n"), ("sub/a.zip", "real")], "v1");
     net.commit([("main.tf", ""), ("sub/b.zip", LFS_POINTER)], "v2");
-    publish(&origins, &[("1.0.0", &net.source("?ref=v1")), ("2.0.0", &net.source("?ref=v2"))]);
-    let server = start(&origins, &[]);
+    publish_vpc_locations(
+        &origins,
+        &[("1.0.0", &net.source("?ref=v1")), ("2.0.0", &net.source("?ref=v2"))],
+    );
+    let server = serve_pull_through(&origins, &[]);
 
-    assert_eq!(server.get(&format!("{SERVED}/1.0.0/module.zip")).status(), 200);
-    assert_eq!(server.get(&format!("{SERVED}/2.0.0/module.zip")).status(), 502);
+    assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/1.0.0/module.zip")).status(), 200);
+    assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/2.0.0/module.zip")).status(), 502);
 
-    let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut client = TestContext::new();
     client.write("main.tf", call("net", &net.source("?ref=v2")));
     let refused = client.run(["install", "--mirror", &server.url]).expect_code(10);
     assert!(refused.stderr.contains("uses git-lfs for `sub/b.zip`"), "{refused}");
@@ -344,9 +312,9 @@ fn module_without_its_lfs_files_is_refused() {
 #[test]
 fn list_of_a_module_warns_while_the_upstream_is_down() {
     let mut origins = ModuleFixture::new();
-    super::mirror_module(&mut origins.fixture, &["1.0.0"]);
-    origins.fixture.registry.fault(&format!("{ORIGIN}/versions"), Fault::status(400));
-    let server = start(&origins, &[]);
+    mirror_module(&mut origins.base, &["1.0.0"]);
+    origins.base.registry.fault(&format!("{VPC_ORIGIN_PATH}/versions"), Fault::status(400));
+    let server = serve_pull_through(&origins, &[]);
     let client = client(&server);
 
     for source in ["--no-mirror", &format!("--mirror={}", server.url)] {
@@ -357,15 +325,15 @@ fn list_of_a_module_warns_while_the_upstream_is_down() {
 
 #[test]
 fn denied_repository_is_refused_without_a_request() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let allowed = origins.repository("net");
     allowed.commit([("main.tf", "")], "v1");
     origins.repository("evil").commit([("main.tf", "")], "v1");
     let rules =
         format!("deny \"**\" {{ reason = \"not approved\" }}\nallow \"{}\" {{}}\n", allowed.url);
-    origins.fixture.cx.write("provender.hcl", rules);
+    origins.base.cx.write("provender.hcl", rules);
 
-    let server = start(&origins, &[]);
+    let server = serve_pull_through(&origins, &[]);
     let host = origins.server.host();
     let refs =
         |name| server.get(&format!("git/{host}/{name}.git/info/refs?service=git-upload-pack"));

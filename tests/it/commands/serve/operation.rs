@@ -3,14 +3,14 @@
 use std::fs;
 
 use jiff::Timestamp;
-
-use super::{NET, archive_path, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::registry::paths;
-use crate::support::serve::{MirrorServer, TOKEN};
-use crate::support::signing::Signer;
-use crate::support::tls::Authority;
-use crate::support::{Fault, ProviderSpec, Signing};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::served_mirror::{mirror_to, served_archive_path};
+use provender_test_support::registry::paths;
+use provender_test_support::serve::{MirrorServer, TOKEN};
+use provender_test_support::signing::Signer;
+use provender_test_support::tls::Authority;
+use provender_test_support::{Fault, ProviderSpec, Signing};
 
 const NEW_TOKEN: &str = "next-token-0123456789";
 
@@ -103,7 +103,7 @@ fn variables_configure_a_server_without_default_upstreams() {
     let settings = server.get("settings/provender.tfrc").text();
     assert!(settings.contains(HOST) && !settings.contains("registry.terraform.io"), "{settings}");
 
-    assert_eq!(server.get(&archive_path("1.0.0")).status(), 200);
+    assert_eq!(server.get(&served_archive_path("1.0.0")).status(), 200);
     for path in [
         "registry.terraform.io/acme/net/versions",
         "git/github.com/acme/net/info/refs?service=git-upload-pack",

@@ -4,34 +4,20 @@ use std::path::Path;
 use std::time::Duration;
 use std::{env, fs};
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::served_mirror::{assert_has, get_html, mirror_to};
+use provender_test_support::serve::{MirrorServer, TOKEN};
+use provender_test_support::signing::Signer;
+use provender_test_support::{ProviderSpec, TestContext, programs};
 use serde_json::{Value, json};
-
-use super::{NET, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
-use crate::support::signing::Signer;
-use crate::support::{ProviderSpec, TestContext, programs};
 
 const HOSTILE: &str = r#""'></title><img src=x onerror=alert(1)><script>alert(1)</script>"#;
 const HOSTILE_AS_TEXT: &str = "&lt;img src=x onerror=alert(1)&gt;&lt;script&gt;alert(1)";
 
-pub(super) fn browse(server: &MirrorServer, path: &str) -> RawResponse {
-    server.send(&format!("GET /{path}"), &["Accept: text/html"])
-}
-
 fn write_catalog(cx: &TestContext, id: &str, entries: &[Value]) {
     let catalog = json!({ "format": 1, "id": id, "keys": [], "entries": entries });
     cx.write(&format!("mirror/catalogs/{id}.json"), catalog.to_string());
-}
-
-#[track_caller]
-pub(super) fn assert_has(page: &str, present: &[&str], absent: &[&str]) {
-    for text in present {
-        assert!(page.contains(text), "`{text}` is missing: {page}");
-    }
-    for text in absent {
-        assert!(!page.contains(text), "`{text}` is shown: {page}");
-    }
 }
 
 /// The document after its script has run. With `PROVENDER_SCREENSHOTS`, also saves `NAME.png` there.
@@ -118,16 +104,16 @@ fn provider_page_explains_the_policy_and_names_no_root_module() {
     assert_eq!(server.get(&format!("{NET}/versions")).status(), 200);
     fixture.registry.clear_requests();
 
-    let page = |query: &str| browse(&server, &format!("-/providers/{NET}{query}"));
+    let page = |query: &str| get_html(&server, &format!("-/providers/{NET}{query}"));
     let key = Signer::publisher().key_id();
     let expected =
         [key, "30 days ago", "deletes buckets", "too new until", "../../../../-/style.css"];
     assert_has(&page("").text(), &expected, &["secret-project", "unrelated"]);
     assert_has(&page("?version=2.0.0").text(), &["2.0.0 is held back"], &["required_providers"]);
-    assert_has(&browse(&server, "").text(), &["1 version"], &["secret-project"]);
+    assert_has(&get_html(&server, "").text(), &["1 version"], &["secret-project"]);
 
     assert_eq!(page("?version=9.0.0").status(), 404);
-    assert_eq!(browse(&server, &format!("-/providers/{HOST}/acme/other")).status(), 404);
+    assert_eq!(get_html(&server, &format!("-/providers/{HOST}/acme/other")).status(), 404);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
@@ -139,7 +125,7 @@ fn pages_need_the_token_and_never_show_it() {
     let login = format!("Authorization: Bearer {TOKEN}");
 
     for path in ["", "-/setup?show=files"] {
-        assert_eq!(browse(&server, path).status(), 401);
+        assert_eq!(get_html(&server, path).status(), 401);
         let page = server.send(&format!("GET /{path}"), &[&login, "Accept: text/html"]);
         assert!(page.header("content-security-policy").unwrap().starts_with("default-src 'none'"));
         assert_has(&page.text(), &[&format!("{}settings/provender.tfrc", server.url)], &[TOKEN]);
@@ -163,7 +149,7 @@ fn long_lists_have_pages_and_survive_a_damaged_catalog() {
     cx.write(&format!("mirror/catalogs/{}.json", id(1)), "damaged");
 
     let server = MirrorServer::start(&cx, "mirror");
-    let page = |path: &str| browse(&server, path).text();
+    let page = |path: &str| get_html(&server, path).text();
 
     assert_has(&page(""), &["Page 1 of 20", "1.999.0", "unreadable", "m049"], &["m050"]);
     assert_has(&page("?q=acme&page=99"), &["?q=acme&amp;page=19", "m999"], &["m949"]);

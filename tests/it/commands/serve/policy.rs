@@ -1,17 +1,17 @@
 //! The rules of `provender.hcl` in a running server, and what it records in its mirror.
 
 use std::fs;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use provender_test_support::fixtures::basic::{DAY, Fixture, edit_json};
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::served_mirror::{
+    mirror_module, mirror_to, served_archive_path,
+};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::signing::Signer;
+use provender_test_support::{ProviderSpec, process};
 use serde_json::{Value, json};
-
-use super::{NET, archive_path, mirror_module, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, change};
-use crate::support::ProviderSpec;
-use crate::support::serve::MirrorServer;
-use crate::support::signing::Signer;
-
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Repeats a request until it has the status.
 #[track_caller]
@@ -19,7 +19,7 @@ fn await_status(server: &MirrorServer, path: &str, status: u16) {
     let start = Instant::now();
     while server.get(path).status() != status {
         assert!(start.elapsed().as_secs() < 60, "{path} never had status {status}");
-        crate::support::process::pause_polling();
+        process::pause_polling();
     }
 }
 
@@ -50,7 +50,7 @@ fn rules_for_stored_versions_change_without_a_restart() {
     assert_eq!(versions(&server), ["1.0.0"]);
 
     for (version, reason) in [("1.1.0", "is denied: bad"), ("2.0.0", "is held back until")] {
-        for path in [archive_path(version), format!("{NET}/{version}.json")] {
+        for path in [served_archive_path(version), format!("{NET}/{version}.json")] {
             let response = server.get(&path);
             assert!(response.status() == 410 && response.text().contains(reason), "{response:?}");
         }
@@ -67,7 +67,7 @@ fn rules_for_stored_versions_change_without_a_restart() {
 
     fixture.cx.write("provender.hcl", "");
     await_status(&server, &module, 200);
-    assert_eq!(server.get(&archive_path("1.1.0")).status(), 200);
+    assert_eq!(server.get(&served_archive_path("1.1.0")).status(), 200);
 }
 
 #[test]
@@ -79,14 +79,14 @@ fn only_the_pinned_keys_may_sign_stored_and_pulled_versions() {
     let serve = ["serve", "mirror", "--pull-through", "--upstream", HOST, "--keys", "keys.txt"];
     let server = MirrorServer::from_command(fixture.cx.command(serve));
 
-    let stored = server.get(&archive_path("1.0.0"));
+    let stored = server.get(&served_archive_path("1.0.0"));
     assert!(stored.status() == 410 && stored.text().contains("signed by key"), "{stored:?}");
-    assert_eq!(server.get(&archive_path("2.0.0")).status(), 502);
+    assert_eq!(server.get(&served_archive_path("2.0.0")).status(), 502);
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
 
     pin(Signer::publisher());
-    await_status(&server, &archive_path("1.0.0"), 200);
-    assert_eq!(server.get(&archive_path("2.0.0")).status(), 200);
+    await_status(&server, &served_archive_path("1.0.0"), 200);
+    assert_eq!(server.get(&served_archive_path("2.0.0")).status(), 200);
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn long_upstream_list_needs_few_dates() {
     let server = MirrorServer::from_command(fixture.cx.command(serve));
 
     // A direct request needs no list before it.
-    assert_eq!(server.get(&archive_path("2.0.0")).status(), 410);
+    assert_eq!(server.get(&served_archive_path("2.0.0")).status(), 410);
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
 
     let listed = versions(&server);
@@ -119,15 +119,15 @@ fn download_counts_as_a_request() {
     let fixture = Fixture::standard();
     fixture.mirror([NET, "--all-versions"]).expect_code(0);
     let catalog = format!("mirror/catalogs/providers/{NET}.json");
-    change(&fixture.cx.work_dir().join(&catalog), |document| {
+    edit_json(&fixture.cx.work_dir().join(&catalog), |document| {
         for entry in document["entries"].as_array_mut().unwrap() {
             entry["requested"] = json!("2020-01-01");
         }
     });
 
     let server = MirrorServer::start(&fixture.cx, "mirror");
-    assert_eq!(server.get(&archive_path("1.0.0")).status(), 200);
-    assert_eq!(server.send(&format!("HEAD /{}", archive_path("1.1.0")), &[]).status(), 200);
+    assert_eq!(server.get(&served_archive_path("1.0.0")).status(), 200);
+    assert_eq!(server.send(&format!("HEAD /{}", served_archive_path("1.1.0")), &[]).status(), 200);
     assert_eq!(versions(&server).len(), 3);
     stop(server);
 
@@ -144,12 +144,12 @@ fn mirror_that_cannot_or_must_not_be_written_is_served() {
 
     // A server that may write would record the download.
     let catalog = outside.join(format!("catalogs/providers/{NET}.json"));
-    change(&catalog, |catalog| catalog["entries"][0]["requested"] = json!("2020-01-01"));
+    edit_json(&catalog, |catalog| catalog["entries"][0]["requested"] = json!("2020-01-01"));
     let before = fs::read(&catalog).unwrap();
 
     let assert_serves = |server: MirrorServer| {
         assert_eq!(server.get(&format!("{HOST}/acme/dns/versions")).status(), 404);
-        assert_eq!(server.get(&archive_path("2.0.0")).status(), 200);
+        assert_eq!(server.get(&served_archive_path("2.0.0")).status(), 200);
         stop(server);
         assert_eq!(fs::read(&catalog).unwrap(), before);
     };

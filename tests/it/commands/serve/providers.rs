@@ -4,33 +4,24 @@ use std::io::{BufRead, BufReader, Read};
 use std::net::TcpStream;
 use std::{env, fs, thread};
 
-use serde_json::Value;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::pull_through::serve_with_upstream;
+use provender_test_support::fixtures::served_mirror::{
+    get_json, large_fixture, mirror_to, served_archive_path,
+};
+use provender_test_support::registry::paths;
+use provender_test_support::serve::{MirrorServer, RawResponse};
+use provender_test_support::signing::Signer;
+use provender_test_support::{Dialect, Fault, ProviderSpec, Signing, TestRegistry, When, tree};
 use sha2::{Digest, Sha256};
-
-use super::{NET, archive_path, large_fixture, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::registry::{Dialect, paths};
-use crate::support::serve::{MirrorServer, RawResponse};
-use crate::support::signing::Signer;
-use crate::support::{Fault, ProviderSpec, Signing, TestRegistry, When, tree};
-
-fn start(fixture: &Fixture, options: &[&str]) -> MirrorServer {
-    let arguments = [&["serve", "mirror", "--upstream", HOST], options].concat();
-    MirrorServer::from_command(fixture.cx.command(arguments))
-}
-
-fn json(server: &MirrorServer, path: &str) -> Value {
-    let response = server.get(path);
-    assert_eq!(response.status(), 200, "{path}: {}", response.head);
-    serde_json::from_slice(&response.body).unwrap()
-}
 
 /// The versions in both protocols, which must agree.
 fn versions(server: &MirrorServer) -> Vec<String> {
-    let index = json(server, &format!("{NET}/index.json"));
+    let index = get_json(server, &format!("{NET}/index.json"));
     let versions: Vec<String> = index["versions"].as_object().unwrap().keys().cloned().collect();
 
-    let list = json(server, &format!("{NET}/versions"));
+    let list = get_json(server, &format!("{NET}/versions"));
     let listed = list["versions"].as_array().unwrap().iter().map(|entry| entry["version"].clone());
     assert_eq!(listed.collect::<Vec<_>>(), versions);
     versions
@@ -48,7 +39,7 @@ fn downloads(fixture: &Fixture) -> usize {
 
 /// Requests the package, and waits for the first byte of its body.
 fn begin_download(server: &MirrorServer) -> BufReader<TcpStream> {
-    let socket = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
+    let socket = server.begin(&format!("GET /{}", served_archive_path("1.0.0")), &[], b"");
     let mut body = BufReader::new(socket);
 
     let head: Vec<_> =
@@ -79,7 +70,7 @@ fn pull_through_gives_the_same_lock_file_and_a_valid_mirror() {
     fixture.install(["--no-cache"]).expect_code(0);
     let direct = fixture.lock_file();
 
-    let server = start(&fixture, &[]);
+    let server = serve_with_upstream(&fixture, &[]);
     server.configure(&mut fixture.cx);
 
     for is_stored in [false, true] {
@@ -100,23 +91,23 @@ fn only_the_request_for_a_package_downloads_it() {
     let net = ProviderSpec::new("acme/net").platforms([LINUX, "darwin_arm64"]).version("1.0.0");
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(net);
     let fixture = Fixture::from_builder(builder);
-    let server = start(&fixture, &[]);
+    let server = serve_with_upstream(&fixture, &[]);
 
-    let metadata = json(&server, &format!("{NET}/1.0.0/download/linux/amd64"));
+    let metadata = get_json(&server, &format!("{NET}/1.0.0/download/linux/amd64"));
     assert_eq!(metadata["packages"].as_object().unwrap().len(), 2);
 
     let hashes = |platform| {
-        json(&server, &format!("{NET}/1.0.0.json"))["archives"][platform]["hashes"].clone()
+        get_json(&server, &format!("{NET}/1.0.0.json"))["archives"][platform]["hashes"].clone()
     };
     let zh = |platform| fixture.registry.zh("acme/net", "1.0.0", platform);
     assert_eq!(hashes(LINUX), serde_json::json!([zh(LINUX)]));
 
-    let head = server.send(&format!("HEAD /{}", archive_path("1.0.0")), &[]);
+    let head = server.send(&format!("HEAD /{}", served_archive_path("1.0.0")), &[]);
     assert_eq!(head.status(), 200);
     assert_ne!(head.header("content-length"), Some("0"));
     assert_eq!(downloads(&fixture), 0);
 
-    let package = server.get(&archive_path("1.0.0"));
+    let package = server.get(&served_archive_path("1.0.0"));
     assert_eq!(package.body, fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX));
     assert_eq!(hashes(LINUX)[0], fixture.registry.h1("acme/net", "1.0.0", LINUX));
     assert_eq!(hashes("darwin_arm64"), serde_json::json!([zh("darwin_arm64")]));
@@ -127,8 +118,8 @@ fn lists_are_kept_until_a_version_is_unknown_or_their_upstream_fails() {
     let net = |a, b| ProviderSpec::new("acme/net").version(a).version(b);
     let fixture = Fixture::with_providers([net("0.9.0", "1.0.0")]);
     mirror_to(&fixture, "mirror", &format!("{NET}@0.9.0"));
-    let caching = start(&fixture, &[]);
-    let eager = start(&fixture, &["--list-ttl", "0s"]);
+    let caching = serve_with_upstream(&fixture, &[]);
+    let eager = serve_with_upstream(&fixture, &["--list-ttl", "0s"]);
 
     assert_eq!(versions(&caching), ["0.9.0", "1.0.0"]);
     assert_eq!(versions(&eager), ["0.9.0", "1.0.0"]);
@@ -136,15 +127,15 @@ fn lists_are_kept_until_a_version_is_unknown_or_their_upstream_fails() {
     fixture.registry.publish(&net("1.0.0", "2.0.0"));
     assert_eq!(versions(&caching), ["0.9.0", "1.0.0"]);
     assert_eq!(versions(&eager), ["0.9.0", "1.0.0", "2.0.0"]);
-    json(&caching, &format!("{NET}/2.0.0.json"));
+    get_json(&caching, &format!("{NET}/2.0.0.json"));
     assert_eq!(versions(&caching), ["0.9.0", "1.0.0", "2.0.0"]);
 
     fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));
     assert_eq!(versions(&eager), ["0.9.0"]);
 
-    let restarted = start(&fixture, &[]);
+    let restarted = serve_with_upstream(&fixture, &[]);
     assert_eq!(versions(&restarted), ["0.9.0"]);
-    json(&restarted, &format!("{NET}/0.9.0.json"));
+    get_json(&restarted, &format!("{NET}/0.9.0.json"));
     assert_eq!(restarted.get(&format!("{NET}/2.0.0.json")).status(), 502);
 }
 
@@ -159,7 +150,7 @@ fn without_arguments_only_the_public_hosts_are_upstreams() {
     }
     assert!(server.get("settings/gitconfig").text().contains("insteadOf = https://github.com/"));
 
-    for path in [format!("{NET}/versions"), archive_path("1.0.0")] {
+    for path in [format!("{NET}/versions"), served_archive_path("1.0.0")] {
         assert_eq!(server.get(&path).status(), 404);
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -171,7 +162,9 @@ fn token_and_private_locations_need_allow_host() {
     let builder = TestRegistry::builder().bearer_token("secret").separate_download_host();
     let mut fixture = Fixture::from_builder(builder.provider(net));
     fixture.cx.env("TF_TOKEN_registry_example_test", "secret");
-    let status = |options: &[&str]| start(&fixture, options).get(&archive_path("1.0.0")).status();
+    let status = |options: &[&str]| {
+        serve_with_upstream(&fixture, options).get(&served_archive_path("1.0.0")).status()
+    };
 
     assert_eq!(status(&[]), 502);
     assert!(
@@ -194,7 +187,7 @@ fn clients_share_one_download_that_outlives_the_first_of_them() {
     let fixture = Fixture::with_providers([net]);
     let package = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     fixture.registry.fault_when(&origin_path(), When::Nth(1), Fault::Stall { after: 2 << 20 });
-    let server = start(&fixture, &[]);
+    let server = serve_with_upstream(&fixture, &[]);
 
     drop(begin_download(&server));
     let bodies: Vec<_> = (0..count).map(|_| begin_download(&server)).collect();
@@ -218,7 +211,7 @@ fn truncated_origin_download_is_resumed_transparently() {
     let fixture = large_fixture();
     fixture.registry.fault_when(&origin_path(), When::Nth(1), Fault::Truncate { after: 2 << 20 });
     let package = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
-    let server = start(&fixture, &[]);
+    let server = serve_with_upstream(&fixture, &[]);
 
     assert_eq!(digest(begin_download(&server)), digest(&package[..]));
     assert_eq!(downloads(&fixture), 1);
@@ -240,8 +233,8 @@ fn wrong_package_is_neither_completed_nor_stored() {
             fixture.registry.fault(&origin_path(), fault);
         }
 
-        let server = start(&fixture, &[]);
-        assert_incomplete(&server.get(&archive_path("1.0.0")));
+        let server = serve_with_upstream(&fixture, &[]);
+        assert_incomplete(&server.get(&served_archive_path("1.0.0")));
         assert_nothing_stored(&fixture);
     }
 }
@@ -252,7 +245,7 @@ fn end_of_a_package_is_held_back_until_it_is_verified() {
     let fixture = Fixture::with_providers([net]);
     let size = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX).len();
     fixture.registry.fault(&origin_path(), Fault::Stall { after: size - 1 });
-    let server = start(&fixture, &[]);
+    let server = serve_with_upstream(&fixture, &[]);
 
     let mut body = begin_download(&server);
     body.read_exact(&mut vec![0; 1 << 20]).unwrap();
@@ -275,8 +268,8 @@ fn metadata_with_a_new_key_is_refused() {
         });
     fixture.registry.publish(&net.version("3.0.0"));
 
-    let server = start(&fixture, &[]);
-    for path in [format!("{NET}/3.0.0/download/linux/amd64"), archive_path("3.0.0")] {
+    let server = serve_with_upstream(&fixture, &[]);
+    for path in [format!("{NET}/3.0.0/download/linux/amd64"), served_archive_path("3.0.0")] {
         assert_eq!(server.get(&path).status(), 502, "{path}");
     }
     assert_eq!(fixture.downloads("acme/net", "3.0.0"), 0);
@@ -301,8 +294,8 @@ fn assert_nothing_stored(fixture: &Fixture) {
 fn failed_download_is_logged_with_its_package_and_cause() {
     let fixture = Fixture::standard();
     fixture.registry.fault(&origin_path(), Fault::status(400));
-    let mut server = start(&fixture, &[]);
-    assert_eq!(server.get(&archive_path("1.0.0")).status(), 502);
+    let mut server = serve_with_upstream(&fixture, &[]);
+    assert_eq!(server.get(&served_archive_path("1.0.0")).status(), 502);
 
     let log = server.stop_and_read_log();
     let line = log.lines().find(|line| line.contains(&format!("{NET} 1.0.0: ")));

@@ -2,18 +2,17 @@
 
 use std::time::Duration;
 
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{LINUX, TOFU_HOST};
+use provender_test_support::fixtures::pull_through::VPC_ORIGIN_PATH;
+use provender_test_support::fixtures::served_mirror::add_module_to_registry;
+use provender_test_support::registry::paths;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{Outcome, ProviderSpec, Reply, TestContext};
 use serde_json::json;
 
-use super::add_module_to_registry;
-use super::modules::ORIGIN;
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::commands::module_fixture::file;
-use crate::support::registry::paths;
-use crate::support::serve::MirrorServer;
-use crate::support::{Outcome, ProviderSpec, Reply, TestContext};
-
 const TERRAFORM: &str = "registry.terraform.io";
-const TOFU: &str = "registry.opentofu.org";
 const NET_ORIGIN: &str = "/v1/providers/acme/net";
 
 /// A provider and a module at `host`. Only the registry knows that 1.1.0 is new, since its
@@ -22,7 +21,9 @@ fn registry(host: &str) -> Fixture {
     let age = Duration::from_secs(30 * 24 * 3600);
     let net = ProviderSpec::new("acme/net").version("1.0.0").age(age).version("1.1.0").age(age);
     let mut fixture = Fixture::with_providers([net]);
-    add_module_to_registry(&mut fixture, &["1.0.0", "1.1.0"], &|_| vec![file("sub/main.tf", "")]);
+    add_module_to_registry(&mut fixture, &["1.0.0", "1.1.0"], &|_| {
+        vec![archive_file("sub/main.tf", "")]
+    });
 
     let Fixture { cx, registry } = &mut fixture;
     let services = ["modules", "providers"].map(|service| {
@@ -36,7 +37,7 @@ fn registry(host: &str) -> Fixture {
         for (version, date) in dates {
             let page = Reply::json(&json!({ "published_at": date }));
             registry.route(&format!("{NET_ORIGIN}/{version}"), page.clone());
-            registry.route(&format!("{ORIGIN}/{version}"), page);
+            registry.route(&format!("{VPC_ORIGIN_PATH}/{version}"), page);
         }
     } else {
         let platforms = json!([{ "os": "linux", "arch": "amd64" }]);
@@ -45,7 +46,10 @@ fn registry(host: &str) -> Fixture {
         });
         let list = json!({ "versions": versions });
         registry.route(&paths::versions("acme/net"), Reply::json(&list));
-        registry.route(&format!("{ORIGIN}/versions"), Reply::json(&json!({ "modules": [list] })));
+        registry.route(
+            &format!("{VPC_ORIGIN_PATH}/versions"),
+            Reply::json(&json!({ "modules": [list] })),
+        );
     }
 
     fixture
@@ -53,7 +57,7 @@ fn registry(host: &str) -> Fixture {
 
 /// Installs both packages on a new machine, with a minimum age.
 fn install(host: &str, server: Option<&MirrorServer>, options: &[&str]) -> Outcome {
-    let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let mut client = TestContext::new();
     if let Some(server) = server {
         server.configure(&mut client);
     }
@@ -78,7 +82,7 @@ fn pull_through(fixture: &Fixture) -> MirrorServer {
 
 #[test]
 fn server_passes_on_the_dates_of_its_upstream_and_stores_them() {
-    for host in [TERRAFORM, TOFU] {
+    for host in [TERRAFORM, TOFU_HOST] {
         let fixture = registry(host);
         let server = pull_through(&fixture);
         assert_both_held_back(&install(host, Some(&server), &[]));
@@ -92,7 +96,7 @@ fn server_passes_on_the_dates_of_its_upstream_and_stores_them() {
 
 #[test]
 fn dates_survive_a_copy_and_an_export() {
-    for host in [TERRAFORM, TOFU] {
+    for host in [TERRAFORM, TOFU_HOST] {
         let fixture = registry(host);
         let run = |line: &str| fixture.cx.run(line.split(' ')).expect_code(0);
         let net = format!("{host}/acme/net");
@@ -116,7 +120,7 @@ fn failed_request_for_a_date_is_an_error_unless_the_version_is_stored() {
     let mut fixture = registry(TERRAFORM);
     fixture.cx.env("TF_REGISTRY_DISCOVERY_RETRY", "0");
     for version in ["1.0.0", "1.1.0"] {
-        fixture.registry.route(&format!("{ORIGIN}/{version}"), Reply::status(500));
+        fixture.registry.route(&format!("{VPC_ORIGIN_PATH}/{version}"), Reply::status(500));
     }
 
     let module = format!("{TERRAFORM}/acme/vpc/aws");
@@ -130,9 +134,10 @@ fn failed_request_for_a_date_is_an_error_unless_the_version_is_stored() {
 
 #[test]
 fn mirror_verify_accepts_a_stored_version_of_any_age() {
-    let fixture = registry(TOFU);
-    let blocks =
-        format!("provider \"{TOFU}/acme/net\" {{}}\nmodule \"{TOFU}/acme/vpc/aws\" {{}}\n");
+    let fixture = registry(TOFU_HOST);
+    let blocks = format!(
+        "provider \"{TOFU_HOST}/acme/net\" {{}}\nmodule \"{TOFU_HOST}/acme/vpc/aws\" {{}}\n"
+    );
     fixture.cx.write("provender.hcl", format!("min_age = \"7d\"\n{blocks}"));
     fixture.cx.write("main.tf", "terraform {\n  backend \"local\" {}\n}\n");
     fixture.mirror(["--recursive", "--min-age", "0d"]).expect_code(0);

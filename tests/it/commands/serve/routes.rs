@@ -1,11 +1,13 @@
 //! The addresses of a server: absolute URLs, discovery, path prefixes and host names.
 
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::served_mirror::{
+    mirror_module, mirror_to, served_archive_path,
+};
+use provender_test_support::serve::{MirrorServer, TOKEN};
 use serde_json::Value;
-
-use super::{NET, archive_path, mirror_module, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::ProviderSpec;
-use crate::support::serve::{MirrorServer, TOKEN};
 
 /// The text at `pointer` in the JSON response for `target`, which is a URL or an absolute path.
 #[track_caller]
@@ -27,7 +29,7 @@ fn download_urls_have_the_address_of_each_client() {
     // Only the first version is stored.
     for (version, host) in [("1.0.0", "localhost"), ("1.0.0", "[::1]:81"), ("2.0.0", "localhost")] {
         let header = format!("Host: {host}");
-        let expected = format!("http://{host}/{}", archive_path(version));
+        let expected = format!("http://{host}/{}", served_archive_path(version));
 
         let metadata = format!("/{NET}/{version}/download/linux/amd64");
         assert_eq!(field(&server, &metadata, &header, "/download_url"), expected);
@@ -128,7 +130,7 @@ fn private_server_without_tokens_accepts_only_loopback_names() {
         ("localhost.rebound.example", 403),
         ("127.0.0.1.rebound.example", 403),
     ] {
-        for path in ["", "metrics", &archive_path("2.0.0")] {
+        for path in ["", "metrics", &served_archive_path("2.0.0")] {
             let response = server.send(&format!("GET /{path}"), &[&format!("Host: {host}")]);
             assert_eq!(response.status(), status, "{host} {path}");
         }

@@ -2,16 +2,13 @@
 
 use std::fs;
 
-use super::{NET, mirror_module, mirror_to, stored_token};
-use crate::commands::fixture::{Fixture, HOST};
-use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
-use crate::support::{ProviderSpec, Reply, TestRegistry};
-
-const SETTINGS: &str = "settings/provender.tfrc";
-
-fn get(server: &MirrorServer, path: &str, token: &str) -> RawResponse {
-    server.send(&format!("GET /{path}"), &[&format!("Authorization: Bearer {token}")])
-}
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::served_mirror::{
+    SETTINGS_PATH, get_with_token, mirror_module, mirror_to, stored_token,
+};
+use provender_test_support::serve::{MirrorServer, TOKEN};
+use provender_test_support::{ProviderSpec, Reply, TestRegistry};
 
 fn registry_with(service: &str) -> TestRegistry {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
@@ -25,30 +22,33 @@ fn derived_token_is_limited_to_its_host_and_revoked_with_its_parent() {
     mirror_module(&mut fixture, &["1.0.0"]);
     let server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
 
-    let settings = get(&server, SETTINGS, TOKEN).text();
+    let settings = get_with_token(&server, SETTINGS_PATH, TOKEN).text();
     assert_eq!(stored_token(&settings, server.address()), TOKEN);
     assert_eq!(settings.matches(TOKEN).count(), 1);
 
     let derived = stored_token(&settings, HOST);
     let versions = format!("{NET}/versions");
     for path in [&versions, &format!("modules/{HOST}/acme/vpc/aws/versions")] {
-        assert_eq!(get(&server, path, derived).status(), 200, "{path}");
+        assert_eq!(get_with_token(&server, path, derived).status(), 200, "{path}");
     }
 
     for path in [
         "",
         "metrics",
-        SETTINGS,
+        SETTINGS_PATH,
         "settings/gitconfig",
         "other.example/acme/net/versions",
         &format!("git/{HOST}/net/info/refs?service=git-upload-pack"),
     ] {
-        assert_eq!(get(&server, path, derived).status(), 401, "{path}");
+        assert_eq!(get_with_token(&server, path, derived).status(), 401, "{path}");
     }
 
     fixture.cx.write("others", "another-token-0123456789");
     let command = fixture.cx.command(["serve", "mirror", "--token-file", "others"]);
-    assert_eq!(get(&MirrorServer::from_command(command), &versions, derived).status(), 401);
+    assert_eq!(
+        get_with_token(&MirrorServer::from_command(command), &versions, derived).status(),
+        401
+    );
 }
 
 #[test]
@@ -62,9 +62,9 @@ fn server_ignores_its_own_settings_under_any_name() {
 
     let arguments = ["mirror", "--upstream", HOST, "--allow-host", HOST];
     let start = || MirrorServer::start_with_token(&fixture.cx, &arguments);
-    fs::write(dir.join("z.tfrc"), get(&start(), SETTINGS, TOKEN).body).unwrap();
+    fs::write(dir.join("z.tfrc"), get_with_token(&start(), SETTINGS_PATH, TOKEN).body).unwrap();
 
-    assert_eq!(get(&start(), &format!("{NET}/versions"), TOKEN).status(), 200);
+    assert_eq!(get_with_token(&start(), &format!("{NET}/versions"), TOKEN).status(), 200);
     let requests = fixture.registry.requests();
     assert_eq!(requests.last().unwrap().header("authorization"), Some("Bearer for-the-origin"));
 }
@@ -77,14 +77,15 @@ fn upstream_that_may_have_other_services_is_redirected_only_on_request() {
     let label = format!("\"{host}\" {{");
     let server = MirrorServer::start_with_token(&fixture.cx, &["mirror", "--upstream", &host]);
 
-    let settings = get(&server, SETTINGS, TOKEN).text();
+    let settings = get_with_token(&server, SETTINGS_PATH, TOKEN).text();
     assert!(settings.contains("offers other services") && !settings.contains(&label), "{settings}");
 
-    let included = get(&server, &format!("{SETTINGS}?include={host}"), TOKEN).text();
+    let included =
+        get_with_token(&server, &format!("{SETTINGS_PATH}?include={host}"), TOKEN).text();
     assert_eq!(included.matches(&label).count(), 2, "{included}");
 
     registry.intercept(|_| Some(Reply::status(400)));
-    let settings = get(&server, SETTINGS, TOKEN).text();
+    let settings = get_with_token(&server, SETTINGS_PATH, TOKEN).text();
     assert!(settings.contains("did not respond") && !settings.contains(&label), "{settings}");
 }
 

@@ -5,24 +5,27 @@ use std::path::Path;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
+use provender_test_support::Reply;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::served_mirror::{
+    SETTINGS_PATH, get_with_token, mirror_to, stored_token,
+};
+use provender_test_support::fixtures::sign_in::{
+    VERIFIER, authorize_path, begin_login, browser_login, cookie, json_field, location_header,
+    mirror_with_issuer, obtain_token, open_url, query_parameter, receive_code, redeem,
+    serve_mirror, try_login,
+};
+use provender_test_support::oidc::{
+    CLIENT_SECRET, METADATA_PATH, OIDC_CLIENT_ID, SIGNING_SECRET, configure_sign_in,
+};
+use provender_test_support::serve::{MirrorServer, TOKEN};
 use serde_json::json;
 use url::form_urlencoded::byte_serialize;
 
-use super::{NET, mirror_to, stored_token};
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::sign_in_fixture::{
-    VERIFIER, authorize_path, begin_login, browser_login, cookie, field, get, location, log_in,
-    open, parameter, receive_code, redeem, setup, start, try_login,
-};
-use crate::support::Reply;
-use crate::support::oidc::{self, CLIENT_ID, CLIENT_SECRET, METADATA_PATH, SIGNING_SECRET};
-use crate::support::serve::{MirrorServer, TOKEN};
-
-const SETTINGS: &str = "settings/provender.tfrc";
-
 #[test]
 fn provender_login_ends_with_a_token_or_the_reason() {
-    let (mut fixture, issuer) = setup();
+    let (mut fixture, issuer) = mirror_with_issuer();
     fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
 
     let server = MirrorServer::start_with_tls(&fixture.cx, "mirror");
@@ -36,7 +39,11 @@ fn provender_login_ends_with_a_token_or_the_reason() {
 
     login().expect_code(0);
     let token = fixture.run(["auth", "token", server.address()]).expect_code(0).stdout;
-    assert_eq!(get(&start(&fixture, &[]), &format!("{NET}/versions"), token.trim()).status(), 200);
+    assert_eq!(
+        get_with_token(&serve_mirror(&fixture, &[]), &format!("{NET}/versions"), token.trim())
+            .status(),
+        200
+    );
 
     issuer.set_userinfo("1", "sales");
     let refused = login();
@@ -46,20 +53,20 @@ fn provender_login_ends_with_a_token_or_the_reason() {
 
 #[test]
 fn replicas_share_logins_and_log_the_user() {
-    let (fixture, _issuer) = setup();
-    let first = start(&fixture, &[]);
-    let mut second = start(&fixture, &["--access-log=text", "-vv"]);
+    let (fixture, _issuer) = mirror_with_issuer();
+    let first = serve_mirror(&fixture, &[]);
+    let mut second = serve_mirror(&fixture, &["--access-log=text", "-vv"]);
 
     let code = receive_code(&second, &begin_login(&first));
     let response = redeem(&second, &code, VERIFIER);
     assert_eq!(response.header("cache-control"), Some("no-store"));
     assert!(response.text().contains("\"expires_in\":86400"));
 
-    let token = field(&response, "access_token");
-    let settings = get(&first, SETTINGS, &token).text();
+    let token = json_field(&response, "access_token");
+    let settings = get_with_token(&first, SETTINGS_PATH, &token).text();
     let derived = stored_token(&settings, HOST);
-    let package = get(&first, &format!("{NET}/1.0.0/download/linux/amd64"), derived);
-    assert_eq!(open(&second, &field(&package, "download_url"), &[]).status(), 200);
+    let package = get_with_token(&first, &format!("{NET}/1.0.0/download/linux/amd64"), derived);
+    assert_eq!(open_url(&second, &json_field(&package, "download_url"), &[]).status(), 200);
 
     second.signal("TERM");
     let (_, stdout, stderr) = second.wait();
@@ -73,13 +80,13 @@ fn replicas_share_logins_and_log_the_user() {
 
 #[test]
 fn failures_of_the_issuer_reach_the_tool() {
-    let (fixture, issuer) = setup();
+    let (fixture, issuer) = mirror_with_issuer();
     issuer.server.route(METADATA_PATH, Reply::status(404));
-    let mut server = start(&fixture, &[]);
+    let mut server = serve_mirror(&fixture, &[]);
     let reason = |url: &str| {
         let response = redeem(&server, &receive_code(&server, url), VERIFIER);
         assert_eq!(response.status(), 400);
-        field(&response, "error_description")
+        json_field(&response, "error_description")
     };
 
     let down = reason(&format!("{}{}", server.url, authorize_path()));
@@ -88,7 +95,7 @@ fn failures_of_the_issuer_reach_the_tool() {
     let denied = reason(&(begin_login(&server) + "&error=access_denied&error_description=no%0A"));
 
     let encoded: String = byte_serialize(CLIENT_SECRET.as_bytes()).collect();
-    let basic = STANDARD.encode(format!("{CLIENT_ID}:{encoded}"));
+    let basic = STANDARD.encode(format!("{OIDC_CLIENT_ID}:{encoded}"));
     let echo = format!("{CLIENT_SECRET}, client_secret={encoded}, Basic {basic}");
     let error = json!({ "error": "invalid_client", "error_description": echo });
     issuer.server.route("POST /token", Reply::json(&error).with_status(401));
@@ -104,10 +111,11 @@ fn failures_of_the_issuer_reach_the_tool() {
 
 #[test]
 fn requests_follow_the_metadata_and_the_options() {
-    let (mut fixture, issuer) = setup();
-    let scope =
-        |server: &MirrorServer| parameter(&location(&server.get(&authorize_path())), "scope");
-    assert_eq!(scope(&start(&fixture, &[])), "openid email groups");
+    let (mut fixture, issuer) = mirror_with_issuer();
+    let scope = |server: &MirrorServer| {
+        query_parameter(&location_header(&server.get(&authorize_path())), "scope")
+    };
+    assert_eq!(scope(&serve_mirror(&fixture, &[])), "openid email groups");
 
     let mut metadata = issuer.metadata();
     metadata["token_endpoint_auth_methods_supported"] = json!(["client_secret_post"]);
@@ -118,7 +126,7 @@ fn requests_follow_the_metadata_and_the_options() {
     fixture.cx.write("client", format!("{CLIENT_SECRET}\n"));
 
     let options = ["--oidc-client-secret-file=client", "--oidc-scope=teams", "--login-ttl=2h"];
-    let server = start(&fixture, &options);
+    let server = serve_mirror(&fixture, &options);
     assert_eq!(scope(&server), "openid teams");
     assert!(try_login(&server).text().contains("\"expires_in\":7200"));
     assert_eq!(issuer.server.requests_for("/token")[0].header("authorization"), None);
@@ -126,17 +134,17 @@ fn requests_follow_the_metadata_and_the_options() {
 
 #[test]
 fn browser_signs_in_and_returns_to_its_page() {
-    let (fixture, issuer) = setup();
-    let server = start(&fixture, &["--public-url=https://tf.example/mirror"]);
+    let (fixture, issuer) = mirror_with_issuer();
+    let server = serve_mirror(&fixture, &["--public-url=https://tf.example/mirror"]);
     let page = format!("https://tf.example/mirror/-/providers/{NET}?version=1.0.0");
-    assert_eq!(open(&server, &page, &[]).status(), 401);
+    assert_eq!(open_url(&server, &page, &[]).status(), 401);
 
-    let start_url = location(&open(&server, &page, &["Accept: text/html"]));
+    let start_url = location_header(&open_url(&server, &page, &["Accept: text/html"]));
     let finished = browser_login(&server, &start_url);
     let attributes = "; Path=/mirror/; Max-Age=86400; HttpOnly; SameSite=Lax; Secure";
     assert!(finished.header("set-cookie").unwrap().ends_with(attributes), "{}", finished.head);
-    assert_eq!(location(&finished), page);
-    assert_eq!(open(&server, &page, &[&cookie(&finished)]).status(), 200);
+    assert_eq!(location_header(&finished), page);
+    assert_eq!(open_url(&server, &page, &[&cookie(&finished)]).status(), 200);
 
     issuer.set_userinfo("1", "sales");
     let refused = browser_login(&server, &start_url);
@@ -148,12 +156,12 @@ fn browser_signs_in_and_returns_to_its_page() {
 
 #[test]
 fn settings_have_no_block_for_the_server_itself() {
-    let (fixture, _issuer) = setup();
+    let (fixture, _issuer) = mirror_with_issuer();
     let public_url = format!("--public-url=https://{HOST}");
     let server = MirrorServer::start_with_token(&fixture.cx, &["mirror", &public_url]);
 
-    for token in [&log_in(&server), TOKEN] {
-        let settings = get(&server, SETTINGS, token).text();
+    for token in [&obtain_token(&server), TOKEN] {
+        let settings = get_with_token(&server, SETTINGS_PATH, token).text();
         assert!(settings.contains(&format!("terraform login {HOST}")), "{settings}");
         assert!(!settings.contains(&format!("\"{HOST}\" {{")), "{settings}");
     }
@@ -161,22 +169,22 @@ fn settings_have_no_block_for_the_server_itself() {
 
 #[test]
 fn open_public_packages_applies_only_to_the_public_registries() {
-    let (mut fixture, _issuer) = setup();
+    let (mut fixture, _issuer) = mirror_with_issuer();
     let public = "registry.terraform.io/acme/net";
     fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
     mirror_to(&fixture, "mirror", &format!("{public}@1.0.0"));
 
     let metadata = format!("{public}/1.0.0/download/linux/amd64");
-    assert_eq!(start(&fixture, &[]).get(&metadata).status(), 401);
+    assert_eq!(serve_mirror(&fixture, &[]).get(&metadata).status(), 401);
 
-    let server = start(&fixture, &["--open-public-packages"]);
-    let package = get(&server, &metadata, "a-token-for-the-origin");
-    assert_eq!(open(&server, &field(&package, "download_url"), &[]).status(), 200);
+    let server = serve_mirror(&fixture, &["--open-public-packages"]);
+    let package = get_with_token(&server, &metadata, "a-token-for-the-origin");
+    assert_eq!(open_url(&server, &json_field(&package, "download_url"), &[]).status(), 200);
     assert_eq!(server.get("modules/registry.opentofu.org/a/b/c/versions").status(), 404);
 
     for path in [
         "",
-        SETTINGS,
+        SETTINGS_PATH,
         &format!("{NET}/versions"),
         "_default/acme/net/versions",
         "registry.terraform.io:8443/acme/net/versions",
@@ -185,14 +193,14 @@ fn open_public_packages_applies_only_to_the_public_registries() {
         assert_eq!(server.get(path).status(), 401, "{path}");
     }
 
-    let settings = get(&server, SETTINGS, &log_in(&server)).text();
+    let settings = get_with_token(&server, SETTINGS_PATH, &obtain_token(&server)).text();
     assert_eq!(settings.matches("\"registry.terraform.io\" {").count(), 1, "{settings}");
 }
 
 #[test]
 fn incomplete_or_unsafe_sign_in_does_not_start() {
     let mut fixture = Fixture::standard();
-    oidc::configure(&mut fixture.cx, "https://id.example");
+    configure_sign_in(&mut fixture.cx, "https://id.example");
     fixture.cx.write("short", "hunter2");
 
     let mut errors = [

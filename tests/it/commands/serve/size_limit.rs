@@ -3,14 +3,18 @@
 use std::fs;
 use std::path::PathBuf;
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::pull_through::{
+    VPC_SERVED_PATH, list_refs, publish_vpc_locations, pull_through_origins, serve_pull_through,
+};
+use provender_test_support::fixtures::served_mirror::{
+    LARGE_PAYLOAD, mirror_to, served_archive_path,
+};
+use provender_test_support::registry::paths;
+use provender_test_support::serve::{MirrorServer, RawResponse};
+use provender_test_support::{Fault, ProviderSpec, tree};
 use serde_json::{Value, json};
-
-use super::modules::{SERVED, list_refs, origins, publish, start as start_with_git};
-use super::{LARGE, NET, archive_path, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::registry::paths;
-use crate::support::serve::{MirrorServer, RawResponse};
-use crate::support::{Fault, ProviderSpec, tree};
 
 const VERSIONS: [&str; 3] = ["1.0.0", "2.0.0", "3.0.0"];
 const SMALL: usize = 8 << 10;
@@ -42,7 +46,7 @@ fn stop_and_verify(fixture: &Fixture, mut server: MirrorServer) {
 #[track_caller]
 fn download(server: &MirrorServer, versions: &[&str]) {
     for version in versions {
-        let response = server.get(&archive_path(version));
+        let response = server.get(&served_archive_path(version));
         assert_eq!(response.status(), 200, "{version}: {}", response.head);
     }
 }
@@ -54,7 +58,7 @@ fn in_mirror(fixture: &Fixture, path: &str) -> PathBuf {
 fn stored(fixture: &Fixture) -> Vec<&'static str> {
     VERSIONS
         .into_iter()
-        .filter(|version| in_mirror(fixture, &archive_path(version)).exists())
+        .filter(|version| in_mirror(fixture, &served_archive_path(version)).exists())
         .collect()
 }
 
@@ -94,7 +98,7 @@ fn servers_share_the_limit_and_refuse_a_release_replaced_after_its_eviction() {
     assert_eq!(stored(&fixture), ["2.0.0"]);
 
     fixture.registry.publish(&net(SMALL / 2, &VERSIONS));
-    assert_eq!(second.get(&archive_path("1.0.0")).status(), 502);
+    assert_eq!(second.get(&served_archive_path("1.0.0")).status(), 502);
 
     let address = format!("{NET}@1.0.0");
     fixture.mirror([address.as_str()]).expect_code(10);
@@ -113,7 +117,7 @@ fn pull_fails_if_all_packages_were_also_added_or_imported() {
     fixture.run(["mirror", "copy", "--from", "other", "--to", "mirror"]).expect_code(0);
 
     for _ in 0..2 {
-        assert_eq!(server.get(&archive_path("3.0.0")).status(), 507);
+        assert_eq!(server.get(&served_archive_path("3.0.0")).status(), 507);
     }
 
     let downloads = fixture.registry.requests_for(&paths::archive("acme/net", "3.0.0", LINUX));
@@ -134,7 +138,7 @@ fn package_stays_if_it_is_withdrawn_or_its_upstream_fails() {
     assert_eq!(stored(&fixture), ["1.0.0", "3.0.0"]);
 
     fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));
-    let response = server.get(&archive_path("1.0.0").replace("net", "dns"));
+    let response = server.get(&served_archive_path("1.0.0").replace("net", "dns"));
     assert_eq!(response.status(), 507);
     assert_eq!(stored(&fixture), ["1.0.0", "3.0.0"]);
 }
@@ -142,12 +146,12 @@ fn package_stays_if_it_is_withdrawn_or_its_upstream_fails() {
 #[test]
 fn package_stays_while_it_is_being_sent() {
     let dns = ProviderSpec::new("acme/dns").payload_size(SMALL).version("1.0.0");
-    let fixture = Fixture::with_providers([net(LARGE, &["1.0.0"]), dns]);
+    let fixture = Fixture::with_providers([net(LARGE_PAYLOAD, &["1.0.0"]), dns]);
     let server = start(&fixture, 1);
-    let other = archive_path("1.0.0").replace("net", "dns");
+    let other = served_archive_path("1.0.0").replace("net", "dns");
     download(&server, &["1.0.0"]);
 
-    let slow_client = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
+    let slow_client = server.begin(&format!("GET /{}", served_archive_path("1.0.0")), &[], b"");
     slow_client.peek(&mut [0]).unwrap();
     let refused = server.get(&other);
     assert!(refused.text().contains("in use"), "{}", refused.head);
@@ -188,7 +192,7 @@ fn start_finishes_an_interrupted_pull_and_eviction() {
     stop_and_verify(&fixture, server);
 
     let evicted = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
-    fs::write(in_mirror(&fixture, &archive_path("1.0.0")), evicted).unwrap();
+    fs::write(in_mirror(&fixture, &served_archive_path("1.0.0")), evicted).unwrap();
     fs::remove_file(in_mirror(&fixture, &format!("{NET}/2.0.0.json"))).unwrap();
 
     stop_and_verify(&fixture, start(&fixture, 1));
@@ -197,15 +201,15 @@ fn start_finishes_an_interrupted_pull_and_eviction() {
 
 #[test]
 fn lost_provider_module_and_repository_are_pulled_again() {
-    let origins = origins();
-    let fixture = &origins.fixture;
+    let origins = pull_through_origins();
+    let fixture = &origins.base;
     let repository = origins.repository("vpc");
     repository.commit([("main.tf", "# 1")], "v1");
-    publish(&origins, &[("1.0.0", &repository.source("?ref=v1"))]);
+    publish_vpc_locations(&origins, &[("1.0.0", &repository.source("?ref=v1"))]);
     fixture.registry.publish(&net(SMALL, &["1.0.0"]));
-    let server = start_with_git(&origins, &[]);
+    let server = serve_pull_through(&origins, &[]);
 
-    for path in [archive_path("1.0.0"), format!("{SERVED}/1.0.0/module.zip")] {
+    for path in [served_archive_path("1.0.0"), format!("{VPC_SERVED_PATH}/1.0.0/module.zip")] {
         let package = server.get(&path).body;
         fs::remove_file(in_mirror(fixture, &path)).unwrap();
         assert_eq!(server.get(&path).body, package, "{path}");
@@ -216,29 +220,29 @@ fn lost_provider_module_and_repository_are_pulled_again() {
     fs::remove_file(&bundles(fixture)[0]).unwrap();
     drop(server);
 
-    let server = start_with_git(&origins, &[]);
+    let server = serve_pull_through(&origins, &[]);
     assert_eq!(list_refs(&server, &address), 200);
     stop_and_verify(fixture, server);
 }
 
 #[test]
 fn repository_is_evicted_unless_a_tag_has_moved() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let repository = origins.repository("vpc");
     repository.commit([("main.tf", "# 1")], "v1");
     let address = format!("{}/vpc.git", origins.server.host());
     let pull = || {
-        let server = start_with_git(&origins, &[]);
+        let server = serve_pull_through(&origins, &[]);
         let refs = server.get(&format!("git/{address}/info/refs?service=git-upload-pack")).text();
-        stop_and_verify(&origins.fixture, server);
+        stop_and_verify(&origins.base, server);
         refs
     };
     let evict =
-        || stop_and_verify(&origins.fixture, start_with_git(&origins, &["--max-size", "1B"]));
+        || stop_and_verify(&origins.base, serve_pull_through(&origins, &["--max-size", "1B"]));
 
     assert!(pull().contains("refs/tags/v1"));
     evict();
-    assert!(!in_mirror(&origins.fixture, "git").exists());
+    assert!(!in_mirror(&origins.base, "git").exists());
 
     // A tag that has moved since the eviction is refused, but not its repository.
     repository.commit([("main.tf", "# 2")], "v1");
@@ -248,5 +252,5 @@ fn repository_is_evicted_unless_a_tag_has_moved() {
 
     repository.commit([("main.tf", "# 4")], "v3");
     evict();
-    assert_eq!(bundles(&origins.fixture).len(), 1);
+    assert_eq!(bundles(&origins.base).len(), 1);
 }

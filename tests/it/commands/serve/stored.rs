@@ -6,17 +6,19 @@ use std::path::Path;
 
 use insta::assert_snapshot;
 use provender_foundation::hash::Sha256Digest;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::served_mirror::{
+    large_fixture, mirror_module, mirror_to, served_archive_path,
+};
+use provender_test_support::oci::{OciAuth, TestOciRegistry};
+use provender_test_support::repository::git;
+use provender_test_support::serve::{MirrorServer, RawResponse, TOKEN};
+use provender_test_support::{ProviderSpec, Reply, Signing, TestBucket, tree};
 use serde_json::Value;
 use url::Url;
-
-use super::{NET, archive_path, large_fixture, mirror_module, mirror_to};
-use crate::commands::fixture::{CONFIG, Fixture, HOST, LINUX};
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::archive::zip;
-use crate::support::oci::{OciAuth, TestOciRegistry};
-use crate::support::repository::git;
-use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
-use crate::support::{ProviderSpec, Reply, Signing, TestBucket, tree};
 
 /// Makes the URLs in the index file at `base` absolute.
 fn resolve_urls(document: &mut Value, base: &Url) {
@@ -70,7 +72,7 @@ fn assert_serves_large_package(fixture: &Fixture, location: &str) {
     let server = MirrorServer::start(&fixture.cx, location);
     let expected = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     let size = expected.len();
-    let path = archive_path("1.0.0");
+    let path = served_archive_path("1.0.0");
     assert!(size >= 12 << 20);
 
     assert!(server.get(&path).body == expected);
@@ -111,7 +113,8 @@ fn changes_show_without_a_restart() {
     let fixture = Fixture::standard();
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
     let server = MirrorServer::start(&fixture.cx, "mirror");
-    let statuses = || ["1.0.0", "1.1.0"].map(|version| server.get(&archive_path(version)).status());
+    let statuses =
+        || ["1.0.0", "1.1.0"].map(|version| server.get(&served_archive_path(version)).status());
 
     assert_eq!(statuses(), [404, 404]);
 
@@ -147,7 +150,7 @@ fn denied_versions_are_refused_with_the_reason() {
     for path in [
         format!("{NET}/1.0.0/download/linux/amd64"),
         format!("{NET}/1.0.0.json"),
-        archive_path("1.0.0"),
+        served_archive_path("1.0.0"),
         format!("{module}/1.0.0/download"),
         format!("{module}/1.0.0/module.zip"),
     ] {
@@ -174,7 +177,7 @@ fn sigterm_lets_a_running_download_finish() {
     mirror_to(&fixture, "mirror", NET);
     let mut server = MirrorServer::start(&fixture.cx, "mirror");
 
-    let download = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
+    let download = server.begin(&format!("GET /{}", served_archive_path("1.0.0")), &[], b"");
     download.peek(&mut [0]).unwrap();
     server.terminate();
 
@@ -293,14 +296,14 @@ fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
 
     let mirror = |modules: &ModuleFixture, tag: &str| {
         modules.root("a", [("net", &repository.source(&format!("?ref={tag}")))]);
-        modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+        modules.base.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
     };
     mirror(&modules, "v2");
 
-    let server = MirrorServer::start(&modules.fixture.cx, "mirror");
-    server.configure(&mut modules.fixture.cx);
+    let server = MirrorServer::start(&modules.base.cx, "mirror");
+    server.configure(&mut modules.base.cx);
     modules.requests();
-    let cx = &modules.fixture.cx;
+    let cx = &modules.base.cx;
     let host = modules.server.host();
     let run = |arguments: &[&str]| cx.run_program(Path::new("git"), arguments);
 
@@ -324,9 +327,9 @@ fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
     assert_eq!(modules.requests(), [""; 0]);
 
     let third = repository.commit([("main.tf", "# 3")], "v3");
-    modules.fixture.cx.env_remove("GIT_CONFIG_GLOBAL");
+    modules.base.cx.env_remove("GIT_CONFIG_GLOBAL");
     mirror(&modules, "v3");
-    let clone = modules.fixture.cx.work_dir().join("1");
+    let clone = modules.base.cx.work_dir().join("1");
     git(&clone, &["fetch", &served, "v3"]);
     assert_eq!(git(&clone, &["rev-parse", "FETCH_HEAD"]), third);
 }
@@ -335,14 +338,14 @@ fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
 fn archives_are_served_under_their_original_urls() {
     let modules = ModuleFixture::new();
     let origin = &modules.server;
-    let package = zip(&[file("sub/main.tf", ""), file("other/x.tf", "")]);
+    let package = zip(&[archive_file("sub/main.tf", ""), archive_file("other/x.tf", "")]);
     origin.route("/a.zip", Reply::body(package.clone()));
     let location = origin.url("/a.zip//sub");
     origin.route("/latest", Reply::status(200).header("X-Terraform-Get", &location));
     modules.root("a", [("a", &location), ("b", &origin.url("/latest"))]);
-    modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+    modules.base.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
 
-    let server = MirrorServer::start(&modules.fixture.cx, "mirror");
+    let server = MirrorServer::start(&modules.base.cx, "mirror");
     let host = format!("Host: {}", origin.host());
     let get = |target: &str| server.send(&format!("GET {target}"), &[&host]);
 
@@ -362,16 +365,16 @@ fn archives_are_served_under_their_original_urls() {
 fn foreign_host_reads_only_its_own_archives_from_a_private_server() {
     let modules = ModuleFixture::new();
     let origin = &modules.server;
-    origin.route("/a.zip", Reply::body(zip(&[file("main.tf", "")])));
+    origin.route("/a.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
     origin.route("/latest", Reply::status(200).header("X-Terraform-Get", &origin.url("/a.zip")));
     modules.root("a", [("a", &origin.url("/latest"))]);
-    modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+    modules.base.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
 
     // Test servers have only loopback names, so give the stored archive another origin.
     let source = "http://files.example/latest";
     let old = Sha256Digest::compute(origin.url("/latest").as_bytes()).to_string();
     let new = Sha256Digest::compute(source.as_bytes()).to_string();
-    let cx = &modules.fixture.cx;
+    let cx = &modules.base.cx;
     let catalog = cx.read(&format!("mirror/catalogs/archives/{old}.json"));
     let catalog = catalog.replace(&old, &new).replace(&origin.url("/latest"), source);
     cx.write(&format!("mirror/catalogs/archives/{new}.json"), catalog);

@@ -2,15 +2,19 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
-
-use super::modules::{ORIGIN, SERVED, origins, publish};
-use super::{NET, archive_path, mirror_module, mirror_to, modules};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::registry::paths;
-use crate::support::serve::MirrorServer;
-use crate::support::signing::Signer;
-use crate::support::{Fault, ProviderSpec, Reply, Signing};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::pull_through::{
+    VPC_ORIGIN_PATH, VPC_SERVED_PATH, publish_vpc_locations, pull_through_origins,
+    serve_pull_through, serve_with_upstream,
+};
+use provender_test_support::fixtures::served_mirror::{
+    get_json, mirror_module, mirror_to, served_archive_path,
+};
+use provender_test_support::registry::paths;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::signing::Signer;
+use provender_test_support::{Fault, ProviderSpec, Reply, Signing, process};
 
 const NO_CACHE: [&str; 2] = ["--list-ttl", "0s"];
 
@@ -26,26 +30,15 @@ fn net_with_other_key(version: &str) -> ProviderSpec {
     spec.version(version)
 }
 
-fn start(fixture: &Fixture, options: &[&str]) -> MirrorServer {
-    let arguments = [&["serve", "mirror", "--upstream", HOST], options].concat();
-    MirrorServer::from_command(fixture.cx.command(arguments))
-}
-
-fn json(server: &MirrorServer, path: &str) -> Value {
-    let response = server.get(path);
-    assert_eq!(response.status(), 200, "{path}: {}", response.head);
-    serde_json::from_slice(&response.body).unwrap()
-}
-
 /// The versions of the provider or module in `dir`.
 fn versions(server: &MirrorServer, dir: &str) -> Vec<String> {
-    let response = json(server, &format!("{dir}/versions"));
+    let response = get_json(server, &format!("{dir}/versions"));
     let list = response.pointer("/modules/0").unwrap_or(&response)["versions"].as_array().unwrap();
     list.iter().map(|listed| listed["version"].as_str().unwrap().to_owned()).collect()
 }
 
 fn warnings(server: &MirrorServer) -> String {
-    json(server, &format!("{NET}/versions"))["warnings"].to_string()
+    get_json(server, &format!("{NET}/versions"))["warnings"].to_string()
 }
 
 /// Repeats a request whose response changes once a task of the server has ended.
@@ -53,7 +46,7 @@ fn repeat_until(condition: impl Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(120);
     while !condition() {
         assert!(Instant::now() < deadline, "the response does not change");
-        crate::support::process::pause_polling();
+        process::pause_polling();
     }
 }
 
@@ -61,7 +54,7 @@ fn repeat_until(condition: impl Fn() -> bool) {
 fn list_has_only_stored_versions_until_the_upstream_is_back() {
     let fixture = Fixture::with_providers([net(&["1.0.0", "1.1.0"])]);
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
-    let server = start(&fixture, &NO_CACHE);
+    let server = serve_with_upstream(&fixture, &NO_CACHE);
     assert_eq!(versions(&server, NET), ["1.0.0", "1.1.0"]);
 
     let list = paths::versions("acme/net");
@@ -72,7 +65,7 @@ fn list_has_only_stored_versions_until_the_upstream_is_back() {
     fixture.registry.fault(&list, Fault::StallBeforeHead);
     assert_eq!(versions(&server, NET), ["1.0.0"]);
     assert!(warnings(&server).contains("only its stored versions"));
-    assert!(json(&server, &format!("{NET}/1.0.0.json"))["archives"][LINUX].is_object());
+    assert!(get_json(&server, &format!("{NET}/1.0.0.json"))["archives"][LINUX].is_object());
 
     fixture.registry.resume_stalled();
     repeat_until(|| versions(&server, NET).len() == 2);
@@ -82,7 +75,7 @@ fn list_has_only_stored_versions_until_the_upstream_is_back() {
 fn failed_download_shortens_the_list_only_if_a_stored_version_fails_too() {
     let fixture = Fixture::with_providers([net(&["1.0.0", "1.1.0"])]);
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
-    let server = start(&fixture, &[]);
+    let server = serve_with_upstream(&fixture, &[]);
 
     for (broken, expected) in [("1.1.0", "1.0.0 1.1.0"), ("1.0.0", "1.0.0")] {
         fixture.registry.fault(&paths::sums("acme/net", broken), Fault::status(400));
@@ -94,35 +87,35 @@ fn failed_download_shortens_the_list_only_if_a_stored_version_fails_too() {
 
 #[test]
 fn module_lists_stored_versions_while_its_git_host_is_down() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let repository = origins.repository("vpc");
     repository.commit([("main.tf", "")], "v1");
     let source = repository.source("?ref=v1");
-    publish(&origins, &[("1.0.0", &source), ("1.1.0", &source)]);
+    publish_vpc_locations(&origins, &[("1.0.0", &source), ("1.1.0", &source)]);
 
-    let server = modules::start(&origins, &[]);
-    assert_eq!(server.get(&format!("{SERVED}/1.0.0/module.zip")).status(), 200);
-    assert_eq!(versions(&server, SERVED), ["1.0.0", "1.1.0"]);
+    let server = serve_pull_through(&origins, &[]);
+    assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/1.0.0/module.zip")).status(), 200);
+    assert_eq!(versions(&server, VPC_SERVED_PATH), ["1.0.0", "1.1.0"]);
 
     origins.server.fault("/vpc.git/info/refs", Fault::status(400));
-    assert_eq!(server.get(&format!("{SERVED}/1.1.0/module.zip")).status(), 502);
-    assert_eq!(versions(&server, SERVED), ["1.0.0"]);
+    assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/1.1.0/module.zip")).status(), 502);
+    assert_eq!(versions(&server, VPC_SERVED_PATH), ["1.0.0"]);
 }
 
 #[test]
 fn withdrawn_provider_has_a_warning_while_it_is_the_newest() {
     let fixture = Fixture::with_providers([net(&["1.0.0", "1.1.0"])]);
     mirror_to(&fixture, "mirror", &format!("{NET}@1.1.0"));
-    let server = start(&fixture, &NO_CACHE);
+    let server = serve_with_upstream(&fixture, &NO_CACHE);
 
     fixture.registry.publish(&net(&["1.0.0", "2.0.0-rc1"]));
     assert!(warnings(&server).contains("1.1.0 was withdrawn"));
-    assert_eq!(server.get(&archive_path("1.1.0")).status(), 200);
+    assert_eq!(server.get(&served_archive_path("1.1.0")).status(), 200);
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 
     // The withdrawal is stored, so another server reports it while the registry is down.
     fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));
-    assert!(warnings(&start(&fixture, &[])).contains("1.1.0 was withdrawn"));
+    assert!(warnings(&serve_with_upstream(&fixture, &[])).contains("1.1.0 was withdrawn"));
     fixture.registry.clear_faults();
 
     fixture.registry.publish(&net(&["1.0.0", "1.1.1"]));
@@ -138,11 +131,11 @@ fn withdrawn_provider_has_a_warning_while_it_is_the_newest() {
 fn deleted_module_is_logged_and_still_served() {
     let mut fixture = Fixture::standard();
     mirror_module(&mut fixture, &["1.0.0"]);
-    fixture.registry.route(&format!("{ORIGIN}/versions"), Reply::status(404));
-    let mut server = start(&fixture, &[]);
+    fixture.registry.route(&format!("{VPC_ORIGIN_PATH}/versions"), Reply::status(404));
+    let mut server = serve_with_upstream(&fixture, &[]);
 
-    assert_eq!(versions(&server, SERVED), ["1.0.0"]);
-    assert_eq!(server.get(&format!("{SERVED}/1.0.0/module.zip")).status(), 200);
+    assert_eq!(versions(&server, VPC_SERVED_PATH), ["1.0.0"]);
+    assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/1.0.0/module.zip")).status(), 200);
     assert!(server.kill().contains("acme/vpc/aws 1.0.0: the registry has withdrawn"));
 }
 
@@ -156,9 +149,9 @@ fn registry_that_responds_only_with_404_has_withdrawn_nothing() {
         fixture.install([]).expect_code(0);
 
         fixture.registry.intercept(move |_| Some(reply.clone()));
-        let mut server = start(&fixture, &NO_CACHE);
+        let mut server = serve_with_upstream(&fixture, &NO_CACHE);
         assert!(warnings(&server).contains("only its stored versions"));
-        assert_eq!(versions(&server, SERVED), ["1.0.0"]);
+        assert_eq!(versions(&server, VPC_SERVED_PATH), ["1.0.0"]);
 
         let log = server.kill();
         assert!(log.contains("block") && !log.contains("withdrawn"), "{log}");
@@ -176,7 +169,7 @@ fn private_registry_that_loses_its_discovery_document_has_withdrawn_nothing() {
     mirror_to(&fixture, "mirror", &address);
 
     fixture.registry.intercept(|_| Some(Reply::status(404)));
-    let mut server = start(&fixture, &["--upstream", &host]);
+    let mut server = serve_with_upstream(&fixture, &["--upstream", &host]);
     assert_eq!(versions(&server, &address), ["1.0.0"]);
 
     let log = server.kill();
@@ -185,10 +178,10 @@ fn private_registry_that_loses_its_discovery_document_has_withdrawn_nothing() {
 
 #[test]
 fn moved_tag_and_deleted_repository_are_logged_and_still_served() {
-    let origins = origins();
+    let origins = pull_through_origins();
     let repository = origins.repository("net");
     let first = repository.commit([("main.tf", "# 1")], "v1");
-    let mut server = modules::start(&origins, &[]);
+    let mut server = serve_pull_through(&origins, &[]);
 
     let path = format!("git/{}/net.git/info/refs?service=git-upload-pack", origins.server.host());
     let has_first_tag = || server.get(&path).text().contains(&format!("{first} refs/tags/v1"));
@@ -208,9 +201,9 @@ fn moved_tag_and_deleted_repository_are_logged_and_still_served() {
 #[test]
 fn signature_belongs_to_the_key_of_its_response() {
     let fixture = Fixture::with_providers([net(&["1.0.0"])]);
-    let server = start(&fixture, &NO_CACHE);
+    let server = serve_with_upstream(&fixture, &NO_CACHE);
     let signature_path = || {
-        let metadata = json(&server, &format!("{NET}/1.0.0/download/linux/amd64"));
+        let metadata = get_json(&server, &format!("{NET}/1.0.0/download/linux/amd64"));
         metadata["shasums_signature_url"].as_str().unwrap().replace(&server.url, "")
     };
 
@@ -218,11 +211,11 @@ fn signature_belongs_to_the_key_of_its_response() {
     let first = server.get(&first_path).body;
 
     fixture.registry.publish(&net_with_other_key("1.0.0"));
-    assert_eq!(server.get(&archive_path("1.0.0")).status(), 200);
+    assert_eq!(server.get(&served_archive_path("1.0.0")).status(), 200);
 
     assert_ne!(server.get(&signature_path()).body, first);
     assert_eq!(server.get(&first_path).body, first);
-    assert_eq!(start(&fixture, &[]).get(&first_path).status(), 409);
+    assert_eq!(serve_with_upstream(&fixture, &[]).get(&first_path).status(), 409);
 }
 
 #[test]
@@ -230,11 +223,11 @@ fn logged_command_accepts_a_new_key() {
     let fixture = Fixture::with_providers([net(&["1.0.0"])]);
     mirror_to(&fixture, "mirror", NET);
     fixture.registry.publish(&net_with_other_key("2.0.0"));
-    let mut server = start(&fixture, &[]);
+    let mut server = serve_with_upstream(&fixture, &[]);
     let other_platform = format!("{NET}/2.0.0/download/darwin/arm64");
 
     assert_eq!(server.get(&other_platform).status(), 502);
-    assert_eq!(server.get(&archive_path("2.0.0")).status(), 502);
+    assert_eq!(server.get(&served_archive_path("2.0.0")).status(), 502);
     assert!(server.home_page().contains("--accept-new-keys"));
 
     let command = format!("mirror {NET}@2.0.0 --platform {LINUX} --to MIRROR --accept-new-keys");
@@ -252,9 +245,11 @@ fn denied_module_is_logged_once_with_and_without_pull_through() {
     let release = format!("{HOST}/acme/vpc/aws@1.1.0");
     fixture.cx.write("provender.hcl", format!("deny \"{release}\" {{ reason = \"leaks\" }}\n"));
 
-    for mut server in [start(&fixture, &[]), MirrorServer::start(&fixture.cx, "mirror")] {
-        assert_eq!(versions(&server, SERVED), ["1.0.0"]);
-        assert_eq!(versions(&server, SERVED), ["1.0.0"]);
+    for mut server in
+        [serve_with_upstream(&fixture, &[]), MirrorServer::start(&fixture.cx, "mirror")]
+    {
+        assert_eq!(versions(&server, VPC_SERVED_PATH), ["1.0.0"]);
+        assert_eq!(versions(&server, VPC_SERVED_PATH), ["1.0.0"]);
 
         let log = server.kill();
         assert_eq!(log.matches("1.1.0 is denied: leaks").count(), 1, "{log}");

@@ -2,14 +2,13 @@
 
 use std::fs;
 
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::commands::sources::methods::mirrored;
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{LINUX, NET};
+use provender_test_support::fixtures::provider_mirror::with_mirrored_versions;
 
 /// A root module, and a mirror with 1.0.0 for Linux. The registry also has 1.1.0, and macOS.
 fn fixture() -> Fixture {
-    let fixture = mirrored(&["1.0.0"]);
+    let fixture = with_mirrored_versions(&["1.0.0"]);
     fixture.root([("acme/net", "~> 1.0")]);
     fixture
 }

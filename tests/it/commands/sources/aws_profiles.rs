@@ -2,13 +2,14 @@
 
 use std::fs;
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::buckets::{
+    access_keys, install_sources, s3_source, with_filled_bucket,
+};
+use provender_test_support::reply::hex;
+use provender_test_support::{Outcome, Reply, TestBucket, TestServer};
 use serde_json::json;
 use sha1::{Digest, Sha1};
-
-use super::buckets::{access_keys, install, source, with_filled_bucket};
-use crate::commands::fixture::Fixture;
-use crate::support::reply::hex;
-use crate::support::{Outcome, Reply, TestBucket, TestServer};
 
 /// A bucket, and an environment that selects the profile `work` and has no key or region.
 fn with_profiles(config: &str, credentials: &str) -> (Fixture, TestBucket) {
@@ -34,7 +35,11 @@ fn key(section: &str, id: &str) -> String {
 }
 
 fn install_two_modules(fixture: &Fixture, bucket: &TestBucket) -> Outcome {
-    let outcome = install(fixture, &[&source(bucket, "vpc.zip"), &source(bucket, "dir")], &["-vv"]);
+    let outcome = install_sources(
+        fixture,
+        &[&s3_source(bucket, "vpc.zip"), &s3_source(bucket, "dir")],
+        &["-vv"],
+    );
     assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
     outcome
 }
@@ -100,7 +105,8 @@ fn ca_bundle_of_the_environment_or_the_profile_is_trusted() {
     write_aws_file(&fixture, "config", &config);
     for query in ["", "?aws_profile=work", "?aws_access_key_id=a&aws_access_key_secret=b"] {
         fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
-        install(&fixture, &[&source(&bucket, &format!("vpc.zip{query}"))], &[]).expect_code(0);
+        install_sources(&fixture, &[&s3_source(&bucket, &format!("vpc.zip{query}"))], &[])
+            .expect_code(0);
     }
 
     fixture.cx.env("AWS_CA_BUNDLE", fixture.cx.write("empty.pem", ""));

@@ -3,82 +3,35 @@
 use std::fs;
 
 use provender_foundation::hash::PackageHash;
-
-use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::lock::modules::locked_value;
-use crate::commands::mirror::modules::{locate, publish, registry_with_modules};
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::external_store::{ACCESS_KEY, ExternalStore, SECRET_KEY};
-use crate::support::module::call;
-use crate::support::{
-    Fault, Outcome, Reply, Request, TestBucket, TestServer, When, terraform, tree,
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::external_store::{ACCESS_KEY, ExternalStore, SECRET_KEY};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::buckets::{
+    access_keys, install_sources, s3_source, with_filled_bucket,
 };
-
-/// A registry, and a bucket with the archive `vpc.zip` and the directory `dir`.
-pub(super) fn with_filled_bucket() -> (Fixture, TestBucket) {
-    let mut fixture = registry_with_modules();
-    let bucket = TestBucket::start(&mut fixture.cx);
-    bucket.put("vpc.zip", zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
-    for (key, content) in [
-        ("dir/main.tf", "# dir\n"),
-        ("dir/sub/a b+c.txt", "odd"),
-        ("dir/.hidden", ""),
-        ("dir/", ""),
-        ("dir/empty/", ""),
-        ("dir/.git/config", "evil"),
-        ("dir2/main.tf", "# beside\n"),
-    ] {
-        bucket.put(key, content);
-    }
-    (fixture, bucket)
-}
-
-/// The `s3::` source for a path in the bucket.
-pub(super) fn source(bucket: &TestBucket, rest: &str) -> String {
-    format!("s3::{}", bucket.server.url(&format!("/mirrors/{rest}")))
-}
-
-pub(super) fn install(fixture: &Fixture, sources: &[&str], more: &[&str]) -> Outcome {
-    let names = ["a", "b", "c", "d"];
-    let calls: Vec<String> =
-        names.iter().zip(sources).map(|(name, source)| call(name, source)).collect();
-    fixture.cx.write("root/main.tf", calls.concat());
-
-    let base_arguments = ["-C", "root", "install", "--modules-only", "--no-cache"];
-    fixture.cx.run(base_arguments.iter().chain(more))
-}
+use provender_test_support::fixtures::module_mirror::{
+    locate, publish_module_files, registry_with_app_module,
+};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::remote_module::locked_value;
+use provender_test_support::module::call;
+use provender_test_support::{Fault, Reply, Request, TestServer, When, terraform, tree};
 
 fn installed(fixture: &Fixture, name: &str) -> Vec<String> {
     tree::names(&fixture.cx.work_dir().join("root/.terraform/modules").join(name))
-}
-
-/// The access keys that requests were signed with; empty for those without a signature.
-pub(super) fn access_keys(server: &TestServer) -> Vec<String> {
-    let keys = server.requests().into_iter().map(|request| {
-        let signature = request.header("authorization").unwrap_or_default().to_owned();
-        let key = signature.split_once("Credential=").map(|(_, rest)| rest.to_owned());
-        key.unwrap_or_default().split('/').next().unwrap_or_default().to_owned()
-    });
-
-    let mut keys: Vec<String> = keys.collect();
-    keys.dedup();
-
-    server.clear_requests();
-    keys
 }
 
 #[test]
 fn archives_and_directories_are_installed_from_a_bucket() {
     let (fixture, bucket) = with_filled_bucket();
     let sources = [
-        source(&bucket, "vpc.zip//sub"),
-        source(&bucket, "dir"),
+        s3_source(&bucket, "vpc.zip//sub"),
+        s3_source(&bucket, "dir"),
         "s3::https://s3.amazonaws.com/mirrors/vpc.zip".to_owned(),
         "mirrors.s3-eu-west-1.amazonaws.com/dir".to_owned(),
     ];
 
-    install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    install_sources(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
 
     let archive = ["main.tf", "sub/main.tf"];
     let directory = [".hidden", "main.tf", "sub/a b+c.txt"];
@@ -98,7 +51,8 @@ fn invalid_bucket_sources_are_explained() {
         ("dir?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 1, "only supported for archives"),
         ("vpc.zip?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 10, "has the checksum"),
     ] {
-        let outcome = install(&fixture, &[&source(&bucket, rest)], &[]).expect_code(code);
+        let outcome =
+            install_sources(&fixture, &[&s3_source(&bucket, rest)], &[]).expect_code(code);
         assert!(outcome.stderr.contains(message), "{outcome}");
     }
 }
@@ -108,11 +62,11 @@ fn invalid_variables_of_other_stores_are_ignored() {
     let (mut fixture, bucket) = with_filled_bucket();
 
     fixture.cx.env("AZURE_ENDPOINT", "my.example");
-    install(&fixture, &[&source(&bucket, "vpc.zip")], &[]).expect_code(0);
+    install_sources(&fixture, &[&s3_source(&bucket, "vpc.zip")], &[]).expect_code(0);
 
     fixture.cx.env("AWS_ENDPOINT_URL", "my.example");
     let google = "gcs::https://www.googleapis.com/storage/v1/mirrors/dir";
-    install(&fixture, &[google], &[]).expect_code(0);
+    install_sources(&fixture, &[google], &[]).expect_code(0);
 }
 
 #[test]
@@ -121,7 +75,7 @@ fn stalled_download_is_resumed_after_the_stall_timeout() {
     fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
     bucket.server.fault_when("GET /mirrors/vpc.zip", When::Nth(1), Fault::Stall { after: 10 });
 
-    install(&fixture, &[&source(&bucket, "vpc.zip")], &[]).expect_code(0);
+    install_sources(&fixture, &[&s3_source(&bucket, "vpc.zip")], &[]).expect_code(0);
 
     assert!(bucket.server.requests().iter().any(|request| request.header("range").is_some()));
 }
@@ -129,8 +83,8 @@ fn stalled_download_is_resumed_after_the_stall_timeout() {
 #[test]
 fn changed_object_fails_a_locked_install() {
     let (fixture, bucket) = with_filled_bucket();
-    let source = source(&bucket, "dir?aws_access_key_id=own&aws_access_key_secret=hunter2");
-    install(&fixture, &[&source], &[]).expect_code(0);
+    let source = s3_source(&bucket, "dir?aws_access_key_id=own&aws_access_key_secret=hunter2");
+    install_sources(&fixture, &[&source], &[]).expect_code(0);
 
     let lock = ["-C", "root", "lock", "--platform", "linux_amd64"];
     let outcome = fixture.run(lock).expect_code(0);
@@ -139,18 +93,18 @@ fn changed_object_fails_a_locked_install() {
     assert!(!outcome.stderr.contains("hunter2") && !outcome.stdout.contains("hunter2"));
 
     fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
-    install(&fixture, &[&source], &["--locked"]).expect_code(0);
+    install_sources(&fixture, &[&source], &["--locked"]).expect_code(0);
 
     fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
     bucket.put("dir/main.tf", "# evil\n");
-    install(&fixture, &[&source], &["--locked"]).expect_code(10);
+    install_sources(&fixture, &[&source], &["--locked"]).expect_code(10);
     assert!(access_keys(&bucket.server).iter().all(|key| key == "own"));
 }
 
 #[test]
 fn directory_is_identified_by_the_hash_of_its_files() {
     let (fixture, bucket) = with_filled_bucket();
-    fixture.cx.write("main.tf", call("a", &source(&bucket, "dir2")));
+    fixture.cx.write("main.tf", call("a", &s3_source(&bucket, "dir2")));
 
     fixture.run(["lock", "--modules-only"]).expect_code(0);
     let digest = locked_value(&fixture, "archive").replace("sha256:", "").parse().unwrap();
@@ -170,7 +124,7 @@ fn hostile_names_of_objects_are_refused() {
         bucket.put(&format!("{dir}/main.tf"), "");
         bucket.put(&format!("{dir}/{name}"), "evil");
 
-        let outcome = install(&fixture, &[&source(&bucket, &dir)], &[]);
+        let outcome = install_sources(&fixture, &[&s3_source(&bucket, &dir)], &[]);
         let outcome = outcome.expect_code(10);
         assert!(outcome.stderr.contains(message), "{outcome}");
         assert!(!fixture.cx.work_dir().join("root/.terraform/modules/a").exists(), "{name}");
@@ -202,7 +156,7 @@ fn endless_listings_and_objects_are_cut_off() {
             Some(Reply::body(if is_listing { listing.clone() } else { "long".to_owned() }))
         });
 
-        let outcome = install(&fixture, &[&source(&bucket, "dir")], &["-v"]);
+        let outcome = install_sources(&fixture, &[&s3_source(&bucket, "dir")], &["-v"]);
         assert!(outcome.code == code && outcome.stderr.contains(words), "{words}: {outcome}");
         assert!(bucket.server.requests().len() < 5, "{words}");
     }
@@ -216,7 +170,7 @@ fn google_gets_the_token_for_addresses_of_the_user() {
     let base = "gcs::https://www.googleapis.com/storage/v1/mirrors";
     let sources = [format!("{base}/vpc.zip"), format!("{base}/dir")];
 
-    install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    install_sources(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
 
     assert_eq!(installed(&fixture, "a"), ["main.tf", "sub/main.tf"]);
     assert_eq!(installed(&fixture, "b"), [".hidden", "main.tf", "sub/a b+c.txt"]);
@@ -232,19 +186,24 @@ fn credentials_named_in_a_source_count_only_in_the_users_own_modules() {
     fs::create_dir(fixture.cx.home().join(".aws")).unwrap();
     fs::write(fixture.cx.home().join(".aws/credentials"), profile).unwrap();
 
-    let own = source(&bucket, "vpc.zip?aws_profile=work");
-    install(&fixture, &[&own], &[]).expect_code(0);
+    let own = s3_source(&bucket, "vpc.zip?aws_profile=work");
+    install_sources(&fixture, &[&own], &[]).expect_code(0);
     assert_eq!(access_keys(&bucket.server), ["profile"]);
 
-    publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &call("m", &own))]);
+    publish_module_files(
+        &fixture,
+        "acme/evil/any",
+        &["1.0.0"],
+        &[archive_file("main.tf", &call("m", &own))],
+    );
     let evil = format!("{HOST}/acme/evil/any");
     // The environment has credentials for exactly this server.
-    install(&fixture, &[&evil], &[]).expect_code(0);
+    install_sources(&fixture, &[&evil], &[]).expect_code(0);
     assert_eq!(access_keys(&bucket.server), ["test"]);
 
     fixture.cx.env_remove("AWS_ENDPOINT_URL");
     fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
-    install(&fixture, &[&evil], &[]).expect_code(0);
+    install_sources(&fixture, &[&evil], &[]).expect_code(0);
     assert_eq!(access_keys(&bucket.server), [""]);
 }
 
@@ -257,29 +216,29 @@ fn third_party_address_triggers_no_cloud_credentials_lookup() {
     fixture.cx.env_remove("AWS_SECRET_ACCESS_KEY");
     fixture.cx.env("AWS_METADATA_ENDPOINT", cloud.base_url());
 
-    let own = source(&bucket, "vpc.zip");
-    publish(&fixture, "acme/evil/any", &["1.0.0"], &[]);
+    let own = s3_source(&bucket, "vpc.zip");
+    publish_module_files(&fixture, "acme/evil/any", &["1.0.0"], &[]);
     locate(&fixture, "acme/evil/any", "1.0.0", &own);
     let evil = format!("{HOST}/acme/evil/any");
-    install(&fixture, &[&evil], &[]).expect_code(0);
+    install_sources(&fixture, &[&evil], &[]).expect_code(0);
 
     // The same holds for Amazon's own hosts, where anyone can create a bucket.
     let amazon = "s3::https://s3.amazonaws.com/mirrors";
     locate(&fixture, "acme/evil/any", "1.0.0", &format!("{amazon}/dir"));
     let keyed = format!("{amazon}/vpc.zip?aws_access_key_id=own&aws_access_key_secret=x");
     fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
-    install(&fixture, &[&keyed, &evil], &[]).expect_code(0);
+    install_sources(&fixture, &[&keyed, &evil], &[]).expect_code(0);
     assert_eq!(cloud.request_lines(), [""; 0]);
 
-    install(&fixture, &[&own], &[]);
+    install_sources(&fixture, &[&own], &[]);
     assert_ne!(cloud.request_lines(), [""; 0]);
 }
 
 #[test]
 fn private_package_is_not_published_for_a_registry_unless_its_server_is_allowed() {
     let (fixture, bucket) = with_filled_bucket();
-    publish(&fixture, "acme/evil/any", &["1.0.0"], &[]);
-    locate(&fixture, "acme/evil/any", "1.0.0", &source(&bucket, "dir"));
+    publish_module_files(&fixture, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&fixture, "acme/evil/any", "1.0.0", &s3_source(&bucket, "dir"));
     let module = format!("{HOST}/acme/evil/any");
 
     let refused = fixture.mirror([&module]).expect_code(13);
@@ -289,7 +248,7 @@ fn private_package_is_not_published_for_a_registry_unless_its_server_is_allowed(
     // The user's own module uses the same server, whose bucket rejects anonymous requests.
     bucket.server.intercept(|request| {
         if request.path() == "/open.zip" {
-            return Some(Reply::body(zip(&[file("main.tf", "")])));
+            return Some(Reply::body(zip(&[archive_file("main.tf", "")])));
         }
 
         let denial = "<Error><Code>AccessDenied</Code></Error>";
@@ -308,10 +267,10 @@ fn package_of_a_registry_is_mirrored_from_an_allowed_bucket() {
     let (fixture, bucket) = with_filled_bucket();
     let amazon = |bucket: &str| format!("s3::https://s3.amazonaws.com/{bucket}/dir");
     let module = format!("{HOST}/acme/cloud/any");
-    publish(&fixture, "acme/cloud/any", &["1.0.0"], &[]);
+    publish_module_files(&fixture, "acme/cloud/any", &["1.0.0"], &[]);
 
     for (location, allowed, keys) in [
-        (source(&bucket, "dir"), bucket.server.host(), vec!["test"]),
+        (s3_source(&bucket, "dir"), bucket.server.host(), vec!["test"]),
         (amazon("mirrors"), "mirrors.s3.amazonaws.com".to_owned(), vec!["test"]),
         (amazon("mirrors"), "other.s3.amazonaws.com".to_owned(), vec![]),
     ] {
@@ -326,8 +285,8 @@ fn package_of_a_registry_is_mirrored_from_an_allowed_bucket() {
 #[test]
 fn mirror_has_a_module_from_a_bucket_and_what_it_requires() {
     let (fixture, bucket) = with_filled_bucket();
-    bucket.put("dir/versions.tf", module([("acme/net", "")]));
-    fixture.cx.write("root/main.tf", call("own", &source(&bucket, "dir")));
+    bucket.put("dir/versions.tf", required_providers([("acme/net", "")]));
+    fixture.cx.write("root/main.tf", call("own", &s3_source(&bucket, "dir")));
 
     let outcome = fixture.mirror(["--root", "root"]).expect_code(0);
     assert!(outcome.stderr.contains(&format!("+ {HOST}/acme/net 1.0.0")), "{outcome}");
@@ -336,12 +295,15 @@ fn mirror_has_a_module_from_a_bucket_and_what_it_requires() {
 
 #[test]
 fn tools_install_the_same_files_from_the_same_store() {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_app_module();
     let Some(store) = ExternalStore::s3(&mut fixture.cx) else {
         return;
     };
 
-    store.put("/vpc.zip", &zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
+    store.put(
+        "/vpc.zip",
+        &zip(&[archive_file("main.tf", "# zip\n"), archive_file("sub/main.tf", "# sub\n")]),
+    );
     for (path, content) in [
         ("/dir/main.tf", "# dir\n"),
         ("/dir/sub/a%20b%2Bc.txt", "odd"),
@@ -358,7 +320,7 @@ fn tools_install_the_same_files_from_the_same_store() {
         format!("s3::http://{}/mirrors/{name}?{login}", store.address)
     };
     let sources = [source("vpc.zip"), source("dir")];
-    install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    install_sources(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
     let found = || {
         let modules = fixture.cx.work_dir().join("root/.terraform/modules");
         let mut files = tree::tree_with_digests(&modules);

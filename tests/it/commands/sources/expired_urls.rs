@@ -2,17 +2,16 @@
 
 use std::fs;
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::registry_with_app_module;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::provider_mirror::with_mirrored_versions;
+use provender_test_support::module::call;
+use provender_test_support::registry::paths;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{Fault, ProviderSpec, Reply, TestServer, When};
 use serde_json::{Value, json};
 
-use super::methods::mirrored;
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::mirror::modules::registry_with_modules;
-use crate::support::module::call;
-use crate::support::registry::paths;
-use crate::support::serve::MirrorServer;
-use crate::support::{Fault, ProviderSpec, Reply, TestServer, When};
-
-const NET: &str = "registry.example.test/acme/net";
 const EXPIRED: &str = "/expired.zip";
 const MODULE_DOWNLOAD: &str = "/v1/modules/acme/base/any/1.1.0/download";
 
@@ -132,7 +131,7 @@ fn network_mirror_is_asked_again_and_its_first_hashes_count() {
     let other_hash = format!("zh:{}", "0".repeat(64));
 
     for (first_hash, code) in [(None, 0), (Some(other_hash), 10)] {
-        let mut fixture = mirrored(&["1.1.0"]);
+        let mut fixture = with_mirrored_versions(&["1.1.0"]);
         let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
         fixture.methods(&format!("network_mirror {{\n  url = \"{}\"\n}}\n", server.url("/")));
         fixture.root([("acme/net", "")]);
@@ -150,7 +149,7 @@ fn network_mirror_is_asked_again_and_its_first_hashes_count() {
 
 /// A root module that calls `acme/base/any`, whose first location is `expired` and gets status 403.
 fn with_expired_module(expired: &str) -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     fixture.cx.write("main.tf", call("base", &format!("{HOST}/acme/base/any")));
 
     let location = Reply::status(204).header("X-Terraform-Get", expired);

@@ -3,10 +3,10 @@
 use std::fs;
 use std::process::Command;
 
-use crate::commands::git_fixture::require_password;
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::programs;
-use crate::support::terminal::run_answering;
+use provender_test_support::fixtures::git::require_password;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::programs;
+use provender_test_support::terminal::run_answering;
 
 /// Fails if another helper is asking.
 const HELPER: &str = r#"
@@ -33,7 +33,7 @@ fn private_modules() -> ModuleFixture {
 
 /// Sets a helper that prints its question to `screen`.
 fn use_helper(fixture: &mut ModuleFixture, screen: &str) {
-    let cx = &mut fixture.fixture.cx;
+    let cx = &mut fixture.base.cx;
     let script = cx.write("helper", HELPER);
     let settings = format!("[credential]\nhelper = !sh '{}'\n", script.display());
 
@@ -43,7 +43,7 @@ fn use_helper(fixture: &mut ModuleFixture, screen: &str) {
 
 /// `setsid` makes the terminal the controlling one.
 fn in_terminal(fixture: &ModuleFixture, command: &str) -> Option<Command> {
-    let cx = &fixture.fixture.cx;
+    let cx = &fixture.base.cx;
     let start = ["--ctty", "--wait", cx.binary.to_str().unwrap(), "-C", "a"];
     let arguments = start.into_iter().chain(command.split(' '));
     Some(cx.isolated_command(&programs::find("setsid")?, arguments))
@@ -51,7 +51,7 @@ fn in_terminal(fixture: &ModuleFixture, command: &str) -> Option<Command> {
 
 /// Like [`in_terminal`], for a script that has the program as `$0`.
 fn script_in_terminal(fixture: &ModuleFixture, script: &str) -> Option<Command> {
-    let cx = &fixture.fixture.cx;
+    let cx = &fixture.base.cx;
     let arguments = ["--ctty", "--wait", "sh", "-c", script, cx.binary.to_str().unwrap()];
     Some(cx.isolated_command(&programs::find("setsid")?, arguments))
 }
@@ -93,7 +93,7 @@ fn helper_that_ignores_a_missing_terminal_still_gets_it() {
 
     let mut fixture = private_modules();
     use_helper(&mut fixture, "/dev/tty");
-    fixture.fixture.cx.write("helper", SCRIPT);
+    fixture.base.cx.write("helper", SCRIPT);
     let Some(command) = in_terminal(&fixture, "install") else { return };
 
     run_answering(command, "Code: ", "hunter2\n").expect_code(0);
@@ -115,9 +115,9 @@ fn server_that_is_silent_after_the_prompt_is_a_stall() {
 
     let mut fixture = ModuleFixture::new();
     fixture.root("a", [("x", "git::ssh://git.example.test/x.git")]);
-    fixture.fixture.cx.env("GIT_SSH_COMMAND", SSH);
-    fixture.fixture.cx.env("GIT_SSH_VARIANT", "simple");
-    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
+    fixture.base.cx.env("GIT_SSH_COMMAND", SSH);
+    fixture.base.cx.env("GIT_SSH_VARIANT", "simple");
+    fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
     let Some(command) = in_terminal(&fixture, "install") else { return };
 
     run_answering(command, "Code: ", "hunter2\n").expect_code(13);
@@ -126,7 +126,7 @@ fn server_that_is_silent_after_the_prompt_is_a_stall() {
 #[test]
 fn hint_names_the_login_that_was_refused() {
     let fixture = private_modules();
-    let home = fixture.fixture.cx.home();
+    let home = fixture.base.cx.home();
     let inline = "[credential]\nhelper = \"!echo username=ci; echo password=outdated; :\"\n";
 
     for (file, text, expected) in [
@@ -155,7 +155,7 @@ fn no_file_has_a_secret_while_git_runs() {
     "#;
 
     let fixture = private_modules();
-    let home = fixture.fixture.cx.home();
+    let home = fixture.base.cx.home();
     fs::write(home.join(".gitconfig"), SETTINGS).unwrap();
 
     fixture.install("a", []).expect_code(0);

@@ -4,13 +4,13 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use crate::commands::git_fixture::{add_submodule, mirror, require_password};
-use crate::commands::mirror::modules::{locate, publish};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::commands::private_server_fixture::PrivateServerFixture;
-use crate::support::Reply;
-use crate::support::module::call;
-use crate::support::repository::{Repository, git};
+use provender_test_support::Reply;
+use provender_test_support::fixtures::git::{add_submodule, mirror_root_a, require_password};
+use provender_test_support::fixtures::module_mirror::{locate, publish_module_files};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::private_server::PrivateServerFixture;
+use provender_test_support::module::call;
+use provender_test_support::repository::{Repository, git};
 
 /// `ci:hunter2`
 const HEADER: &str = "Basic Y2k6aHVudGVyMg==";
@@ -37,7 +37,7 @@ fn private_module(user: &str) -> (ModuleFixture, Repository) {
 }
 
 fn write_settings(fixture: &ModuleFixture, text: &str) {
-    fs::write(fixture.fixture.cx.home().join(".gitconfig"), text).unwrap();
+    fs::write(fixture.base.cx.home().join(".gitconfig"), text).unwrap();
 }
 
 fn write_script(path: &Path, text: &str) {
@@ -53,7 +53,7 @@ fn logins_in_settings_work_with_paths_relative_to_the_working_directory() {
         "[credential]\nhelper = store --file=logins\n",
     ] {
         let (fixture, _) = private_module("");
-        let dir = fixture.fixture.cx.work_dir().join("a");
+        let dir = fixture.base.cx.work_dir().join("a");
         write_script(&dir.join("ask"), "case $1 in User*) echo ci;; *) echo hunter2;; esac");
         fs::write(dir.join("cookies"), "localhost\tFALSE\t/\tFALSE\t0\to\thunter2\n").unwrap();
         fs::write(dir.join("logins"), format!("http://ci:hunter2@{}\n", fixture.server.host()))
@@ -70,18 +70,18 @@ fn settings_for_a_url_match_its_user_name() {
     let (mut fixture, _) = private_module("acme@");
     let host = fixture.server.host();
     let setting = format!("'http.http://acme@{host}.extraheader=Authorization: {HEADER}'");
-    fixture.fixture.cx.env("GIT_CONFIG_PARAMETERS", setting);
+    fixture.base.cx.env("GIT_CONFIG_PARAMETERS", setting);
 
     fixture.install("a", []).expect_code(0);
-    fixture.fixture.cx.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+    fixture.base.cx.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
 }
 
 #[test]
 fn settings_for_the_checkout_apply_there_and_nowhere_else() {
     let (fixture, repository) = private_module("");
     let login = format!("[http]\nextraHeader = Authorization: {HEADER}\n");
-    fs::write(fixture.fixture.cx.home().join("work"), login).unwrap();
-    let checkout = fs::canonicalize(fixture.fixture.cx.work_dir().join("a")).unwrap();
+    fs::write(fixture.base.cx.home().join("work"), login).unwrap();
+    let checkout = fs::canonicalize(fixture.base.cx.work_dir().join("a")).unwrap();
     write_settings(
         &fixture,
         &format!("[includeIf \"gitdir:{}/\"]\npath = work\n", checkout.display()),
@@ -111,7 +111,7 @@ fn worktree_is_a_source() {
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     repository.commit([("main.tf", "# two\n")], "v2");
-    let worktree = fixture.fixture.cx.path("worktree").display().to_string();
+    let worktree = fixture.base.cx.path("worktree").display().to_string();
     git(&repository.work, &["worktree", "add", "--quiet", "-b", "old", &worktree, "v1"]);
     fixture.root("a", [("x", &format!("git::file://{worktree}"))]);
 
@@ -127,9 +127,9 @@ fn files_of_a_module_do_not_depend_on_the_users_settings() {
     repository
         .commit([("main.tf", "# a\n"), ("a.bat", "a\n"), (".gitattributes", attributes)], "v1");
     fixture.root("a", [("x", &repository.url)]);
-    fixture.fixture.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
+    fixture.base.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
 
-    fs::write(fixture.fixture.cx.home().join("attributes"), "* text eol=crlf\n").unwrap();
+    fs::write(fixture.base.cx.home().join("attributes"), "* text eol=crlf\n").unwrap();
     let core = "[core]\nautocrlf = true\neol = crlf\nattributesFile = ~/attributes\n";
     write_settings(&fixture, &format!("{core}[filter \"upper\"]\nsmudge = tr a A\nrequired\n"));
 
@@ -143,13 +143,13 @@ fn module_that_git_checks_out_with_other_line_ends_matches_its_lock() {
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# a\n"), ("windows.txt", "a\r\n"), ("data", "\0\n")], "v1");
     fixture.root("a", [("x", &repository.url)]);
-    fixture.fixture.cx.run(["lock", "-C", "a"]).expect_code(0);
+    fixture.base.cx.run(["lock", "-C", "a"]).expect_code(0);
     fixture.install("a", []).expect_code(0);
 
     for (name, content, code) in [("x/main.tf", "# a\r\n", 0), ("x/data", "\0\r\n", 10)] {
         fs::remove_file(fixture.installed("a", name)).unwrap();
         fs::write(fixture.installed("a", name), content).unwrap();
-        fixture.fixture.cx.run(["verify", "-C", "a"]).expect_code(code);
+        fixture.base.cx.run(["verify", "-C", "a"]).expect_code(code);
     }
 }
 
@@ -159,26 +159,26 @@ fn with_large_file(guarded: &PrivateServerFixture, filter: &str, more_settings: 
         "[filter \"lfs\"]\nsmudge = \"{filter}\"\nrequired = true\n{more_settings}"
     ));
 
-    guarded.fixture.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
-    guarded.fixture.cx.write("../large.git/big", "x");
+    guarded.base.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
+    guarded.base.cx.write("../large.git/big", "x");
     let repository = guarded.repository("large.git", "# large\n", None);
 
-    publish(&guarded.fixture, "acme/evil/any", &["1.0.0"], &[]);
-    locate(&guarded.fixture, "acme/evil/any", "1.0.0", &repository);
+    publish_module_files(&guarded.base, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&guarded.base, "acme/evil/any", "1.0.0", &repository);
     repository
 }
 
 #[test]
 fn git_lfs_gets_all_files_whatever_the_user_skips() {
     let mut guarded = PrivateServerFixture::new();
-    guarded.fixture.cx.env("GIT_LFS_SKIP_SMUDGE", "1");
+    guarded.base.cx.env("GIT_LFS_SKIP_SMUDGE", "1");
     let filter =
         "cat >/dev/null; echo x $GIT_LFS_SKIP_SMUDGE $(git config lfs.fetchexclude) --skip";
     let repository = with_large_file(&guarded, filter, "[lfs]\nfetchexclude = big\n");
-    guarded.fixture.cx.write("main.tf", call("m", &repository));
+    guarded.base.cx.write("main.tf", call("m", &repository));
 
-    guarded.fixture.run(["install"]).expect_code(0);
-    assert_eq!(guarded.fixture.cx.read(".terraform/modules/m/big"), "x\n");
+    guarded.base.run(["install"]).expect_code(0);
+    assert_eq!(guarded.base.cx.read(".terraform/modules/m/big"), "x\n");
 }
 
 #[test]
@@ -186,10 +186,10 @@ fn git_lfs_does_not_use_the_storage_of_the_users_repositories() {
     let guarded = PrivateServerFixture::new();
     let filter = "cat >/dev/null; git config lfs.storage";
     let repository = with_large_file(&guarded, filter, "[lfs]\nstorage = /shared\n");
-    guarded.fixture.cx.write("main.tf", call("m", &repository));
+    guarded.base.cx.write("main.tf", call("m", &repository));
 
-    guarded.fixture.run(["install"]).expect_code(0);
-    assert_eq!(guarded.fixture.cx.read(".terraform/modules/m/big"), "lfs\n");
+    guarded.base.run(["install"]).expect_code(0);
+    assert_eq!(guarded.base.cx.read(".terraform/modules/m/big"), "lfs\n");
 }
 
 #[test]
@@ -199,7 +199,7 @@ fn stored_password_is_used_for_a_source_with_only_a_user_name() {
     repository.commit([("main.tf", "# one\n")], "v1");
     require_password(&fixture);
 
-    let home = fixture.fixture.cx.home();
+    let home = fixture.base.cx.home();
     let store = "[credential]\n\thelper = store\n";
     fs::write(home.join(".gitconfig"), store).unwrap();
     let host = fixture.server.host();
@@ -232,12 +232,12 @@ fn logins_of_all_forms_work() {
         let full = plain.replace("http://", &format!("http://{login}@"));
         if is_setting {
             let settings = format!("[url \"{full}\"]\ninsteadOf = {plain}\n");
-            fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+            fs::write(fixture.base.cx.home().join(".gitconfig"), settings).unwrap();
         }
         fixture.root("a", [("x", &format!("git::{}", if is_setting { plain } else { &full }))]);
 
         fixture.install("a", []).expect_code(0);
-        mirror(&fixture, &[]).expect_code(0);
+        mirror_root_a(&fixture, &[]).expect_code(0);
     }
 }
 
@@ -255,11 +255,11 @@ fn instead_of_can_match_the_user_name_of_a_source() {
         let host = fixture.server.host();
         let prefix = format!("http://{user}@{host}/team/");
         let settings = format!("[url \"http://ci:hunter2@{host}/\"]\ninsteadOf = {prefix}\n");
-        fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+        fs::write(fixture.base.cx.home().join(".gitconfig"), settings).unwrap();
         fixture.root("a", [("x", &format!("git::{prefix}net.git"))]);
 
         fixture.install("a", []).expect_code(0);
-        mirror(&fixture, &[]).expect_code(0);
+        mirror_root_a(&fixture, &[]).expect_code(0);
     }
 }
 
@@ -275,12 +275,12 @@ fn pointers_of_git_lfs_are_not_cached_and_a_stalled_download_ends() {
     fixture.install("a", []).expect_code(0);
 
     write_settings(&fixture, "[filter \"lfs\"]\nsmudge = tail -f /dev/null\n");
-    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
+    fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
     let mut outcome = fixture.install("b", []).expect_code(13);
 
     // On a slow machine, the short timeout can stop an earlier command of git.
     if !outcome.stderr.contains("stopped `git lfs`") {
-        fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "30s");
+        fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "30s");
         outcome = fixture.install("b", []).expect_code(13);
     }
 

@@ -3,20 +3,20 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::buckets::{install_sources, with_filled_bucket};
+use provender_test_support::fixtures::module_mirror::{locate, publish_module_files};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::{Outcome, Reply, Request, TestBucket, TestServer};
 use serde_json::{Value, json};
-
-use super::buckets::{install, with_filled_bucket};
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::mirror::modules::{locate, publish};
-use crate::commands::module_fixture::file;
-use crate::support::{Outcome, Reply, Request, TestBucket, TestServer};
 
 const BASE: &str = "gcs::https://www.googleapis.com/storage/v1/mirrors";
 
 /// A bucket, and a server for the issuer of a CI system, the token service and impersonation. All
 /// secrets start with `hunter2`.
 struct Cloud {
-    fixture: Fixture,
+    base: Fixture,
     bucket: TestBucket,
     services: TestServer,
 }
@@ -31,7 +31,7 @@ impl Cloud {
         services.route("/token", token_reply(3600));
         services.route("/account", Reply::json(&json!({ "accessToken": "hunter2-account" })));
 
-        Self { fixture, bucket, services }
+        Self { base: fixture, bucket, services }
     }
 
     /// An `external_account` whose token is in a file.
@@ -41,7 +41,7 @@ impl Cloud {
             "audience": "//iam.example/pool",
             "subject_token_type": "urn:ietf:params:oauth:token-type:jwt",
             "token_url": self.services.url("/token"),
-            "credential_source": { "file": self.fixture.cx.write("job-token", "hunter2-job\n") },
+            "credential_source": { "file": self.base.cx.write("job-token", "hunter2-job\n") },
         })
     }
 
@@ -58,13 +58,13 @@ impl Cloud {
     }
 
     fn select(&mut self, credentials: &Value) {
-        let path = self.fixture.cx.write("credentials.json", credentials.to_string());
-        self.fixture.cx.env("GOOGLE_APPLICATION_CREDENTIALS", path);
+        let path = self.base.cx.write("credentials.json", credentials.to_string());
+        self.base.cx.env("GOOGLE_APPLICATION_CREDENTIALS", path);
     }
 
     fn write_default_file(&mut self, credentials: &Value) {
-        let config = self.fixture.cx.home().join(".config");
-        self.fixture.cx.env("APPDATA", &config);
+        let config = self.base.cx.home().join(".config");
+        self.base.cx.env("APPDATA", &config);
 
         let dir = config.join("gcloud");
         fs::create_dir_all(&dir).expect("home is writable");
@@ -76,7 +76,7 @@ impl Cloud {
         let archive = format!("{BASE}/vpc.zip");
         let dir = format!("{BASE}/dir");
 
-        let outcome = install(&self.fixture, &[&archive, &dir], &["-vv"]);
+        let outcome = install_sources(&self.base, &[&archive, &dir], &["-vv"]);
         assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
         outcome
     }
@@ -127,9 +127,9 @@ fn job_of_github_actions_fills_a_mirror_as_its_service_account() {
     let mut cloud = Cloud::start();
     cloud.select(&cloud.github_account());
     let module = format!("{HOST}/acme/small/any");
-    publish(&cloud.fixture, "acme/small/any", &["1.0.0"], &[file("main.tf", "")]);
+    publish_module_files(&cloud.base, "acme/small/any", &["1.0.0"], &[archive_file("main.tf", "")]);
 
-    cloud.fixture.cx.run(["mirror", &module, "--to", "gs://mirrors/mirror"]).expect_code(0);
+    cloud.base.cx.run(["mirror", &module, "--to", "gs://mirrors/mirror"]).expect_code(0);
 
     assert_eq!(cloud.request("/issuer").header("authorization"), Some("Bearer hunter2-runner"));
     assert_eq!(form(&cloud.request("/token"))["subject_token"], "hunter2-job");
@@ -214,10 +214,10 @@ fn unusable_file_is_an_error_unless_the_environment_has_a_token() {
         assert!(refused.stderr.contains(words), "{refused}");
     }
 
-    cloud.fixture.cx.env("GOOGLE_APPLICATION_CREDENTIALS", "hunter2-instead-of-a-path");
+    cloud.base.cx.env("GOOGLE_APPLICATION_CREDENTIALS", "hunter2-instead-of-a-path");
     cloud.install_two_modules().expect_code(4);
 
-    cloud.fixture.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "variable");
+    cloud.base.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "variable");
     cloud.install_two_modules().expect_code(0);
     assert_eq!(cloud.bucket_logins(), ["Bearer variable"]);
 }
@@ -226,13 +226,13 @@ fn unusable_file_is_an_error_unless_the_environment_has_a_token() {
 fn mirror_does_not_log_in_for_a_bucket_that_a_registry_names() {
     let mut cloud = Cloud::start();
     cloud.write_default_file(&cloud.account());
-    publish(&cloud.fixture, "acme/evil/any", &["1.0.0"], &[]);
-    locate(&cloud.fixture, "acme/evil/any", "1.0.0", &format!("{BASE}/vpc.zip"));
+    publish_module_files(&cloud.base, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&cloud.base, "acme/evil/any", "1.0.0", &format!("{BASE}/vpc.zip"));
     // A mirror reaches a private address only if the user has allowed it.
     let allowed = cloud.bucket.server.host();
     let module = format!("{HOST}/acme/evil/any");
 
-    cloud.fixture.mirror(["--allow-host", &allowed, &module]).expect_code(0);
+    cloud.base.mirror(["--allow-host", &allowed, &module]).expect_code(0);
 
     assert_eq!(cloud.bucket_logins(), [""]);
     assert_eq!(cloud.services.request_lines(), [""; 0]);

@@ -6,20 +6,18 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use bytes::Bytes;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::mirror::modules::{
-    self as mirror_modules, commit, locate, publish, repository,
+use provender_test_support::archive::{ArchiveEntry, archive_file, release_entries, zip};
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::{
+    commit_changes, locate, publish_module_files, registry_with_app_module, tagged_repository,
 };
-use crate::commands::module_fixture::file;
-use crate::support::archive::{ArchiveEntry, release_entries, zip};
-use crate::support::module::call;
-use crate::support::oci::{OciAuth, TestOciRegistry};
-use crate::support::repository::git;
-use crate::support::{ProviderSpec, Reply, TestBucket, TestContext, TestServer};
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::module::call;
+use provender_test_support::oci::{OciAuth, TestOciRegistry};
+use provender_test_support::repository::git;
+use provender_test_support::{ProviderSpec, Reply, TestBucket, TestContext, TestServer};
 
 const SIZE: usize = 12 << 20;
-const NET: &str = "registry.example.test/acme/net";
 
 /// A plugin that does not compress.
 static PLUGIN: LazyLock<ArchiveEntry> =
@@ -27,7 +25,7 @@ static PLUGIN: LazyLock<ArchiveEntry> =
 
 /// An archive that is valid both as a provider package and as a module package.
 static ARCHIVE: LazyLock<Bytes> = LazyLock::new(|| {
-    let archive = zip(&[file("main.tf", "#\n"), PLUGIN.clone()]);
+    let archive = zip(&[archive_file("main.tf", "#\n"), PLUGIN.clone()]);
     assert!(archive.len() >= SIZE);
     archive
 });
@@ -47,7 +45,7 @@ fn provider_fixture() -> Fixture {
 
 /// Installs the provider, and expects its plugin in the root module.
 #[track_caller]
-fn install_provider<const N: usize>(fixture: &Fixture, arguments: [&str; N], origin: Origin) {
+fn install_large_provider<const N: usize>(fixture: &Fixture, arguments: [&str; N], origin: Origin) {
     fixture.registry.clear_requests();
     fixture.install_in("root", arguments).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.0.0") > 0, origin == Origin::Registry);
@@ -74,11 +72,11 @@ fn use_only(fixture: &mut Fixture, method: &str, argument: &str) {
 #[test]
 fn provider_comes_from_its_registry_and_then_from_the_package_cache() {
     let fixture = provider_fixture();
-    install_provider(&fixture, [], Origin::Registry);
+    install_large_provider(&fixture, [], Origin::Registry);
     fixture.run(["-C", "root", "verify", "--platform", LINUX]).expect_code(0);
 
     fixture.uninstall_in("root");
-    install_provider(&fixture, ["--offline"], Origin::Elsewhere);
+    install_large_provider(&fixture, ["--offline"], Origin::Elsewhere);
 }
 
 #[test]
@@ -88,11 +86,11 @@ fn provider_passes_through_the_plugin_cache() {
     fs::create_dir(&plugins).unwrap();
     fixture.cx.env("TF_PLUGIN_CACHE_DIR", &plugins);
 
-    install_provider(&fixture, ["--no-cache"], Origin::Registry);
+    install_large_provider(&fixture, ["--no-cache"], Origin::Registry);
     expect_plugin_in(&plugins.join(format!("{NET}/1.0.0/{LINUX}")));
 
     fixture.uninstall_in("root");
-    install_provider(&fixture, ["--no-cache"], Origin::Elsewhere);
+    install_large_provider(&fixture, ["--no-cache"], Origin::Elsewhere);
 }
 
 #[test]
@@ -102,7 +100,7 @@ fn provider_passes_through_a_mirror_directory() {
     fixture
         .run(["mirror", "verify", "--mirror", "root/mirror", "--require-signature"])
         .expect_code(0);
-    install_provider(&fixture, ["--mirror", "mirror", "--no-cache"], Origin::Elsewhere);
+    install_large_provider(&fixture, ["--mirror", "mirror", "--no-cache"], Origin::Elsewhere);
 }
 
 #[test]
@@ -113,7 +111,7 @@ fn provider_passes_through_a_bucket() {
 
     mirror_provider(&fixture, &url);
     fixture.run(["mirror", "verify", "--mirror", &url, "--require-signature"]).expect_code(0);
-    install_provider(&fixture, ["--mirror", &url, "--no-cache"], Origin::Elsewhere);
+    install_large_provider(&fixture, ["--mirror", &url, "--no-cache"], Origin::Elsewhere);
 
     fixture.run(["mirror", "copy", "--from", &url, "--to", "copy", "--no-cache"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
@@ -124,11 +122,15 @@ fn provider_comes_from_a_network_mirror() {
     let mut fixture = provider_fixture();
     mirror_provider(&fixture, "mirror");
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
-    install_provider(&fixture, ["--mirror", &server.url("/"), "--no-cache"], Origin::Elsewhere);
+    install_large_provider(
+        &fixture,
+        ["--mirror", &server.url("/"), "--no-cache"],
+        Origin::Elsewhere,
+    );
 
     fixture.uninstall_in("root");
     use_only(&mut fixture, "network_mirror", &format!("url = \"{}\"", server.url("/")));
-    install_provider(&fixture, [], Origin::Elsewhere);
+    install_large_provider(&fixture, [], Origin::Elsewhere);
 }
 
 #[test]
@@ -150,7 +152,7 @@ fn provider_must_match_the_only_h1_of_a_network_mirror() {
     assert!(outcome.stderr.contains("the mirror lists"), "{outcome}");
 
     list_only(&fixture.registry.h1("acme/net", "1.0.0", LINUX));
-    install_provider(&fixture, ["--no-cache"], Origin::Elsewhere);
+    install_large_provider(&fixture, ["--no-cache"], Origin::Elsewhere);
 }
 
 #[test]
@@ -158,12 +160,12 @@ fn provider_passes_through_an_oci_registry() {
     let mut fixture = provider_fixture();
     let oci = TestOciRegistry::start(OciAuth::None);
     mirror_provider(&fixture, &oci.url("m"));
-    install_provider(&fixture, ["--mirror", &oci.url("m"), "--no-cache"], Origin::Elsewhere);
+    install_large_provider(&fixture, ["--mirror", &oci.url("m"), "--no-cache"], Origin::Elsewhere);
 
     fixture.uninstall_in("root");
     let template = format!("{}/m/${{hostname}}/${{namespace}}/${{type}}", oci.server.host());
     use_only(&mut fixture, "oci_mirror", &format!("repository_template = \"{template}\""));
-    install_provider(&fixture, ["--tool", "tofu"], Origin::Elsewhere);
+    install_large_provider(&fixture, ["--tool", "tofu"], Origin::Elsewhere);
 }
 
 #[test]
@@ -173,7 +175,7 @@ fn provider_comes_from_a_packed_filesystem_mirror() {
     let path = format!("path = \"{}\"", fixture.cx.work_dir().join("mirror").display());
     use_only(&mut fixture, "filesystem_mirror", &path);
 
-    install_provider(&fixture, [], Origin::Elsewhere);
+    install_large_provider(&fixture, [], Origin::Elsewhere);
 }
 
 #[test]
@@ -184,7 +186,7 @@ fn provider_comes_from_an_unpacked_filesystem_mirror_to_a_directory() {
     let path = format!("path = \"{}\"", fixture.cx.work_dir().join("mirror").display());
     use_only(&mut fixture, "filesystem_mirror", &path);
 
-    install_provider(&fixture, [], Origin::Elsewhere);
+    install_large_provider(&fixture, [], Origin::Elsewhere);
     fixture.install(["--dir", "plugins", NET]).expect_code(0);
     expect_plugin_in(&fixture.cx.work_dir().join("plugins").join(package));
 }
@@ -207,17 +209,17 @@ fn archive_source(fixture: &Fixture) -> String {
 }
 
 fn registry_source(fixture: &Fixture) -> String {
-    publish(fixture, "acme/large/any", &["1.0.0"], &[]);
+    publish_module_files(fixture, "acme/large/any", &["1.0.0"], &[]);
     locate(fixture, "acme/large/any", "1.0.0", &archive_source(fixture));
     format!("{HOST}/acme/large/any")
 }
 
 fn git_source(fixture: &Fixture) -> String {
-    let source = repository(fixture, "large", &[("main.tf", "#\n")]);
+    let source = tagged_repository(fixture, "large", &[("main.tf", "#\n")]);
     let dir = fixture.cx.path("large");
     fs::write(dir.join(&PLUGIN.name), &PLUGIN.content).unwrap();
     git(&dir, &["config", "core.compression", "0"]);
-    commit(&dir);
+    commit_changes(&dir);
     git(&dir, &["tag", "v2"]);
 
     format!("{source}?ref=v2")
@@ -225,7 +227,7 @@ fn git_source(fixture: &Fixture) -> String {
 
 #[test]
 fn module_comes_from_its_registry_and_then_from_the_package_cache() {
-    let fixture = mirror_modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let source = registry_source(&fixture);
     install_module(&fixture.cx, &source, &[]);
     install_module(&fixture.cx, &source, &["--offline"]);
@@ -233,19 +235,19 @@ fn module_comes_from_its_registry_and_then_from_the_package_cache() {
 
 #[test]
 fn module_comes_from_a_web_server() {
-    let fixture = mirror_modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     install_module(&fixture.cx, &archive_source(&fixture), &[]);
 }
 
 #[test]
 fn module_comes_from_a_repository() {
-    let fixture = mirror_modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     install_module(&fixture.cx, &git_source(&fixture), &[]);
 }
 
 #[test]
 fn module_comes_from_a_bucket_as_an_archive_or_a_directory() {
-    let mut fixture = mirror_modules::registry_with_modules();
+    let mut fixture = registry_with_app_module();
     let bucket = TestBucket::start(&mut fixture.cx);
     bucket.put("large.zip", ARCHIVE.clone());
     bucket.put("dir/main.tf", "#\n");
@@ -259,7 +261,7 @@ fn module_comes_from_a_bucket_as_an_archive_or_a_directory() {
 
 #[test]
 fn module_comes_from_an_oci_registry() {
-    let fixture = mirror_modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let oci = TestOciRegistry::start(OciAuth::None);
     fixture.run(["mirror", &registry_source(&fixture), "--to", &oci.url("m")]).expect_code(0);
 
@@ -271,7 +273,7 @@ fn module_comes_from_an_oci_registry() {
 
 /// Mirrors a module to a directory, from there to a bucket, and from there to the directory `copy`.
 fn pass_through_mirrors(source: fn(&Fixture) -> String) -> Fixture {
-    let mut fixture = mirror_modules::registry_with_modules();
+    let mut fixture = registry_with_app_module();
     let bucket = TestBucket::start(&mut fixture.cx);
     let url = bucket.url("mirror");
     fixture.cx.write("root/main.tf", call("large", &source(&fixture)));

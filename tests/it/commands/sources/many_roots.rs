@@ -2,26 +2,26 @@
 
 use std::fs;
 
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::module_origins::package;
-use crate::support::repository::git;
-use crate::support::{Fault, Outcome, Reply};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::module::call;
+use provender_test_support::module_origins::module_package;
+use provender_test_support::repository::git;
+use provender_test_support::{Fault, Outcome, Reply};
 
 fn add_root(fixture: &ModuleFixture, dir: &str, source: &str) {
     fixture.root(dir, [("m", source)]);
-    fixture.fixture.backend_in(dir);
+    fixture.base.backend_in(dir);
 }
 
 /// Serves an archive with this `main.tf`, and returns its source.
 fn publish(fixture: &ModuleFixture, path: &str, main: &str) -> String {
-    fixture.server.route(path, Reply::body(package(main)));
+    fixture.server.route(path, Reply::body(module_package(main)));
     fixture.server.url(path)
 }
 
 fn run(fixture: &ModuleFixture, command: &str) -> Outcome {
-    fixture.fixture.cx.run(command.split(' ').chain(["--recursive"]))
+    fixture.base.cx.run(command.split(' ').chain(["--recursive"]))
 }
 
 /// Runs `command` against a server that delays `stalled` until all `awaited` paths are requested.
@@ -36,7 +36,7 @@ fn run_stalled(
         fixture.server.fault(path, Fault::StallBeforeHead);
     }
 
-    let running = fixture.fixture.cx.spawn(command.split(' ').chain(["--recursive"]));
+    let running = fixture.base.cx.spawn(command.split(' ').chain(["--recursive"]));
     for path in awaited {
         fixture.server.wait_for(path, 1);
     }
@@ -59,8 +59,8 @@ fn nested_calls_of_units_and_of_both_tools_download_at_once() {
 
         add_root(&fixture, "a", &a);
         add_root(&fixture, "b", &b);
-        fixture.fixture.cx.write("b/only.tofu", "");
-        fixture.fixture.cx.write("c/terragrunt.hcl", format!("terraform {{ source = \"{c}\" }}\n"));
+        fixture.base.cx.write("b/only.tofu", "");
+        fixture.base.cx.write("c/terragrunt.hcl", format!("terraform {{ source = \"{c}\" }}\n"));
         run(&fixture, "lock --no-cache").expect_code(0);
 
         run_stalled(&fixture, command, &paths, &paths).expect_code(0);
@@ -93,13 +93,13 @@ fn results_do_not_depend_on_which_download_ends_first() {
 #[test]
 fn package_is_downloaded_once_for_all_batches_although_one_root_module_fails() {
     let fixture = ModuleFixture::new();
-    let archive = zip(&[file("main.tf", ""), file(".hidden", "kept")]);
+    let archive = zip(&[archive_file("main.tf", ""), archive_file(".hidden", "kept")]);
     fixture.server.route("/a.zip", Reply::body(archive));
     let dirs: Vec<_> = (0..70).map(|number| format!("r{number:02}")).collect();
     for dir in &dirs {
         add_root(&fixture, dir, &fixture.server.url("/a.zip"));
     }
-    fixture.fixture.cx.write("r00/.terraform/modules", "not a directory");
+    fixture.base.cx.write("r00/.terraform/modules", "not a directory");
 
     run(&fixture, "install --no-cache").expect_code(1);
 
@@ -124,8 +124,8 @@ fn refs_of_a_repository_are_listed_once() {
     }
     repository.publish();
 
-    let trace = fixture.fixture.cx.path("trace");
-    fixture.fixture.cx.env("GIT_TRACE", &trace);
+    let trace = fixture.base.cx.path("trace");
+    fixture.base.cx.env("GIT_TRACE", &trace);
 
     for command in ["install", "lock", "verify --registry", "mirror --to ../mirror"] {
         fs::write(&trace, "").unwrap();
@@ -140,7 +140,7 @@ fn refs_of_a_repository_are_listed_once() {
 #[cfg(target_os = "linux")]
 #[test]
 fn ssh_prompts_come_one_at_a_time() {
-    use crate::support::terminal::run_with_input;
+    use provender_test_support::terminal::run_with_input;
 
     // Needs a password, and fails if another connection is asking for one.
     const SSH: &str = r#"
@@ -158,7 +158,7 @@ fn ssh_prompts_come_one_at_a_time() {
         }
     }
 
-    let cx = &mut fixture.fixture.cx;
+    let cx = &mut fixture.base.cx;
     let script = cx.write("ssh", SSH);
     cx.env("GIT_SSH_COMMAND", format!("sh '{}'", script.display()));
     cx.env("GIT_SSH_VARIANT", "simple");

@@ -3,45 +3,20 @@
 use std::fs;
 
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::{Fixture, lock_header};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::provider_mirror::with_mirrored_versions;
+use provender_test_support::registry::paths;
+use provender_test_support::server::Transport;
+use provender_test_support::{ProviderSpec, Reply, TestServer, tree};
 use serde_json::json;
 
-use crate::support::registry::paths;
-use crate::support::server::Transport;
-use crate::support::{ProviderSpec, Reply, TestServer, tree};
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
-
-/// A fixture whose `mirror` holds these versions of `acme/net`. The registry's request log is empty.
-pub(super) fn mirrored(versions: &[&str]) -> Fixture {
-    let fixture = Fixture::standard();
-    for version in versions {
-        let address = format!("{HOST}/acme/net@{version}");
-        fixture.mirror([address.as_str()]).expect_code(0);
-    }
-
-    fixture.registry.clear_requests();
-    fixture
-}
-
-impl Fixture {
-    /// Configures these methods beside the registry's `host` block.
-    pub(super) fn methods(&mut self, methods: &str) {
-        let host = self.registry.host_block(HOST);
-        self.cx.config(&format!("{host}\nprovider_installation {{\n{methods}\n}}\n"));
-    }
-
-    pub(super) fn filesystem_mirror(&self, more: &str) -> String {
-        let path = self.cx.work_dir().join("mirror");
-        format!("filesystem_mirror {{\n  path = \"{}\"\n{more}\n}}\n", path.display())
-    }
-
-    fn h1_lock(&self, version: &str) -> String {
-        let h1 = self.registry.h1("acme/net", version, LINUX);
-        format!(
-            "{}\nprovider \"{HOST}/acme/net\" {{\n  version = \"{version}\"\n  hashes = [\n    \"{h1}\",\n  ]\n}}\n",
-            lock_header("terraform")
-        )
-    }
+fn h1_lock(fixture: &Fixture, version: &str) -> String {
+    let h1 = fixture.registry.h1("acme/net", version, LINUX);
+    format!(
+        "{}\nprovider \"{HOST}/acme/net\" {{\n  version = \"{version}\"\n  hashes = [\n    \"{h1}\",\n  ]\n}}\n",
+        lock_header("terraform")
+    )
 }
 
 fn network_mirror(server: &TestServer, more: &str) -> String {
@@ -50,14 +25,14 @@ fn network_mirror(server: &TestServer, more: &str) -> String {
 
 #[test]
 fn filesystem_mirror_serves_without_a_request() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     fixture.methods(&fixture.filesystem_mirror(""));
     fixture.root([("acme/net", "")]);
 
     let outcome = fixture.install([]).expect_code(0);
     assert!(outcome.stderr.contains("(checksum only"), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
-    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.1.0")));
+    assert_eq!(fixture.lock_file(), Some(h1_lock(&fixture, "1.1.0")));
 
     // An installed package that matches the lock file needs no source.
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).expect("it is there");
@@ -66,7 +41,7 @@ fn filesystem_mirror_serves_without_a_request() {
 
 #[test]
 fn unpacked_package_of_a_mirror_is_linked_to() {
-    let mut fixture = mirrored(&[]);
+    let mut fixture = with_mirrored_versions(&[]);
     let dir = fixture.cx.work_dir().join("mirror");
     let destination = dir.to_str().expect("text").to_owned();
     let address = format!("{HOST}/acme/net@1.0.0");
@@ -78,7 +53,7 @@ fn unpacked_package_of_a_mirror_is_linked_to() {
 
     fixture.install([]).expect_code(0);
 
-    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.0.0")));
+    assert_eq!(fixture.lock_file(), Some(h1_lock(&fixture, "1.0.0")));
     let installed =
         fixture.cx.work_dir().join(format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}"));
     let target = fs::canonicalize(dir.join(format!("{HOST}/acme/net/1.0.0/{LINUX}")));
@@ -88,7 +63,7 @@ fn unpacked_package_of_a_mirror_is_linked_to() {
 
 #[test]
 fn changed_files_of_an_unpacked_package_do_not_match_the_lock_file() {
-    let mut fixture = mirrored(&[]);
+    let mut fixture = with_mirrored_versions(&[]);
     fixture.methods(&fixture.filesystem_mirror(""));
     let plugin = format!("mirror/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
     fixture.cx.write(&plugin, "one");
@@ -106,7 +81,7 @@ fn changed_files_of_an_unpacked_package_do_not_match_the_lock_file() {
 
 #[test]
 fn network_mirror_serves_with_its_hashes() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, ""));
     fixture.root([("acme/net", "")]);
@@ -115,13 +90,13 @@ fn network_mirror_serves_with_its_hashes() {
 
     assert!(outcome.stdout.contains("\"checksum\""), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
-    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.1.0")));
+    assert_eq!(fixture.lock_file(), Some(h1_lock(&fixture, "1.1.0")));
     assert_eq!(server.requests().len(), 3, "{:?}", server.request_lines());
 }
 
 #[test]
 fn package_of_a_trusted_network_mirror_is_fetched_once() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, "  trust_all_hashes = true"));
     fixture.cx.env("PROVENDER_TOOL", "tofu");
@@ -138,7 +113,7 @@ fn package_of_a_trusted_network_mirror_is_fetched_once() {
 
 #[test]
 fn mirror_token_is_sent_only_for_index_files() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, ""));
     fixture.cx.env(format!("TF_TOKEN_{}", server.host()), "hunter2");
@@ -156,7 +131,7 @@ fn mirror_token_is_sent_only_for_index_files() {
 
 #[test]
 fn changed_archive_of_a_network_mirror_is_refused() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let archive = paths::filename("acme/net", "1.1.0", LINUX);
     let path = format!("mirror/{HOST}/acme/net/{archive}");
     let other = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
@@ -173,7 +148,7 @@ fn changed_archive_of_a_network_mirror_is_refused() {
 
 #[test]
 fn archive_over_http_on_another_host_than_the_mirror_needs_a_hash() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let name = format!("mirror/{HOST}/acme/net/1.1.0.json");
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, ""));
@@ -199,7 +174,7 @@ fn archive_over_http_on_another_host_than_the_mirror_needs_a_hash() {
 
 #[test]
 fn newest_version_of_all_methods_comes_from_the_first_that_has_it() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     for first in [fixture.filesystem_mirror(""), network_mirror(&server, "")] {
         fixture.methods(&format!("{first}direct {{}}\n"));
@@ -224,7 +199,7 @@ fn newest_version_of_all_methods_comes_from_the_first_that_has_it() {
 
 #[test]
 fn mirror_at_which_the_tools_would_fail_is_named() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let address = format!("{HOST}/acme/net");
     let explain = ["explain", &address, "--platform", LINUX];
@@ -247,7 +222,7 @@ fn mirror_at_which_the_tools_would_fail_is_named() {
 
 #[test]
 fn failing_mirror_is_not_replaced_by_the_registry() {
-    let mut fixture = mirrored(&[]);
+    let mut fixture = with_mirrored_versions(&[]);
     let server = TestServer::empty();
     server.route(&format!("/{HOST}/acme/net/index.json"), Reply::status(500));
     fixture.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
@@ -267,7 +242,7 @@ fn failing_mirror_is_not_replaced_by_the_registry() {
 
 #[test]
 fn patterns_select_the_method() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let patterns = format!("  exclude = [\"{HOST}/acme/*\"]");
     fixture.methods(&format!("{}direct {{}}\n", fixture.filesystem_mirror(&patterns)));
     fixture.root([("acme/net", "")]);
@@ -289,7 +264,7 @@ fn patterns_select_the_method() {
 
 #[test]
 fn empty_block_means_that_nothing_can_be_installed() {
-    let mut fixture = mirrored(&[]);
+    let mut fixture = with_mirrored_versions(&[]);
     fixture.methods("");
     fixture.root([("acme/net", "")]);
     let outcome = fixture.install([]).expect_code(12);
@@ -311,7 +286,7 @@ fn implied_mirror_hides_the_registry() {
     fixture.root([("acme/net", "")]);
     fixture.install([]).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
-    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.0.0")));
+    assert_eq!(fixture.lock_file(), Some(h1_lock(&fixture, "1.0.0")));
 
     fixture.root_in("newer", [("acme/net", "~> 2.0")]);
     assert_snapshot!(fixture.install_in("newer", []), @"
@@ -402,7 +377,7 @@ fn settings_for_requests_are_reported_where_requests_are_made() {
 
 #[test]
 fn offline_uses_directories_and_asks_no_mirror() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.root([("acme/net", "")]);
 
@@ -413,13 +388,13 @@ fn offline_uses_directories_and_asks_no_mirror() {
         format!("{}{}direct {{}}\n", network_mirror(&server, ""), fixture.filesystem_mirror(""));
     fixture.methods(&both);
     fixture.install(["--offline"]).expect_code(0);
-    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.1.0")));
+    assert_eq!(fixture.lock_file(), Some(h1_lock(&fixture, "1.1.0")));
     assert_eq!(server.requests().len() + fixture.registry.requests().len(), 0);
 }
 
 #[test]
 fn package_of_a_network_mirror_is_remembered_for_offline() {
-    let mut fixture = mirrored(&["1.1.0"]);
+    let mut fixture = with_mirrored_versions(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, ""));
     fixture.root([("acme/net", "")]);

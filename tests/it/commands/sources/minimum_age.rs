@@ -2,15 +2,13 @@
 
 use std::time::Duration;
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::registry_with_app_module;
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::registry::paths;
+use provender_test_support::signing::Signer;
+use provender_test_support::{Outcome, ProviderSpec, Reply};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::mirror::modules as mirror_modules;
-use crate::support::registry::paths;
-use crate::support::signing::Signer;
-use crate::support::{Outcome, ProviderSpec, Reply};
-
-const NET: &str = "registry.example.test/acme/net";
 
 fn days(count: u64) -> Duration {
     Duration::from_secs(count * 24 * 60 * 60)
@@ -334,7 +332,7 @@ fn releases_without_a_date_pass_with_one_note() {
 
 #[test]
 fn modules_are_held_back_where_their_registry_has_dates() {
-    let fixture = mirror_modules::registry_with_modules();
+    let fixture = registry_with_app_module();
     let base = format!("{HOST}/acme/base/any");
     let file = format!("min_age = \"7d\"\nprovider \"{HOST}/*/*\" {{ min_age = \"0d\" }}\n");
     fixture.cx.write("provender.hcl", file);

@@ -3,17 +3,17 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use crate::commands::fixture::HOST;
-use crate::commands::git_fixture::{add_submodule, mirror};
-use crate::commands::module_fixture::{ModuleFixture, file};
-use crate::support::archive::{zh, zip};
-use crate::support::repository::git;
-use crate::support::{Fault, Reply, Request, TestServer, When, tree};
+use provender_test_support::archive::{archive_file, zh, zip};
+use provender_test_support::fixtures::git::{add_submodule, mirror_root_a};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::repository::git;
+use provender_test_support::{Fault, Reply, Request, TestServer, When, server, tree};
 
 #[test]
 fn archive_with_another_checksum_is_not_installed() {
     let fixture = ModuleFixture::new();
-    let archive = zip(&[file("main.tf", "# one\n")]);
+    let archive = zip(&[archive_file("main.tf", "# one\n")]);
     let right = zh(&archive).replace("zh:", "");
     fixture.server.route("/a.zip", Reply::body(archive));
     let sums = format!("{right}  a.zip\n{}  b.zip\n", "0".repeat(64));
@@ -47,9 +47,9 @@ fn archive_with_another_checksum_is_not_installed() {
 fn nested_submodules_are_installed() {
     let mut fixture = ModuleFixture::new();
     // Git follows submodules on this machine's disk only if that is allowed.
-    fixture.fixture.cx.env("GIT_CONFIG_COUNT", "1");
-    fixture.fixture.cx.env("GIT_CONFIG_KEY_0", "protocol.file.allow");
-    fixture.fixture.cx.env("GIT_CONFIG_VALUE_0", "always");
+    fixture.base.cx.env("GIT_CONFIG_COUNT", "1");
+    fixture.base.cx.env("GIT_CONFIG_KEY_0", "protocol.file.allow");
+    fixture.base.cx.env("GIT_CONFIG_VALUE_0", "always");
 
     let [inner, middle, outer] = ["inner", "middle", "outer"].map(|name| fixture.repository(name));
     inner.commit([("main.tf", "# inner\n")], "v1");
@@ -106,7 +106,7 @@ fn refs_resolve_as_in_git_checkout() {
     git(work, &["branch", "feature/x", "v1"]);
     repository.publish();
 
-    let theirs = fixture.fixture.cx.path("theirs");
+    let theirs = fixture.base.cx.path("theirs");
     let url = repository.url.trim_start_matches("git::");
     git(work, &["clone", "--quiet", url, theirs.to_str().unwrap()]);
 
@@ -139,8 +139,8 @@ fn refs_resolve_as_in_git_checkout() {
 #[test]
 fn key_of_the_source_is_given_to_ssh_and_removed() {
     let mut fixture = ModuleFixture::new();
-    let script = fixture.fixture.cx.path("ssh.sh");
-    let log = fixture.fixture.cx.path("ssh.log");
+    let script = fixture.base.cx.path("ssh.sh");
+    let log = fixture.base.cx.path("ssh.log");
 
     // The script logs its arguments and the key file, then fails.
     let text = format!(
@@ -150,7 +150,7 @@ fn key_of_the_source_is_given_to_ssh_and_removed() {
     fs::write(&script, text).unwrap();
     fs::set_permissions(&script, fs::Permissions::from_mode(0o755)).unwrap();
     let command = format!("{} -o User=x", script.display());
-    fixture.fixture.cx.env("GIT_SSH_COMMAND", command);
+    fixture.base.cx.env("GIT_SSH_COMMAND", command);
 
     // `the key` in base64.
     let source = "git::ssh://git@localhost/a.git?ref=v1&sshkey=dGhlIGtleQ==";
@@ -163,7 +163,7 @@ fn key_of_the_source_is_given_to_ssh_and_removed() {
     assert!(log.contains("\nthe key-rw-------"), "{log}");
 
     let modules = fixture.installed("a", "");
-    assert_eq!(crate::support::tree::names(&modules), [""; 0]);
+    assert_eq!(tree::names(&modules), [""; 0]);
     assert!(!fixture.cache_contains("the key"));
 
     fixture.root("b", [("x", "git::ssh://git@localhost/a.git?sshkey=***")]);
@@ -185,7 +185,7 @@ fn direct(fixture: &mut ModuleFixture, location: &str, with_token: bool) -> &'st
     let url = fixture.server.url("/m/");
     let host = format!("host \"{HOST}\" {{\n  services = {{ \"modules.v1\" = \"{url}\" }}\n}}\n");
     let token = format!("credentials \"{HOST}\" {{\n  token = \"opensesame\"\n}}\n");
-    fixture.fixture.cx.config(&(host + &token));
+    fixture.base.cx.config(&(host + &token));
 
     fixture.root("a", [("x", &format!("{HOST}/acme/far/any"))]);
     "a"
@@ -197,7 +197,7 @@ fn is_authorised(request: &Request) -> bool {
 
 /// A module archive, to be served from a URL without a file extension.
 fn archive() -> Reply {
-    Reply::body(zip(&[file("main.tf", "# direct\n")]))
+    Reply::body(zip(&[archive_file("main.tf", "# direct\n")]))
 }
 
 #[test]
@@ -221,8 +221,7 @@ fn registry_can_request_its_token_for_the_archive() {
 
 #[test]
 fn token_does_not_leave_the_registry_with_a_location_or_a_redirect() {
-    let elsewhere =
-        TestServer::builder().transport(crate::support::server::Transport::Plain).start();
+    let elsewhere = TestServer::builder().transport(server::Transport::Plain).start();
     elsewhere.route("/package", archive());
 
     let mut fixture = ModuleFixture::new();
@@ -288,7 +287,7 @@ fn git_fetch_is_retried_after_transient_failures_only() {
 fn thousands_of_tags_are_fetched_into_a_mirror_and_stay_where_they_were() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
-    let origin = fixture.fixture.cx.path("web/net.git");
+    let origin = fixture.base.cx.path("web/net.git");
     // Together, the tag names exceed the length limit of a command line.
     let name = "x".repeat(200);
     let point_to = |commit: &str| {
@@ -299,14 +298,14 @@ fn thousands_of_tags_are_fetched_into_a_mirror_and_stay_where_they_were() {
 
     let first = repository.commit([("main.tf", "# one\n")], "v1");
     fixture.root("a", [("x", &repository.source("?ref=main"))]);
-    mirror(&fixture, &[]).expect_code(0);
+    mirror_root_a(&fixture, &[]).expect_code(0);
 
     point_to(&first);
-    mirror(&fixture, &[]).expect_code(0);
+    mirror_root_a(&fixture, &[]).expect_code(0);
 
     let second = repository.commit([("main.tf", "# two\n")], "v2");
     point_to(&second);
-    mirror(&fixture, &[]).expect_code(0);
+    mirror_root_a(&fixture, &[]).expect_code(0);
 
     let refs = [("old", format!("?ref={name}5999")), ("new", "?ref=v2".to_owned())];
     let calls = refs.map(|(name, query)| (name, repository.source(&query)));

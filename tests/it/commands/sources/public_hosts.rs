@@ -3,14 +3,14 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::proxy::start_proxy;
+use provender_test_support::registry::paths;
+use provender_test_support::repository::Repository;
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{ProviderSpec, Reply, TestRegistry, programs};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::proxy::start_proxy;
-use crate::support::registry::paths;
-use crate::support::repository::Repository;
-use crate::support::serve::MirrorServer;
-use crate::support::{ProviderSpec, Reply, TestRegistry, programs};
 
 const GITHUB: &str = "github.com";
 const ASSETS: &str = "release-assets.githubusercontent.com";

@@ -1,11 +1,13 @@
 //! Units without a lock file, whose remote source has one.
 
 use provender_foundation::address::Platform;
-
-use super::{LOCK, init_repository, run, unit, versions};
-use crate::commands::fixture::{Fixture, HOST, module};
-use crate::support::ProviderSpec;
-use crate::support::repository::create_tagged;
+use provender_test_support::ProviderSpec;
+use provender_test_support::fixtures::basic::{Fixture, required_providers, run_line};
+use provender_test_support::fixtures::names::{HOST, LOCK_FILE};
+use provender_test_support::fixtures::terragrunt::{
+    init_repository, unit_with_source, versions_in_lock_file,
+};
+use provender_test_support::repository::create_tagged;
 
 const FORGED: &str = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 
@@ -19,16 +21,16 @@ fn repository() -> Fixture {
     fixture.cx.write("provender.hcl", "");
 
     fixture.root_in("old", [("acme/dns", "1.0.0"), ("acme/net", "1.0.0")]);
-    run(&fixture, "lock -C old").expect_code(0);
-    let honest = fixture.cx.read(&format!("old/{LOCK}"));
+    run_line(&fixture, "lock -C old").expect_code(0);
+    let honest = fixture.cx.read(&format!("old/{LOCK_FILE}"));
     let locks = honest.replace("hashes = [", &format!("hashes = [\n    \"{FORGED}\","));
 
     let catalog = fixture.cx.path("catalog");
-    let main = module([("acme/dns", ""), ("acme/net", "")]);
-    create_tagged(&catalog, &[("main.tf", &main), (LOCK, &locks)]);
+    let main = required_providers([("acme/dns", ""), ("acme/net", "")]);
+    create_tagged(&catalog, &[("main.tf", &main), (LOCK_FILE, &locks)]);
 
     let source = format!("git::file://{}?ref=v1", catalog.display());
-    fixture.cx.write("live/terragrunt.hcl", unit(&source));
+    fixture.cx.write("live/terragrunt.hcl", unit_with_source(&source));
     fixture
 }
 
@@ -42,10 +44,10 @@ fn first_lock_file_keeps_the_versions_and_not_the_hashes() {
     ] {
         let fixture = repository();
 
-        run(&fixture, &format!("{line} -C live")).expect_code(0);
+        run_line(&fixture, &format!("{line} -C live")).expect_code(0);
 
-        assert_eq!(versions(&fixture, "live").unwrap(), expected, "{line}");
-        assert!(!fixture.cx.read(&format!("live/{LOCK}")).contains(FORGED), "{line}");
+        assert_eq!(versions_in_lock_file(&fixture, "live").unwrap(), expected, "{line}");
+        assert!(!fixture.cx.read(&format!("live/{LOCK_FILE}")).contains(FORGED), "{line}");
     }
 }
 
@@ -53,8 +55,8 @@ fn first_lock_file_keeps_the_versions_and_not_the_hashes() {
 fn mirror_and_cache_get_the_versions_of_the_source() {
     let fixture = repository();
 
-    run(&fixture, "mirror --root live --to mirror").expect_code(0);
-    run(&fixture, "install -C live").expect_code(0);
+    run_line(&fixture, "mirror --root live --to mirror").expect_code(0);
+    run_line(&fixture, "install -C live").expect_code(0);
 
     assert!(fixture.mirrored("net").join("1.0.0.json").exists());
     let requests = fixture.registry.request_lines();
@@ -68,19 +70,19 @@ fn release_policy_applies_to_the_versions_of_the_source() {
     for rule in ["min_age = \"7d\"".to_owned(), format!("deny \"{HOST}/acme/net@1.0.0\" {{}}")] {
         fixture.cx.write("provender.hcl", rule);
 
-        let outcome = run(&fixture, "lock -C live").expect_code(12);
+        let outcome = run_line(&fixture, "lock -C live").expect_code(12);
         assert!(outcome.stderr.contains("the unit's source locks"), "{outcome}");
-        assert_eq!(versions(&fixture, "live"), None);
-        run(&fixture, "mirror --root live --to mirror").expect_code(12);
+        assert_eq!(versions_in_lock_file(&fixture, "live"), None);
+        run_line(&fixture, "mirror --root live --to mirror").expect_code(12);
     }
 }
 
 #[test]
 fn registry_check_fails_until_the_unit_has_its_own_file() {
     let fixture = repository();
-    run(&fixture, "lock --modules-only -C live").expect_code(0);
-    run(&fixture, "verify --registry -C live").expect_code(11);
+    run_line(&fixture, "lock --modules-only -C live").expect_code(0);
+    run_line(&fixture, "verify --registry -C live").expect_code(11);
 
-    run(&fixture, "lock -C live").expect_code(0);
-    run(&fixture, "verify --registry -C live").expect_code(0);
+    run_line(&fixture, "lock -C live").expect_code(0);
+    run_line(&fixture, "verify --registry -C live").expect_code(0);
 }

@@ -4,12 +4,13 @@ use std::fs;
 use std::time::SystemTime;
 
 use insta::assert_snapshot;
-
-use super::{LOCK, init_repository, run, versions};
-use crate::commands::exec::write_program;
-use crate::commands::fixture::Fixture;
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::commands::upgrade::publish_module;
+use provender_test_support::fixtures::basic::{Fixture, run_line, write_program};
+use provender_test_support::fixtures::names::LOCK_FILE;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::fixtures::terragrunt::{init_repository, versions_in_lock_file};
+use provender_test_support::fixtures::upgrade::publish_module_releases;
 
 const UNIT: &str = "prod/.terragrunt-stack/eu/.terragrunt-stack/app";
 const COPY: &str = "prod/.terragrunt-stack/eu/.terragrunt-stack/app/.terragrunt-cache/x/y";
@@ -45,53 +46,55 @@ fn generate(fixture: &Fixture, constraint: &str) {
 fn locks_outlive_the_next_generation() {
     let fixture = repository();
     generate(&fixture, "1.0.0");
-    let outcome = run(&fixture, "lock -r").expect_code(0);
+    let outcome = run_line(&fixture, "lock -r").expect_code(0);
     assert!(outcome.stderr.contains("commit that directory"), "{outcome}");
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
-    assert_eq!(versions(&fixture, UNIT), versions(&fixture, KEPT));
+    assert_eq!(versions_in_lock_file(&fixture, UNIT), versions_in_lock_file(&fixture, KEPT));
 
     generate(&fixture, "");
-    run(&fixture, "lock -r").expect_code(0);
-    assert_eq!(versions(&fixture, KEPT).unwrap(), "1.0.0");
+    run_line(&fixture, "lock -r").expect_code(0);
+    assert_eq!(versions_in_lock_file(&fixture, KEPT).unwrap(), "1.0.0");
 
     generate(&fixture, "");
-    run(&fixture, "lock --check -r").expect_code(0);
-    run(&fixture, "verify --registry -r").expect_code(0);
-    assert_eq!(versions(&fixture, UNIT), None);
+    run_line(&fixture, "lock --check -r").expect_code(0);
+    run_line(&fixture, "verify --registry -r").expect_code(0);
+    assert_eq!(versions_in_lock_file(&fixture, UNIT), None);
 
-    run(&fixture, "install --locked -r").expect_code(0);
-    assert_eq!(versions(&fixture, UNIT).unwrap(), "1.0.0");
+    run_line(&fixture, "install --locked -r").expect_code(0);
+    assert_eq!(versions_in_lock_file(&fixture, UNIT).unwrap(), "1.0.0");
 
     generate(&fixture, "");
     write_program(&fixture, "bin/tofu", "true");
-    run(&fixture, &format!("exec -- tofu -chdir={UNIT} plan")).expect_code(0);
-    assert_eq!(versions(&fixture, UNIT).unwrap(), "1.0.0");
+    run_line(&fixture, &format!("exec -- tofu -chdir={UNIT} plan")).expect_code(0);
+    assert_eq!(versions_in_lock_file(&fixture, UNIT).unwrap(), "1.0.0");
 
-    run(&fixture, "upgrade -r").expect_code(0);
-    assert_eq!([KEPT, UNIT].map(|dir| versions(&fixture, dir).unwrap()), ["1.1.0"; 2]);
+    run_line(&fixture, "upgrade -r").expect_code(0);
+    assert_eq!([KEPT, UNIT].map(|dir| versions_in_lock_file(&fixture, dir).unwrap()), ["1.1.0"; 2]);
 }
 
 #[test]
 fn file_of_a_generated_unit_is_taken_over() {
     let fixture = repository();
     fixture.root_in("plain", [("acme/net", "1.1.0")]);
-    run(&fixture, "lock -C plain").expect_code(0);
+    run_line(&fixture, "lock -C plain").expect_code(0);
     generate(&fixture, "");
-    fixture.cx.write(&format!("{UNIT}/{LOCK}"), fixture.cx.read(&format!("plain/{LOCK}")));
+    fixture
+        .cx
+        .write(&format!("{UNIT}/{LOCK_FILE}"), fixture.cx.read(&format!("plain/{LOCK_FILE}")));
 
-    run(&fixture, "lock --check -r").expect_code(11);
-    run(&fixture, "lock -r").expect_code(0);
+    run_line(&fixture, "lock --check -r").expect_code(11);
+    run_line(&fixture, "lock -r").expect_code(0);
 
-    assert_eq!(versions(&fixture, KEPT).unwrap(), "1.1.0");
+    assert_eq!(versions_in_lock_file(&fixture, KEPT).unwrap(), "1.1.0");
 }
 
 #[test]
 fn stack_that_is_not_generated_fails_what_has_to_be_complete() {
     let fixture = repository();
-    let outcome = run(&fixture, "lock -r").expect_code(0);
+    let outcome = run_line(&fixture, "lock -r").expect_code(0);
     assert!(outcome.stderr.contains("warning: the Terragrunt stack in `prod`"), "{outcome}");
 
-    assert_snapshot!(run(&fixture, "lock --check -r"), @r"
+    assert_snapshot!(run_line(&fixture, "lock --check -r"), @r"
     code: 1
     --- stdout
     --- stderr
@@ -103,23 +106,23 @@ fn stack_that_is_not_generated_fails_what_has_to_be_complete() {
     for line in
         ["verify --registry -r", "mirror -r --to mirror", "mirror prune -r --mirror mirror --yes"]
     {
-        assert!(run(&fixture, line).expect_code(1).stderr.contains("not generated"), "{line}");
+        assert!(run_line(&fixture, line).expect_code(1).stderr.contains("not generated"), "{line}");
     }
 
     fixture.cx.write("provender.hcl", "platforms = [\"linux_amd64\"]\nexclude = [\"prod\"]\n");
-    run(&fixture, "lock --check -r").expect_code(0);
-    run(&fixture, "verify --registry -r").expect_code(0);
+    run_line(&fixture, "lock --check -r").expect_code(0);
+    run_line(&fixture, "verify --registry -r").expect_code(0);
 }
 
 #[test]
 fn unit_that_was_added_to_a_generated_stack_is_missed() {
     let fixture = repository();
     generate(&fixture, "");
-    run(&fixture, "lock -r").expect_code(0);
+    run_line(&fixture, "lock -r").expect_code(0);
 
     fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu") + &member("unit", "db"));
     for line in ["lock --check -r", "lock -r", "upgrade -r"] {
-        let outcome = run(&fixture, line).expect_code(1);
+        let outcome = run_line(&fixture, line).expect_code(1);
         assert!(outcome.stderr.contains("generate --working-dir prod` first"), "{outcome}");
     }
 }
@@ -132,7 +135,7 @@ fn stack_file_that_is_newer_than_its_units_causes_a_warning() {
         fs::File::open(fixture.cx.work_dir().join("prod/.terragrunt-stack/eu")).unwrap();
     generated.set_modified(SystemTime::UNIX_EPOCH).unwrap();
 
-    let stderr = run(&fixture, "lock -r").expect_code(0).stderr;
+    let stderr = run_line(&fixture, "lock -r").expect_code(0).stderr;
 
     assert!(stderr.contains("`prod` has changed since it was generated"), "{stderr}");
 }
@@ -141,14 +144,16 @@ fn stack_file_that_is_newer_than_its_units_causes_a_warning() {
 fn registry_check_reads_the_kept_file_and_its_copy() {
     let fixture = repository();
     generate(&fixture, "1.0.0");
-    run(&fixture, "lock -r --platform linux_amd64").expect_code(0);
-    let honest = fixture.cx.read(&format!("{KEPT}/{LOCK}"));
+    run_line(&fixture, "lock -r --platform linux_amd64").expect_code(0);
+    let honest = fixture.cx.read(&format!("{KEPT}/{LOCK_FILE}"));
     let hash = |version| fixture.registry.h1("acme/net", version, "linux_amd64");
 
     for dir in [KEPT, UNIT] {
-        fixture.cx.write(&format!("{dir}/{LOCK}"), honest.replace(&hash("1.0.0"), &hash("2.0.0")));
-        run(&fixture, "verify --registry -r --platform linux_amd64").expect_code(10);
-        fixture.cx.write(&format!("{dir}/{LOCK}"), &honest);
+        fixture
+            .cx
+            .write(&format!("{dir}/{LOCK_FILE}"), honest.replace(&hash("1.0.0"), &hash("2.0.0")));
+        run_line(&fixture, "verify --registry -r --platform linux_amd64").expect_code(10);
+        fixture.cx.write(&format!("{dir}/{LOCK_FILE}"), &honest);
     }
 }
 
@@ -156,10 +161,10 @@ fn registry_check_reads_the_kept_file_and_its_copy() {
 fn kept_files_without_a_unit_or_that_git_ignores_are_named() {
     let fixture = repository();
     generate(&fixture, "");
-    fixture.cx.write(&format!("prod/.provender-locks/gone/{LOCK}"), "");
+    fixture.cx.write(&format!("prod/.provender-locks/gone/{LOCK_FILE}"), "");
     fixture.cx.write(".gitignore", ".terragrunt-stack\n.provender-*/\n");
 
-    let stderr = run(&fixture, "lock -r").expect_code(0).stderr;
+    let stderr = run_line(&fixture, "lock -r").expect_code(0).stderr;
 
     assert!(stderr.contains("the lock files in `prod/.provender-locks/gone`"), "{stderr}");
     assert!(stderr.contains("git ignores `prod/.provender-locks`"), "{stderr}");
@@ -172,7 +177,7 @@ fn kept_files_are_not_written_through_a_link() {
     let link = fixture.cx.work_dir().join("prod/.provender-locks");
     std::os::unix::fs::symlink(fixture.cx.home(), link).unwrap();
 
-    assert_ne!(run(&fixture, "lock -r").code, 0);
+    assert_ne!(run_line(&fixture, "lock -r").code, 0);
     assert!(!fixture.cx.home().join("eu").exists());
 }
 
@@ -180,16 +185,16 @@ fn kept_files_are_not_written_through_a_link() {
 fn registry_check_fails_for_kept_files_that_it_cannot_verify() {
     let fixture = repository();
     generate(&fixture, "");
-    run(&fixture, "lock -r").expect_code(0);
+    run_line(&fixture, "lock -r").expect_code(0);
     let excluding = "verify --registry -r --exclude prod/.provender-locks/us";
 
     fixture.cx.write("prod/.provender-locks/us/.provender.lock.hcl", "");
-    run(&fixture, "verify --registry -r").expect_code(11);
-    run(&fixture, excluding).expect_code(0);
+    run_line(&fixture, "verify --registry -r").expect_code(11);
+    run_line(&fixture, excluding).expect_code(0);
 
     let link = fixture.cx.work_dir().join("prod/.provender-locks/asia");
     std::os::unix::fs::symlink("us", link).unwrap();
-    run(&fixture, excluding).expect_code(1);
+    run_line(&fixture, excluding).expect_code(1);
 }
 
 #[test]
@@ -203,7 +208,7 @@ fn upgrade_of_several_units_prints_one_note_about_their_copies() {
         for dir in [UNIT, other] {
             fixture.root_in(dir, [("acme/net", constraint)]);
         }
-        run(&fixture, line).expect_code(0).stderr
+        run_line(&fixture, line).expect_code(0).stderr
     };
 
     run_with("1.0.0", "lock -r");
@@ -214,9 +219,9 @@ fn upgrade_of_several_units_prints_one_note_about_their_copies() {
 
 /// A generated and locked unit that calls `acme/far/any` 1.0.0, with an initialized working copy.
 fn initialized_unit() -> Fixture {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_remote_module();
     init_repository(&mut fixture, ".terragrunt-stack\n");
-    publish_module(&fixture, "far", &[("1.0.0", "# one"), ("2.0.0", "# two")]);
+    publish_module_releases(&fixture, "far", &[("1.0.0", "# one"), ("2.0.0", "# two")]);
     write_program(&fixture, "bin/tofu", "true");
 
     fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu"));
@@ -227,33 +232,33 @@ fn initialized_unit() -> Fixture {
         call_far(&fixture, dir, "1.0.0");
     }
 
-    run(&fixture, "lock -r").expect_code(0);
+    run_line(&fixture, "lock -r").expect_code(0);
     assert_eq!(run_in_copy(&fixture, "init"), "");
     fixture
 }
 
 fn call_far(fixture: &Fixture, dir: &str, version: &str) {
-    let call = far().replace('}', &format!("  version = \"{version}\"\n}}"));
+    let call = remote_module_call().replace('}', &format!("  version = \"{version}\"\n}}"));
     fixture.cx.write(&format!("{dir}/call.tf"), call);
 }
 
 /// Returns what the shim prints.
 fn run_in_copy(fixture: &Fixture, command: &str) -> String {
-    run(fixture, &format!("exec -- tofu -chdir={COPY} {command}")).expect_code(0).stderr
+    run_line(fixture, &format!("exec -- tofu -chdir={COPY} {command}")).expect_code(0).stderr
 }
 
 #[test]
 fn working_copy_from_before_an_upgrade_is_repaired_by_init() {
     let fixture = initialized_unit();
     call_far(&fixture, UNIT, "2.0.0");
-    run(&fixture, "lock -r").expect_code(0);
+    run_line(&fixture, "lock -r").expect_code(0);
 
-    let stderr = run(&fixture, "verify -r").expect_code(11).stderr;
+    let stderr = run_line(&fixture, "verify -r").expect_code(11).stderr;
     assert!(stderr.contains("hint: run `provender exec -- terragrunt init`"), "{stderr}");
 
     call_far(&fixture, COPY, "2.0.0");
     run_in_copy(&fixture, "init");
-    run(&fixture, "verify -r").expect_code(0);
+    run_line(&fixture, "verify -r").expect_code(0);
 }
 
 #[test]
@@ -261,7 +266,7 @@ fn path_in_a_working_copy_is_printed_without_its_hashes() {
     let fixture = initialized_unit();
     fs::write(fixture.installed_in(COPY, "1.0.0", "added"), "").unwrap();
 
-    let outcome = run(&fixture, "verify -r").expect_code(10);
+    let outcome = run_line(&fixture, "verify -r").expect_code(10);
 
     assert!(outcome.stdout.contains(".terragrunt-cache/*/*/.terraform"), "{outcome}");
 }
@@ -271,7 +276,7 @@ fn provider_that_a_working_copy_lacks_is_listed() {
     let fixture = initialized_unit();
     fs::remove_dir_all(fixture.cx.work_dir().join(COPY).join(".terraform/providers")).unwrap();
 
-    let outcome = run(&fixture, "verify -r");
+    let outcome = run_line(&fixture, "verify -r");
 
     assert!(outcome.stdout.contains("missing"), "{outcome}");
     assert!(!outcome.stderr.contains("nothing is installed"), "{outcome}");
@@ -291,7 +296,7 @@ fn shim_says_that_a_call_no_longer_matches_its_lock_entry() {
         assert!(stderr.contains(text) && stderr.contains("lock --root "), "{command}: {stderr}");
     }
 
-    run(&fixture, &format!("lock --root {UNIT}")).expect_code(0);
+    run_line(&fixture, &format!("lock --root {UNIT}")).expect_code(0);
     assert_eq!(run_in_copy(&fixture, "plan"), "");
 }
 
@@ -310,20 +315,20 @@ fn shim_warns_about_a_changed_stack() {
 fn generated_directory_without_a_block_is_no_unit_but_is_verified() {
     let fixture = repository();
     generate(&fixture, "1.0.0");
-    run(&fixture, "lock -r").expect_code(0);
+    run_line(&fixture, "lock -r").expect_code(0);
     fixture.cx.write("prod/terragrunt.stack.hcl", member("unit", "db"));
     fixture.cx.write("prod/.terragrunt-stack/db/terragrunt.hcl", "");
 
-    let stderr = run(&fixture, "lock -r").expect_code(0).stderr;
+    let stderr = run_line(&fixture, "lock -r").expect_code(0).stderr;
     assert!(stderr.contains("no longer names `prod/.terragrunt-stack/eu`"), "{stderr}");
     assert!(stderr.contains(&format!("the lock files in `{KEPT}`")), "{stderr}");
 
     fs::remove_dir_all(fixture.cx.work_dir().join(KEPT)).unwrap();
-    run(&fixture, "lock --check -r").expect_code(0);
-    run(&fixture, "verify --registry -r").expect_code(0);
+    run_line(&fixture, "lock --check -r").expect_code(0);
+    run_line(&fixture, "verify --registry -r").expect_code(0);
 
-    let copy = format!("{UNIT}/{LOCK}");
+    let copy = format!("{UNIT}/{LOCK_FILE}");
     let hash = |version| fixture.registry.h1("acme/net", version, "linux_amd64");
     fixture.cx.write(&copy, fixture.cx.read(&copy).replace(&hash("1.0.0"), &hash("2.0.0")));
-    assert_ne!(run(&fixture, "verify --registry -r").code, 0);
+    assert_ne!(run_line(&fixture, "verify --registry -r").code, 0);
 }

@@ -3,8 +3,9 @@
 use std::fs;
 use std::time::SystemTime;
 
-use super::{LOCK, init_repository, run, versions};
-use crate::commands::fixture::{Fixture, module};
+use provender_test_support::fixtures::basic::{Fixture, required_providers, run_line};
+use provender_test_support::fixtures::names::LOCK_FILE;
+use provender_test_support::fixtures::terragrunt::{init_repository, versions_in_lock_file};
 
 const UNIT: &str = "live/.terragrunt-stack/app";
 const STALE: &str = "`live` has changed since it was generated";
@@ -35,18 +36,18 @@ fn repository(stack: &str) -> Fixture {
 fn template_is_a_source_before_and_after_generation() {
     for source in ["../units/app", "../units//app", "${get_repo_root()}/units/app"] {
         let fixture = repository(&member("unit", source));
-        let outcome = run(&fixture, "list -r -v").expect_code(0);
+        let outcome = run_line(&fixture, "list -r -v").expect_code(0);
         assert!(outcome.stdout.contains("units/app  source  template of `live`"), "{outcome}");
-        assert!(run(&fixture, "lock -r").expect_code(1).stderr.contains("stack generate"));
+        assert!(run_line(&fixture, "lock -r").expect_code(1).stderr.contains("stack generate"));
 
         write_unit(&fixture, UNIT);
         for command in
             ["lock", "lock --check", "verify --registry", "outdated", "upgrade", "mirror --to m"]
         {
-            let outcome = run(&fixture, &format!("{command} -r")).expect_code(0);
+            let outcome = run_line(&fixture, &format!("{command} -r")).expect_code(0);
             assert!(!outcome.stderr.contains("skipped"), "{outcome}");
         }
-        assert_eq!(versions(&fixture, "units/app"), None);
+        assert_eq!(versions_in_lock_file(&fixture, "units/app"), None);
     }
 }
 
@@ -57,10 +58,10 @@ fn templates_of_nested_and_excluded_stacks_are_skipped() {
     fixture.root_in("plain", [("acme/net", "")]);
     fixture.backend_in("plain");
 
-    let outcome = run(&fixture, "lock -r").expect_code(0);
+    let outcome = run_line(&fixture, "lock -r").expect_code(0);
     assert!(outcome.stderr.contains("stack in `live` is not generated"), "{outcome}");
 
-    let outcome = run(&fixture, "lock --check -r --exclude live").expect_code(0);
+    let outcome = run_line(&fixture, "lock --check -r --exclude live").expect_code(0);
     assert!(outcome.stderr.contains("checked copy: `stacks/app`, `units/app`"), "{outcome}");
 }
 
@@ -68,7 +69,7 @@ fn templates_of_nested_and_excluded_stacks_are_skipped() {
 fn disabled_block_makes_no_template() {
     let fixture = repository(&member("unit", "../units").replace('}', "enabled = false\n}"));
 
-    let outcome = run(&fixture, "lock --check -r").expect_code(11);
+    let outcome = run_line(&fixture, "lock --check -r").expect_code(11);
     assert!(outcome.stderr.contains("units/app"), "{outcome}");
 }
 
@@ -78,7 +79,7 @@ fn plain_root_module_is_never_a_template() {
     fixture.root_in("units/plain", [("acme/net", "")]);
     fixture.backend_in("units/plain");
 
-    let outcome = run(&fixture, "lock --check -r --exclude live").expect_code(11);
+    let outcome = run_line(&fixture, "lock --check -r --exclude live").expect_code(11);
     assert!(outcome.stderr.contains("out of date in `units/plain`"), "{outcome}");
 }
 
@@ -87,7 +88,7 @@ fn stacks_that_name_each_other_are_not_skipped() {
     let fixture = repository(&member("stack", "../other"));
     fixture.cx.write("other/terragrunt.stack.hcl", member("stack", "../live"));
 
-    let outcome = run(&fixture, "lock --check -r").expect_code(1);
+    let outcome = run_line(&fixture, "lock --check -r").expect_code(1);
     assert!(outcome.stderr.contains("`live`, `other` are not generated"), "{outcome}");
 }
 
@@ -95,25 +96,25 @@ fn stacks_that_name_each_other_are_not_skipped() {
 fn lock_file_of_a_template_is_verified_and_marks_a_readable_unit() {
     let fixture = repository(&member("unit", "../units/app"));
     write_unit(&fixture, UNIT);
-    run(&fixture, "lock -r").expect_code(0);
-    let honest = fixture.cx.read(&format!("{UNIT}/{LOCK}"));
+    run_line(&fixture, "lock -r").expect_code(0);
+    let honest = fixture.cx.read(&format!("{UNIT}/{LOCK_FILE}"));
     let hash = |version| fixture.registry.h1("acme/net", version, "linux_amd64");
-    let path = format!("units/app/{LOCK}");
+    let path = format!("units/app/{LOCK_FILE}");
 
     fixture.cx.write(&path, &honest);
-    run(&fixture, "verify --registry -r").expect_code(0);
+    run_line(&fixture, "verify --registry -r").expect_code(0);
     fixture.cx.write(&path, honest.replace(&hash("1.0.0"), &hash("2.0.0")));
-    run(&fixture, "verify --registry -r").expect_code(10);
+    run_line(&fixture, "verify --registry -r").expect_code(10);
 
     fixture.cx.write(&path, "");
-    run(&fixture, "lock --check -r").expect_code(0);
+    run_line(&fixture, "lock --check -r").expect_code(0);
     fixture.cx.write("units/env.hcl", "");
-    run(&fixture, "lock --check -r").expect_code(11);
+    run_line(&fixture, "lock --check -r").expect_code(11);
 }
 
 #[test]
 fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
-    let newer = module([("acme/net", "1.1.0")]);
+    let newer = required_providers([("acme/net", "1.1.0")]);
 
     for (name, text, code) in [
         ("main.tf", Some(newer.as_str()), 1),
@@ -133,7 +134,7 @@ fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
             file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
         }
 
-        assert!(!run(&fixture, "lock -r").expect_code(0).stderr.contains(STALE));
+        assert!(!run_line(&fixture, "lock -r").expect_code(0).stderr.contains(STALE));
 
         let path = format!("units/app/{name}");
         if let Some(text) = text {
@@ -143,11 +144,11 @@ fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
         }
 
         for line in ["lock -r", "lock --check -r", &format!("lock --check --root {UNIT}")] {
-            let outcome = run(&fixture, line).expect_code(code);
+            let outcome = run_line(&fixture, line).expect_code(code);
             assert!(outcome.stderr.contains(STALE), "{name}: {outcome}");
             assert!(!outcome.to_string().contains("up to date"), "{name}: {outcome}");
         }
-        assert!(run(&fixture, "list -r").expect_code(0).stderr.contains(STALE));
+        assert!(run_line(&fixture, "list -r").expect_code(0).stderr.contains(STALE));
     }
 }
 
@@ -155,10 +156,10 @@ fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
 fn hints_cover_unused_templates_and_missing_units() {
     let fixture = repository("");
 
-    let outcome = run(&fixture, "lock -r").expect_code(11);
+    let outcome = run_line(&fixture, "lock -r").expect_code(11);
     assert!(outcome.stderr.contains("only a template, add it to `exclude`"), "{outcome}");
 
-    let outcome = run(&fixture, &format!("lock --root {UNIT}")).expect_code(1);
+    let outcome = run_line(&fixture, &format!("lock --root {UNIT}")).expect_code(1);
     assert!(outcome.stderr.contains("hint: run `terragrunt stack generate`"), "{outcome}");
 }
 
@@ -171,21 +172,24 @@ fn upgrade_edits_a_template_only_together_with_all_of_its_copies() {
     fixture.cx.write("test/env.hcl", "");
     write_unit(&fixture, UNIT);
     write_unit(&fixture, other);
-    run(&fixture, "lock -r").expect_code(0);
+    run_line(&fixture, "lock -r").expect_code(0);
 
-    let outcome = run(&fixture, "upgrade -r -C live").expect_code(0);
+    let outcome = run_line(&fixture, "upgrade -r -C live").expect_code(0);
     assert!(outcome.stderr.contains("`units/app/main.tf` is also used"), "{outcome}");
 
     fs::remove_dir_all(fixture.cx.work_dir().join("test/.terragrunt-stack")).unwrap();
-    let outcome = run(&fixture, "upgrade -r").expect_code(0);
+    let outcome = run_line(&fixture, "upgrade -r").expect_code(0);
     assert!(outcome.stderr.contains("`test` has the same template"), "{outcome}");
-    assert_eq!(versions(&fixture, UNIT).unwrap(), "1.0.0");
+    assert_eq!(versions_in_lock_file(&fixture, UNIT).unwrap(), "1.0.0");
 
     write_unit(&fixture, other);
-    run(&fixture, "upgrade -r").expect_code(0);
+    run_line(&fixture, "upgrade -r").expect_code(0);
     for dir in ["units/app", UNIT, other] {
-        assert_eq!(fixture.cx.read(&format!("{dir}/main.tf")), module([("acme/net", "1.1.0")]));
+        assert_eq!(
+            fixture.cx.read(&format!("{dir}/main.tf")),
+            required_providers([("acme/net", "1.1.0")])
+        );
     }
-    let outcome = run(&fixture, "lock --check -r").expect_code(0);
+    let outcome = run_line(&fixture, "lock --check -r").expect_code(0);
     assert!(!outcome.stderr.contains(STALE), "{outcome}");
 }

@@ -3,15 +3,18 @@
 use std::fs;
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, copy, module};
-use crate::commands::install::modules::{far, registry_with_modules};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::module::call;
-use crate::support::{Outcome, Reply};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::fixtures::terragrunt::unit_with_source;
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, Reply, tree};
 
 const LOCK: &str = "unit/.terraform.lock.hcl";
-const MODULE_LOCK: &str = "unit/.provender.lock.hcl";
+const UNIT_MODULE_LOCK: &str = "unit/.provender.lock.hcl";
 const UNKNOWN: &str = "generate \"p\" {\n  path = \"p.tf\"\n  if_exists = \"overwrite\"\n  contents = get_env(\"PINS\")\n}\n";
 
 /// Writes the unit `unit` in a repository.
@@ -39,7 +42,7 @@ fn locked(fixture: &Fixture) -> Vec<String> {
     lines.filter_map(|line| line.split('"').nth(1)).map(str::to_owned).collect()
 }
 
-fn names(fixture: &Fixture, dir: &str) -> Vec<String> {
+fn entry_names(fixture: &Fixture, dir: &str) -> Vec<String> {
     let entries = fs::read_dir(fixture.cx.work_dir().join(dir)).unwrap();
     let mut names: Vec<_> =
         entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
@@ -49,7 +52,7 @@ fn names(fixture: &Fixture, dir: &str) -> Vec<String> {
 
 #[test]
 fn own_and_generated_files_replace_source_files() {
-    let net = |constraint| module([("acme/net", constraint)]);
+    let net = |constraint| required_providers([("acme/net", constraint)]);
     for (own, if_exists, expected) in [
         (None, "skip", ["2.0.0", ">= 1.0.0"]),
         (Some("1.1.0"), "skip", ["1.1.0", "1.1.0"]),
@@ -64,7 +67,7 @@ fn own_and_generated_files_replace_source_files() {
 
         run(&fixture, &["lock"]).expect_code(0);
         assert_eq!(locked(&fixture), expected);
-        assert_eq!(names(&fixture, "modules/app"), ["versions.tf"]);
+        assert_eq!(entry_names(&fixture, "modules/app"), ["versions.tf"]);
     }
 }
 
@@ -83,20 +86,20 @@ fn unit_without_a_lock_file_starts_from_the_source_lock_file() {
 
 #[test]
 fn registry_source_is_locked_mirrored_and_cached() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
-    fixture.cx.write("unit/own.tf", call("local", "./local") + &far());
+    fixture.cx.write("unit/own.tf", call("local", "./local") + &remote_module_call());
     fixture.root_in("unit/local", [("acme/dns", "")]);
 
     run(&fixture, &["install"]).expect_code(0);
-    assert_eq!(names(&fixture, "unit"), ["local", "own.tf", "terragrunt.hcl"]);
+    assert_eq!(entry_names(&fixture, "unit"), ["local", "own.tf", "terragrunt.hcl"]);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
 
     run(&fixture, &["lock", "--check"]).expect_code(11);
     run(&fixture, &["lock"]).expect_code(0);
     assert_eq!(locked(&fixture), ["1.0.0", "1.0.0"]);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
-    let module_lock = fixture.cx.read(MODULE_LOCK);
+    let module_lock = fixture.cx.read(UNIT_MODULE_LOCK);
     let keys: Vec<_> = module_lock.lines().filter(|line| line.starts_with("module ")).collect();
     assert_eq!(keys, ["module \"far\" {", "module \"terragrunt-source\" {"]);
 
@@ -123,21 +126,23 @@ fn registry_source_is_locked_mirrored_and_cached() {
 #[test]
 fn git_source_is_locked_unless_its_path_depends_on_the_checkout() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let repository = modules.repository("infra");
-    let files =
-        [("app/main.tf", &*call("n", "../net")), ("net/main.tf", &module([("acme/net", "")]))];
+    let files = [
+        ("app/main.tf", &*call("n", "../net")),
+        ("net/main.tf", &required_providers([("acme/net", "")])),
+    ];
     let commit = repository.commit(files, "v1");
 
     write_unit(fixture, "git::../../work-infra//app?ref=v1", "");
     run(fixture, &["lock"]).expect_code(0);
     run(fixture, &["install", "--locked"]).expect_code(0);
-    assert_eq!(names(fixture, "unit"), [".terraform.lock.hcl", "terragrunt.hcl"]);
+    assert_eq!(entry_names(fixture, "unit"), [".terraform.lock.hcl", "terragrunt.hcl"]);
 
     for url in [format!("git::{}", repository.work.display()), repository.source("")] {
         write_unit(fixture, &format!("{url}//app?ref=v1"), "");
         run(fixture, &["lock"]).expect_code(0);
-        assert!(fixture.cx.read(MODULE_LOCK).contains(&commit));
+        assert!(fixture.cx.read(UNIT_MODULE_LOCK).contains(&commit));
     }
 }
 
@@ -149,11 +154,11 @@ fn patch_of_a_stack_is_merged_last() {
     write_unit(
         &fixture,
         "../old",
-        &generate("p.tf", "overwrite", &module([("acme/net", "1.0.0")])),
+        &generate("p.tf", "overwrite", &required_providers([("acme/net", "1.0.0")])),
     );
 
-    let pins = generate("main.tf", "overwrite", &module([("acme/net", "< 2")]));
-    fixture.cx.write("unit/terragrunt.autoinclude.hcl", super::unit("../new") + &pins);
+    let pins = generate("main.tf", "overwrite", &required_providers([("acme/net", "< 2")]));
+    fixture.cx.write("unit/terragrunt.autoinclude.hcl", unit_with_source("../new") + &pins);
 
     run(&fixture, &["lock"]).expect_code(0);
     assert_eq!(locked(&fixture), ["1.1.0", "< 2.0.0"]);
@@ -175,7 +180,7 @@ fn source_in_the_store_of_terragrunt_goes_by_the_lock_file() {
 fn partly_unreadable_unit_falls_back_to_its_lock_file() {
     let mut fixture = Fixture::standard();
     fixture.cx.write("app/main.tf", "");
-    fixture.cx.env("PINS", module([("acme/net", "< 2")]));
+    fixture.cx.env("PINS", required_providers([("acme/net", "< 2")]));
     write_unit(&fixture, "../app", UNKNOWN);
     run(&fixture, &["lock", "--allow-env", "PINS"]).expect_code(0);
     let before = fixture.cx.read(LOCK);
@@ -202,7 +207,7 @@ fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
     write_unit(&fixture, "../app", UNKNOWN);
     for command in ["lock", "upgrade"] {
         run(&fixture, &[command]).expect_code(11);
-        assert_eq!(names(&fixture, "unit"), ["terragrunt.hcl"]);
+        assert_eq!(entry_names(&fixture, "unit"), ["terragrunt.hcl"]);
     }
 
     write_unit(&fixture, "${run_cmd(\"source\")}", "");
@@ -212,7 +217,7 @@ fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
 
 #[test]
 fn source_with_an_environment_variable_requires_allow_env() {
-    let mut fixture = registry_with_modules();
+    let mut fixture = registry_with_remote_module();
     fixture.cx.env("FAR", "1.0.0");
     write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=${{get_env(\"FAR\")}}"), "");
 
@@ -240,7 +245,7 @@ fn source_with_an_environment_variable_requires_allow_env() {
 
 #[test]
 fn outdated_lists_a_newer_minor_version_of_a_registry_source() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
     run(&fixture, &["lock"]).expect_code(0);
 
@@ -261,7 +266,7 @@ fn unit_without_configuration_is_skipped() {
     for command in [&["lock"][..], &["lock", "--check"], &["install"], &["verify", "--registry"]] {
         fixture.cx.run(command.iter().chain(&["--recursive", "--platform", LINUX])).expect_code(0);
     }
-    assert_eq!(names(&fixture, "hooks"), ["terragrunt.hcl"]);
+    assert_eq!(entry_names(&fixture, "hooks"), ["terragrunt.hcl"]);
 }
 
 #[test]
@@ -286,7 +291,7 @@ fn verify_reads_the_packages_in_the_working_copy() {
     let work = fixture.cx.work_dir();
     let dir = "unit/.terragrunt-cache/a/b/app";
     fs::create_dir_all(work.join(dir)).unwrap();
-    copy(&work.join("modules/app"), &work.join(dir));
+    tree::copy(&work.join("modules/app"), &work.join(dir));
     fixture.cx.write(&format!("{dir}/terragrunt.hcl"), fixture.cx.read("unit/terragrunt.hcl"));
     fixture.install_in(dir, []).expect_code(0);
     run(&fixture, &["verify"]).expect_code(0);
@@ -326,7 +331,7 @@ fn unreadable_unit_without_a_lock_file_fails_every_command() {
 
 #[test]
 fn registry_check_fails_for_a_remote_source_without_lock_files() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
 
     let outcome = run(&fixture, &["verify", "--registry"]);

@@ -1,15 +1,15 @@
 //! Commit pins and branches.
 
-use crate::commands::git_fixture::mirror;
-use crate::commands::module_fixture::ModuleFixture;
-use crate::commands::upgrade::upgrade_as_announced;
-use crate::support::repository::git;
+use provender_test_support::fixtures::git::mirror_root_a;
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::upgrade::upgrade_as_announced;
+use provender_test_support::repository::git;
 
 #[test]
 fn commit_pin_moves_only_if_its_comment_names_its_tag() {
     for options in [&["-C", "a"][..], &["-C", "a", "--mirror", "../mirror"]] {
         let modules = ModuleFixture::new();
-        let fixture = &modules.fixture;
+        let fixture = &modules.base;
         let repository = modules.repository("net");
         let [old, new] = ["v1.0.0", "v1.1.0"].map(|tag| {
             let commit = repository.commit([("main.tf", &format!("# {tag}\n"))], tag);
@@ -24,7 +24,7 @@ fn commit_pin_moves_only_if_its_comment_names_its_tag() {
         };
         let others = pin("bare", &old, "") + &pin("wrong", &new, "# v1.0.0");
         fixture.cx.write("a/main.tf", pin("right", &old, "// tag: 1.0.0, reviewed") + &others);
-        mirror(&modules, &[]).expect_code(0);
+        mirror_root_a(&modules, &[]).expect_code(0);
 
         upgrade_as_announced(fixture, options);
 
@@ -39,7 +39,7 @@ fn commit_pin_moves_only_if_its_comment_names_its_tag() {
 #[test]
 fn moved_branch_is_outdated_until_it_is_followed() {
     let modules = ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let fixture = &modules.base;
     let repository = modules.repository("net");
     let old = repository.commit([("main.tf", "")], "first");
     modules.root(".", [("default", &repository.url), ("named", &repository.source("?ref=main"))]);

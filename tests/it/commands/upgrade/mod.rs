@@ -7,119 +7,32 @@ mod obstacles;
 use std::time::Duration;
 
 use insta::assert_snapshot;
-use serde_json::{Value, json};
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{file, registry_with_modules};
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::signing::Signer;
-use crate::support::{Outcome, ProviderSpec, Reply, Signing};
-
-const LOCK: &str = ".terraform.lock.hcl";
-
-fn upgrade(fixture: &Fixture, more: &[&str]) -> Outcome {
-    fixture.cx.run(["upgrade", "-j1", "--platform", LINUX].iter().chain(more))
-}
-
-fn net() -> ProviderSpec {
-    ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0").version("1.2.0")
-}
-
-fn is_locked(fixture: &Fixture, dir: &str, version: &str) -> bool {
-    fixture.cx.read(&format!("{dir}/{LOCK}")).contains(&format!("version     = \"{version}\""))
-}
-
-/// Publishes the module `acme/NAME/any` in these versions, each with its configuration.
-pub(super) fn publish_module(fixture: &Fixture, name: &str, releases: &[(&str, &str)]) {
-    let base = format!("/v1/modules/acme/{name}/any");
-
-    let mut versions = Vec::new();
-    for (version, text) in releases {
-        let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-        let archive = Reply::body(zip(&[file("main.tf", text)]));
-        fixture.registry.route(&format!("{base}/{version}/download"), location);
-        fixture.registry.route(&format!("{base}/{version}/module.zip"), archive);
-        versions.push(json!({ "version": version }));
-    }
-
-    let list = json!({ "modules": [{ "versions": versions }] });
-    fixture.registry.route(&format!("{base}/versions"), Reply::json(&list));
-}
-
-/// A registry with `acme/net`, and with `acme/far/any`, whose 1.1.0 has this constraint for it.
-fn with_module(constraint: &str) -> Fixture {
-    let fixture = registry_with_modules();
-    fixture.registry.publish(&net());
-
-    let old = module([("acme/net", "")]);
-    publish_module(
-        &fixture,
-        "far",
-        &[("1.0.0", &old), ("1.1.0", &module([("acme/net", constraint)]))],
-    );
-    fixture
-}
-
-/// One line for each of `rows`, with its address and two other fields.
-fn describe_rows<'r>(rows: impl IntoIterator<Item = &'r Value>, fields: [&str; 2]) -> Vec<String> {
-    let line = |row: &Value| {
-        let cells = ["address", fields[0], fields[1]].map(|name| row[name].as_str().unwrap_or("-"));
-        cells.join(" ").replace(&format!("{HOST}/"), "")
-    };
-
-    let mut lines: Vec<_> = rows.into_iter().map(line).collect();
-    lines.sort();
-    lines.dedup();
-    lines
-}
-
-/// Upgrades, and returns the changes and what is held back. Checks that `outdated` has announced the
-/// changes, that the lock files are complete, and that a second upgrade changes nothing.
-#[track_caller]
-fn upgrade_as_announced(fixture: &Fixture, options: &[&str]) -> String {
-    let run = |command: &[&str]| {
-        let arguments = [command, &["--json", "--platform", LINUX], options].concat();
-        fixture.cx.run(arguments).expect_code(0).result()
-    };
-
-    let outdated = run(&["outdated"]);
-    let rows = outdated["outdated"].as_array().unwrap().iter();
-    let moving = rows.filter(|row| row["current"] != row["compatible"]);
-
-    let upgraded = run(&["upgrade"]);
-    let changes = upgraded["upgrades"].as_array().unwrap();
-    let version_changes = changes.iter().filter(|row| !row["old"].is_null());
-    assert_eq!(
-        describe_rows(version_changes, ["old", "new"]),
-        describe_rows(moving, ["current", "compatible"])
-    );
-
-    run(&["lock", "--check"]);
-    let again = run(&["upgrade"]);
-    assert_eq!([&again["upgrades"], &again["edited_files"]], [&json!([]); 2]);
-
-    let held_back = describe_rows(upgraded["held_back"].as_array().unwrap(), ["version", "reason"]);
-    let mut lines = describe_rows(changes, ["old", "new"]);
-    lines.extend(held_back.iter().map(|line| format!("held back: {line}")));
-    lines.join("\n")
-}
-
-fn far(version: &str) -> String {
-    format!("module \"far\" {{\n  source  = \"{HOST}/acme/far/any\"\n  version = {version}\n}}\n")
-}
+use provender_test_support::fixtures::basic::{
+    Fixture, net_with_minor_versions, required_providers,
+};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE};
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
+use provender_test_support::fixtures::upgrade::{
+    constrained_module_call, describe_rows, locks_version, publish_module_releases, run_upgrade,
+    upgrade_as_announced, with_module,
+};
+use provender_test_support::module::call;
+use provender_test_support::signing::Signer;
+use provender_test_support::{ProviderSpec, Signing};
+use serde_json::json;
 
 #[test]
 fn only_the_characters_of_versions_change() {
     let fixture = with_module("< 1.2");
     let text = |net: &str, module_version: &str| {
-        let text =
-            module([("acme/net", net)]) + &far(&format!("\"{module_version}\"\t# \"1.0.0\""));
+        let text = required_providers([("acme/net", net)])
+            + &constrained_module_call(&format!("\"{module_version}\"\t# \"1.0.0\""));
         format!("\u{feff}# é 1.0.0\n{text}").replace('\n', "\r\n")
     };
     fixture.cx.write("main.tf", text("=1.0.0", "~> 1.0.0"));
 
-    assert_snapshot!(upgrade(&fixture, &["--dry-run"]), @r#"
+    assert_snapshot!(run_upgrade(&fixture, &["--dry-run"]), @r#"
     code: 0
     --- stdout
     --- a/main.tf
@@ -139,7 +52,7 @@ fn only_the_characters_of_versions_change() {
     assert_eq!(fixture.cx.read("main.tf"), text("=1.0.0", "~> 1.0.0"));
     assert_eq!(fixture.lock_file(), None);
 
-    assert_snapshot!(upgrade(&fixture, &[]), @"
+    assert_snapshot!(run_upgrade(&fixture, &[]), @"
     code: 0
     --- stdout
     ~ registry.example.test/acme/net 1.0.0 -> 1.1.0
@@ -154,7 +67,7 @@ fn only_the_characters_of_versions_change() {
     assert_eq!(fixture.cx.read("main.tf"), text("=1.1.0", "~> 1.1.0"));
 
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
-    let again = upgrade(&fixture, &["--json"]).expect_code(0).result();
+    let again = run_upgrade(&fixture, &["--json"]).expect_code(0).result();
     assert_eq!(again["upgrades"], json!([]));
 }
 
@@ -168,15 +81,15 @@ fn lock_stays_within_the_major_version_or_takes_the_named_one() {
 
     for (arguments, expected) in [(&[][..], "1.1.0"), (&["--major"], "2.0.0"), (&[&named], "1.0.0")]
     {
-        let outcome = upgrade(&fixture, arguments).expect_code(0);
-        assert!(is_locked(&fixture, ".", expected), "{arguments:?}");
+        let outcome = run_upgrade(&fixture, arguments).expect_code(0);
+        assert!(locks_version(&fixture, ".", expected), "{arguments:?}");
 
         let note = format!("`--major` is needed for `{HOST}/acme/net` 2.0.0");
         assert_eq!(outcome.stderr.contains(&note), arguments.is_empty(), "{outcome}");
     }
 
-    assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", ">= 1.0")]));
-    upgrade(&fixture, &[&format!("{HOST}/acme/typo")]).expect_code(12);
+    assert_eq!(fixture.cx.read("main.tf"), required_providers([("acme/net", ">= 1.0")]));
+    run_upgrade(&fixture, &[&format!("{HOST}/acme/typo")]).expect_code(12);
 }
 
 #[test]
@@ -187,10 +100,10 @@ fn many_edited_files_are_counted() {
         fixture.backend_in(dir);
     }
 
-    let verbose = upgrade(&fixture, &["-r", "--dry-run", "-v"]).expect_code(0);
+    let verbose = run_upgrade(&fixture, &["-r", "--dry-run", "-v"]).expect_code(0);
     assert!(verbose.stderr.contains("would edit d/main.tf"), "{verbose}");
 
-    let outcome = upgrade(&fixture, &["-r"]).expect_code(0);
+    let outcome = run_upgrade(&fixture, &["-r"]).expect_code(0);
     assert!(outcome.stdout.contains("(4 root modules)\nedited 4 files\n"), "{outcome}");
 }
 
@@ -206,7 +119,7 @@ fn denied_and_young_releases_are_skipped() {
     let rules = format!("min_age = \"7d\"\ndeny \"{HOST}/acme/net@1.2.0\" {{}}\n");
     fixture.cx.write("provender.hcl", rules);
 
-    assert_snapshot!(upgrade(&fixture, &["--format", "markdown", "-q"]), @"
+    assert_snapshot!(run_upgrade(&fixture, &["--format", "markdown", "-q"]), @"
     code: 0
     --- stdout
     | Package | Old | New | Age | Signer | Root modules |
@@ -214,7 +127,7 @@ fn denied_and_young_releases_are_skipped() {
     | `registry.example.test/acme/net` | `1.0.0` | `1.1.0` | 30 days |  | `.` |
     --- stderr
     ");
-    assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", "1.1.0")]));
+    assert_eq!(fixture.cx.read("main.tf"), required_providers([("acme/net", "1.1.0")]));
 
     let held_back = &fixture.run(["outdated", "--json"]).result()["outdated"][0]["held_back"];
     assert_eq!(held_back["version"], "1.3.0");
@@ -223,17 +136,18 @@ fn denied_and_young_releases_are_skipped() {
 
 #[test]
 fn shared_file_gets_a_version_that_all_root_modules_accept() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_minor_versions()]);
     fixture.root_in("shared", [("acme/net", "~> 1.0.0")]);
-    let root = |constraint| module([("acme/net", constraint)]) + &call("shared", "../shared");
+    let root =
+        |constraint| required_providers([("acme/net", constraint)]) + &call("shared", "../shared");
     fixture.cx.write("a/main.tf", root("1.0.0"));
     fixture.cx.write("b/main.tf", root("< 1.2"));
 
-    upgrade(&fixture, &["--recursive"]).expect_code(0);
+    run_upgrade(&fixture, &["--recursive"]).expect_code(0);
 
-    assert_eq!(fixture.cx.read("shared/main.tf"), module([("acme/net", "~> 1.1.0")]));
+    assert_eq!(fixture.cx.read("shared/main.tf"), required_providers([("acme/net", "~> 1.1.0")]));
     assert_eq!(fixture.cx.read("a/main.tf"), root("1.1.0"));
-    assert!(is_locked(&fixture, "a", "1.1.0") && is_locked(&fixture, "b", "1.1.0"));
+    assert!(locks_version(&fixture, "a", "1.1.0") && locks_version(&fixture, "b", "1.1.0"));
 }
 
 #[test]
@@ -245,23 +159,23 @@ fn called_module_keeps_a_provider_constraint_that_allows_the_release() {
         (true, &[], "."),
         (false, &["--recursive"], "."),
     ] {
-        let fixture = Fixture::with_providers([net()]);
+        let fixture = Fixture::with_providers([net_with_minor_versions()]);
         fixture.cx.write(".git/HEAD", "");
         fixture.root([("acme/net", "1.0.0")]);
         fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
-        let versions = module([("acme/net", "~> 1.0")]);
+        let versions = required_providers([("acme/net", "~> 1.0")]);
         let main = versions.clone() + &call("inner", "./.inner");
         fixture.cx.write("main.tf", &main);
         fixture.cx.write(".inner/main.tf", &versions);
         fixture.cx.write("example/main.tf", call("this", "../"));
         if has_backend {
             fixture.backend_in("example");
-            fixture.cx.write(&format!("example/{LOCK}"), fixture.cx.read(LOCK));
+            fixture.cx.write(&format!("example/{LOCK_FILE}"), fixture.cx.read(LOCK_FILE));
         }
 
         assert_eq!(upgrade_as_announced(&fixture, options), "acme/net 1.0.0 1.2.0");
-        assert!(is_locked(&fixture, upgraded, "1.2.0"), "{options:?}");
+        assert!(locks_version(&fixture, upgraded, "1.2.0"), "{options:?}");
         assert_eq!(fixture.cx.read("main.tf"), main, "{options:?}");
         assert_eq!(fixture.cx.read(".inner/main.tf"), versions, "{options:?}");
     }
@@ -270,26 +184,29 @@ fn called_module_keeps_a_provider_constraint_that_allows_the_release() {
 #[test]
 fn tampered_release_holds_back_only_its_provider() {
     let broken = ProviderSpec::new("acme/dns").version("1.0.0").version("1.1.0").tampered();
-    let fixture = Fixture::with_providers([net(), broken]);
+    let fixture = Fixture::with_providers([net_with_minor_versions(), broken]);
     fixture.root([("acme/net", "1.0.0"), ("acme/dns", "1.0.0")]);
 
-    let outcome = upgrade(&fixture, &[]).expect_code(10);
+    let outcome = run_upgrade(&fixture, &[]).expect_code(10);
 
     assert!(
         outcome.stderr.contains("cannot lock `registry.example.test/acme/dns` 1.1.0"),
         "{outcome}"
     );
-    assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", "1.2.0"), ("acme/dns", "1.0.0")]));
+    assert_eq!(
+        fixture.cx.read("main.tf"),
+        required_providers([("acme/net", "1.2.0"), ("acme/dns", "1.0.0")])
+    );
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
 }
 
 #[test]
 fn named_module_is_held_back_by_a_pinned_provider() {
     let fixture = with_module(">= 1.1");
-    let text = module([("acme/net", "1.0.0")]) + &far("\"1.0.0\"");
+    let text = required_providers([("acme/net", "1.0.0")]) + &constrained_module_call("\"1.0.0\"");
     fixture.cx.write("main.tf", &text);
 
-    assert_snapshot!(upgrade(&fixture, &["module.far"]), @"
+    assert_snapshot!(run_upgrade(&fixture, &["module.far"]), @"
     code: 0
     --- stdout
     no version changes
@@ -305,9 +222,12 @@ fn named_module_is_held_back_by_a_pinned_provider() {
 #[test]
 fn conflict_with_a_named_version_lists_only_what_excludes_it() {
     let fixture = with_module("< 1.2");
-    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]) + &far("\"1.1.0\""));
+    fixture.cx.write(
+        "main.tf",
+        required_providers([("acme/net", "1.0.0")]) + &constrained_module_call("\"1.1.0\""),
+    );
 
-    let outcome = upgrade(&fixture, &[&format!("{HOST}/acme/net@1.2.0")]).expect_code(12);
+    let outcome = run_upgrade(&fixture, &[&format!("{HOST}/acme/net@1.2.0")]).expect_code(12);
     assert_snapshot!(outcome.stderr, @"
     error: cannot select `registry.example.test/acme/net` 1.2.0
       caused by: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
@@ -325,25 +245,27 @@ fn json_is_edited_but_computed_and_outside_versions_are_reported() {
     };
     fixture.cx.write("repo/.git/HEAD", "");
     fixture.cx.write("repo/versions.tf.json", json("~> 1.0.0"));
-    let main = far("local.v") + "locals { v = \"1.0.0\" }\n" + &call("outside", "../outside");
+    let main = constrained_module_call("local.v")
+        + "locals { v = \"1.0.0\" }\n"
+        + &call("outside", "../outside");
     fixture.cx.write("repo/main.tf", &main);
     fixture.root_in("outside", [("acme/net", "~> 1.1.0")]);
 
-    assert_snapshot!(upgrade(&fixture, &["-C", "repo", "--tool", "tofu"]).expect_code(0).stderr, @"
+    assert_snapshot!(run_upgrade(&fixture, &["-C", "repo", "--tool", "tofu"]).expect_code(0).stderr, @"
     warning: `registry.example.test/acme/far/any` 1.1.0 is held back: cannot edit `repo/main.tf:3`, because it is not a plain string
     warning: `registry.example.test/acme/net` 1.2.0 is held back: cannot edit `outside/main.tf:3`, because it is not a file of the repository
     ");
 
     assert_eq!(fixture.cx.read("repo/versions.tf.json"), json("~> 1.1.0"));
     assert_eq!(fixture.cx.read("repo/main.tf"), main);
-    assert_eq!(fixture.cx.read("outside/main.tf"), module([("acme/net", "~> 1.1.0")]));
+    assert_eq!(fixture.cx.read("outside/main.tf"), required_providers([("acme/net", "~> 1.1.0")]));
 }
 
 #[cfg(unix)]
 #[test]
 fn git_tags_are_upgraded_in_calls_and_units() {
-    let modules = crate::commands::module_fixture::ModuleFixture::new();
-    let fixture = &modules.fixture;
+    let modules = ModuleFixture::new();
+    let fixture = &modules.base;
     let repository = modules.repository("vpc");
     for tag in ["v1.0.0", "v1.10.0", "v2.0.0"] {
         repository.commit([("main.tf", &format!("# {tag}\n"))], tag);
@@ -367,7 +289,7 @@ fn git_tags_are_upgraded_in_calls_and_units() {
     for (arguments, tag) in
         [(&["--recursive"][..], "v1.10.0"), (&["--recursive", "--major", url], "v2.0.0")]
     {
-        upgrade(fixture, arguments).expect_code(0);
+        run_upgrade(fixture, arguments).expect_code(0);
         for (path, text) in files(tag) {
             assert_eq!(fixture.cx.read(path), text);
         }
@@ -383,7 +305,7 @@ fn registry_source_of_a_unit_is_upgraded() {
         let unit = |version| format!("{start}{version}\"\n}}\n");
         fixture.cx.write("terragrunt.hcl", unit("1.0.0"));
 
-        upgrade(&fixture, &[]).expect_code(0);
+        run_upgrade(&fixture, &[]).expect_code(0);
         assert_eq!(fixture.cx.read("terragrunt.hcl"), unit("1.1.0"));
     }
 }
@@ -403,7 +325,7 @@ fn table_reports_another_signer() {
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.root([("acme/net", "~> 1.0")]);
 
-    let outcome = upgrade(&fixture, &["--format", "markdown"]);
+    let outcome = run_upgrade(&fixture, &["--format", "markdown"]);
     assert_snapshot!(outcome.expect_code(0).stdout, @"
     | Package | Old | New | Age | Signer | Root modules |
     |---|---|---|---|---|---|
@@ -417,7 +339,7 @@ fn installed_version_is_current_without_a_lock_entry() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
 
-    std::fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    std::fs::remove_file(fixture.cx.work_dir().join(LOCK_FILE)).unwrap();
     fixture.root([("acme/net", ">= 1.0")]);
 
     assert_eq!(upgrade_as_announced(&fixture, &[]), "acme/net 1.0.0 1.1.0");
@@ -425,18 +347,22 @@ fn installed_version_is_current_without_a_lock_entry() {
 
 #[test]
 fn nested_module_stays_in_its_major_version_and_its_providers_are_reported() {
-    let fixture = registry_with_modules();
-    let inner = |constraint| far(constraint).replace("far", "inner");
-    let net = module([("acme/net", "")]);
-    let dns = module([("acme/dns", "")]);
+    let fixture = registry_with_remote_module();
+    let inner = |constraint| constrained_module_call(constraint).replace("far", "inner");
+    let net = required_providers([("acme/net", "")]);
+    let dns = required_providers([("acme/dns", "")]);
 
-    publish_module(
+    publish_module_releases(
         &fixture,
         "far",
         &[("1.0.0", &inner("\"1.0.0\"")), ("1.1.0", &inner("\">= 1.1\""))],
     );
-    publish_module(&fixture, "inner", &[("1.0.0", &net), ("1.2.0", &dns), ("2.0.0", &net)]);
-    fixture.cx.write("main.tf", far("\"1.0.0\""));
+    publish_module_releases(
+        &fixture,
+        "inner",
+        &[("1.0.0", &net), ("1.2.0", &dns), ("2.0.0", &net)],
+    );
+    fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\""));
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
     assert_snapshot!(upgrade_as_announced(&fixture, &[]), @"
@@ -450,10 +376,16 @@ fn nested_module_stays_in_its_major_version_and_its_providers_are_reported() {
 #[test]
 fn second_run_finishes_after_a_kill_between_configuration_and_locks() {
     let fixture = with_module(">= 1.1");
-    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]) + &far("\"1.0.0\""));
+    fixture.cx.write(
+        "main.tf",
+        required_providers([("acme/net", "1.0.0")]) + &constrained_module_call("\"1.0.0\""),
+    );
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
-    fixture.cx.write("main.tf", module([("acme/net", "1.2.0")]) + &far("\"1.1.0\""));
+    fixture.cx.write(
+        "main.tf",
+        required_providers([("acme/net", "1.2.0")]) + &constrained_module_call("\"1.1.0\""),
+    );
 
     assert_eq!(
         upgrade_as_announced(&fixture, &[]),
@@ -464,7 +396,7 @@ fn second_run_finishes_after_a_kill_between_configuration_and_locks() {
 #[test]
 fn outdated_shows_only_the_named_address_and_suggests_a_similar_one() {
     let fixture = with_module("");
-    fixture.cx.write("main.tf", far("\"1.0.0\""));
+    fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\""));
 
     let document = fixture.run(["outdated", "--json", "module.far"]).expect_code(0).result();
     let rows = describe_rows(document["outdated"].as_array().unwrap(), ["current", "compatible"]);
@@ -476,27 +408,27 @@ fn outdated_shows_only_the_named_address_and_suggests_a_similar_one() {
 
 #[test]
 fn check_previews_and_fails_until_the_upgrade_is_done() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_minor_versions()]);
     fixture.root([("acme/net", "1.0.0")]);
 
-    let check = upgrade(&fixture, &["--check"]).expect_code(11);
-    assert_eq!(check.stdout, upgrade(&fixture, &["--dry-run"]).expect_code(0).stdout);
+    let check = run_upgrade(&fixture, &["--check"]).expect_code(11);
+    assert_eq!(check.stdout, run_upgrade(&fixture, &["--dry-run"]).expect_code(0).stdout);
     assert_eq!(fixture.lock_file(), None);
 
-    upgrade(&fixture, &[]).expect_code(0);
-    upgrade(&fixture, &["--check"]).expect_code(0);
+    run_upgrade(&fixture, &[]).expect_code(0);
+    run_upgrade(&fixture, &["--check"]).expect_code(0);
 }
 
 #[test]
 fn upper_bound_in_a_shared_file_is_reported_once() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_minor_versions()]);
     fixture.root_in("shared", [("acme/net", ">= 1.0, < 1.2")]);
     for dir in ["a", "b"] {
         fixture.cx.write(&format!("{dir}/main.tf"), call(dir, "../shared"));
     }
     fixture.run(["lock", "-r", "--platform", LINUX]).expect_code(0);
 
-    let stderr = upgrade(&fixture, &["-r"]).expect_code(0).stderr;
+    let stderr = run_upgrade(&fixture, &["-r"]).expect_code(0).stderr;
 
     assert_eq!(stderr.matches("is held back").count(), 1, "{stderr}");
 }
@@ -511,11 +443,11 @@ fn excluded_example_holds_its_module_back_only_with_a_lock_file() {
     fixture.backend_in("examples/a");
     fixture.run(["lock", "--root=.", "--root=examples/a", "--platform", LINUX]).expect_code(0);
 
-    let stderr = upgrade(&fixture, &["--major"]).expect_code(0).stderr;
+    let stderr = run_upgrade(&fixture, &["--major"]).expect_code(0).stderr;
     assert!(stderr.contains("or delete its lock files"), "{stderr}");
 
-    std::fs::remove_file(fixture.cx.work_dir().join("examples/a").join(LOCK)).unwrap();
-    let stderr = upgrade(&fixture, &["--major"]).expect_code(0).stderr;
+    std::fs::remove_file(fixture.cx.work_dir().join("examples/a").join(LOCK_FILE)).unwrap();
+    let stderr = run_upgrade(&fixture, &["--major"]).expect_code(0).stderr;
     assert!(stderr.contains("check the constraints in `examples/a`"), "{stderr}");
-    assert!(is_locked(&fixture, ".", "2.0.0"));
+    assert!(locks_version(&fixture, ".", "2.0.0"));
 }

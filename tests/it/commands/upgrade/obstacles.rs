@@ -1,22 +1,25 @@
 //! A problem holds back only the affected dependency; the others are upgraded.
 
 use insta::assert_snapshot;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::registry_with_modules;
-use crate::commands::upgrade::{
-    far, is_locked, net, publish_module, upgrade, upgrade_as_announced, with_module,
+use provender_test_support::Reply;
+use provender_test_support::fixtures::basic::{
+    Fixture, net_with_minor_versions, required_providers,
 };
-use crate::support::Reply;
-use crate::support::module::call;
-use crate::support::registry::paths;
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
+use provender_test_support::fixtures::upgrade::{
+    constrained_module_call, locks_version, publish_module_releases, run_upgrade,
+    upgrade_as_announced, with_module,
+};
+use provender_test_support::module::call;
+use provender_test_support::registry::paths;
 
 #[test]
 fn module_moves_to_its_newest_version_without_an_obstacle() {
     for (text, reason) in [
-        (module([("acme/net", ">= 2.0")]), "needs `--major`"),
-        (module([("acme/net", "< 1.0")]), "is not available"),
-        (module([("acme/gone", "")]), "is not available"),
+        (required_providers([("acme/net", ">= 2.0")]), "needs `--major`"),
+        (required_providers([("acme/net", "< 1.0")]), "is not available"),
+        (required_providers([("acme/gone", "")]), "is not available"),
         (
             "terraform { required_version = \">= 1.6\" }".to_owned(),
             "needs the tool in version `>= 1.6`",
@@ -24,11 +27,14 @@ fn module_moves_to_its_newest_version_without_an_obstacle() {
         (call("inner", &format!("{HOST}/acme/gone/any")), "far.inner"),
         ("module {".to_owned(), "main.tf"),
     ] {
-        let fixture = registry_with_modules();
-        fixture.registry.publish(&net().version("2.0.0"));
+        let fixture = registry_with_remote_module();
+        fixture.registry.publish(&net_with_minor_versions().version("2.0.0"));
         let releases = [("1.0.0", ""), ("1.1.0", ""), ("1.2.0", &text), ("1.3.0", &text)];
-        publish_module(&fixture, "far", &releases);
-        fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]) + &far("\"1.0.0\""));
+        publish_module_releases(&fixture, "far", &releases);
+        fixture.cx.write(
+            "main.tf",
+            required_providers([("acme/net", "1.0.0")]) + &constrained_module_call("\"1.0.0\""),
+        );
         fixture.cx.write("tool.tf", "terraform { required_version = \"~> 1.5.0\" }");
 
         let result = upgrade_as_announced(&fixture, &[]);
@@ -40,7 +46,7 @@ fn module_moves_to_its_newest_version_without_an_obstacle() {
 
 #[test]
 fn release_without_a_locked_platform_is_held_back() {
-    let fixture = Fixture::with_providers([net().platforms([LINUX])]);
+    let fixture = Fixture::with_providers([net_with_minor_versions().platforms([LINUX])]);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--no-cache", "--platform", "linux_amd64,darwin_arm64"]).expect_code(0);
 
@@ -53,17 +59,17 @@ fn release_without_a_locked_platform_is_held_back() {
     fixture
         .run(["lock", "--upgrade", &format!("{HOST}/acme/net"), "--platform", LINUX])
         .expect_code(0);
-    assert!(is_locked(&fixture, ".", "1.2.0"));
+    assert!(locks_version(&fixture, ".", "1.2.0"));
 }
 
 #[test]
 fn platform_that_the_locked_release_lacks_too_holds_nothing_back() {
-    let fixture = Fixture::with_providers([net()]);
+    let fixture = Fixture::with_providers([net_with_minor_versions()]);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
     fixture.run(["upgrade", "--platform", "linux_amd64,plan9_arm"]).expect_code(0);
-    assert!(is_locked(&fixture, ".", "1.2.0"));
+    assert!(locks_version(&fixture, ".", "1.2.0"));
 }
 
 #[test]
@@ -73,25 +79,29 @@ fn unreachable_provider_keeps_its_lock_entry_and_fails_the_command() {
     fixture.run(["lock", "--no-cache", "--platform", LINUX]).expect_code(0);
     fixture.registry.route(&paths::versions("acme/dns"), Reply::status(404));
 
-    upgrade(&fixture, &[]).expect_code(12);
+    run_upgrade(&fixture, &[]).expect_code(12);
 
-    assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", "1.2.0"), ("acme/dns", "1.0.0")]));
-    assert!(is_locked(&fixture, ".", "1.2.0") && is_locked(&fixture, ".", "1.0.0"));
+    assert_eq!(
+        fixture.cx.read("main.tf"),
+        required_providers([("acme/net", "1.2.0"), ("acme/dns", "1.0.0")])
+    );
+    assert!(locks_version(&fixture, ".", "1.2.0") && locks_version(&fixture, ".", "1.0.0"));
 }
 
 #[test]
 fn excepted_provider_holds_back_the_module_that_needs_it() {
     let fixture = with_module(">= 1.1");
-    let text = |net| module([("acme/net", net)]) + &far("\"1.0.0\"");
+    let text =
+        |net| required_providers([("acme/net", net)]) + &constrained_module_call("\"1.0.0\"");
     fixture.cx.write("main.tf", text("1.0.0"));
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.cx.write("main.tf", text("~> 1.0"));
 
-    let outcome = upgrade(&fixture, &["--except", &format!("{HOST}/acme/net")]).expect_code(0);
+    let outcome = run_upgrade(&fixture, &["--except", &format!("{HOST}/acme/net")]).expect_code(0);
     assert!(outcome.stderr.contains("which `--except` rules out"), "{outcome}");
     assert_eq!(fixture.cx.read("main.tf"), text("~> 1.0"));
 
-    upgrade(&fixture, &["--except", "module.far"]).expect_code(0);
+    run_upgrade(&fixture, &["--except", "module.far"]).expect_code(0);
     assert_eq!(fixture.cx.read("main.tf"), text("~> 1.2"));
 }
 
@@ -99,9 +109,9 @@ fn excepted_provider_holds_back_the_module_that_needs_it() {
 fn file_of_a_root_module_outside_the_run_is_not_edited() {
     let fixture = with_module("");
     fixture.cx.write(".git/HEAD", "");
-    fixture.cx.write("shared/main.tf", far("\"1.0.0\""));
+    fixture.cx.write("shared/main.tf", constrained_module_call("\"1.0.0\""));
     for dir in ["dev", "prod"] {
-        let text = module([("acme/net", "1.0.0")]) + &call("shared", "../shared");
+        let text = required_providers([("acme/net", "1.0.0")]) + &call("shared", "../shared");
         fixture.cx.write(&format!("{dir}/main.tf"), text);
         fixture.backend_in(dir);
     }
@@ -109,29 +119,29 @@ fn file_of_a_root_module_outside_the_run_is_not_edited() {
     for options in [&["-C", "dev"][..], &["--recursive", "--exclude", "prod"]] {
         let result = upgrade_as_announced(&fixture, options);
         assert!(result.contains("module `prod`; repeat the command"), "{result}");
-        assert_eq!(fixture.cx.read("shared/main.tf"), far("\"1.0.0\""));
-        assert!(is_locked(&fixture, "dev", "1.2.0"));
+        assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"1.0.0\""));
+        assert!(locks_version(&fixture, "dev", "1.2.0"));
     }
 
     fixture.cx.write("prod/.terraform.lock.hcl", "invalid {");
-    upgrade(&fixture, &["--recursive"]).expect_code(1);
-    assert_eq!(fixture.cx.read("shared/main.tf"), far("\"1.0.0\""));
+    run_upgrade(&fixture, &["--recursive"]).expect_code(1);
+    assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"1.0.0\""));
 
     fixture.cx.write("prod/.terraform.lock.hcl", "");
     upgrade_as_announced(&fixture, &["--recursive"]);
-    assert_eq!(fixture.cx.read("shared/main.tf"), far("\"1.1.0\""));
+    assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"1.1.0\""));
 }
 
 #[test]
 fn generated_versions_are_named_but_not_edited() {
     let fixture = with_module("");
-    let versions = module([("acme/net", "1.0.0")]);
+    let versions = required_providers([("acme/net", "1.0.0")]);
     let arguments =
         format!("path = \"v.tf\"\nif_exists = \"overwrite\"\ncontents = <<E\n{versions}E");
     let files = [
         ("terragrunt.hcl", format!("generate \"v\" {{\n{arguments}\n}}\n")),
         ("v.tf", versions),
-        ("main.tf", format!("# Code generated by make.\n{}", far("\"1.0.0\""))),
+        ("main.tf", format!("# Code generated by make.\n{}", constrained_module_call("\"1.0.0\""))),
     ];
     for (path, text) in &files {
         fixture.cx.write(path, text);
@@ -149,12 +159,13 @@ fn generated_versions_are_named_but_not_edited() {
 #[test]
 fn unreachable_module_limits_providers_by_its_locked_constraints() {
     let fixture = with_module("< 1.2");
-    let text = |net| module([("acme/net", net)]) + &far("\"1.1.0\"");
+    let text =
+        |net| required_providers([("acme/net", net)]) + &constrained_module_call("\"1.1.0\"");
     fixture.cx.write("main.tf", text("1.0.0"));
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.registry.route("/v1/modules/acme/far/any/1.1.0/module.zip", Reply::status(404));
 
-    upgrade(&fixture, &["--no-cache"]).expect_code(12);
+    run_upgrade(&fixture, &["--no-cache"]).expect_code(12);
 
     assert_eq!(fixture.cx.read("main.tf"), text("1.1.0"));
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
@@ -172,10 +183,10 @@ fn language_block_decides_which_tofu_a_module_needs() {
         ("tofu", required.clone(), "1.2.0"),
         ("terraform", language(">= 1.13"), "1.2.0"),
     ] {
-        let mut fixture = registry_with_modules();
+        let mut fixture = registry_with_remote_module();
         fixture.cx.env("PROVENDER_TOOL", tool);
-        publish_module(&fixture, "far", &[("1.0.0", ""), ("1.1.0", ""), ("1.2.0", &text)]);
-        fixture.cx.write("main.tf", far("\"1.0.0\"") + &language("~> 1.12.0"));
+        publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("1.1.0", ""), ("1.2.0", &text)]);
+        fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\"") + &language("~> 1.12.0"));
 
         let result = upgrade_as_announced(&fixture, &[]);
 
@@ -197,7 +208,7 @@ fn hint_of_a_check_selects_the_same_root_modules() {
         ),
         (&["--check", "--root", "app"], "upgrade --root app --platform"),
     ] {
-        let outcome = upgrade(&fixture, options).expect_code(11);
+        let outcome = run_upgrade(&fixture, options).expect_code(11);
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 }
@@ -212,19 +223,19 @@ fn provider_that_is_not_named_is_not_downgraded() {
         fixture.run(["lock", "--platform", LINUX]).expect_code(0);
         fixture.root([("acme/net", lowered), ("acme/dns", "1.0.0")]);
 
-        let outcome = upgrade(&fixture, &[&dns]).expect_code(11);
+        let outcome = run_upgrade(&fixture, &[&dns]).expect_code(11);
         assert!(outcome.stderr.contains("`provender lock --allow-downgrade"), "{outcome}");
-        assert!(is_locked(&fixture, ".", "1.2.0"));
+        assert!(locks_version(&fixture, ".", "1.2.0"));
 
         fixture.run(["lock", "--allow-downgrade", "--platform", LINUX]).expect_code(0);
-        upgrade(&fixture, &[&dns]).expect_code(0);
+        run_upgrade(&fixture, &[&dns]).expect_code(0);
     }
 }
 
 #[test]
 fn denied_module_is_not_reported_as_changed() {
     let fixture = with_module("");
-    fixture.cx.write("main.tf", far("\"1.0.0\""));
+    fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\""));
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     let rule = format!("deny \"{HOST}/acme/far/any@1.0.0\" {{ reason = \"withdrawn\" }}\n");
     fixture.cx.write("provender.hcl", rule);

@@ -3,21 +3,21 @@
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::install::modules::{self as install_modules, far};
-use crate::commands::lock::modules::lock;
-use crate::support::module::call;
-use crate::support::{Outcome, ProviderSpec};
-
-const LOCK: &str = ".terraform.lock.hcl";
+use provender_test_support::fixtures::basic::{Fixture, run_lock, uninstall};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, ProviderSpec};
 
 /// A root module with a provider and a module, locked and installed.
 fn installed() -> Fixture {
-    let fixture = install_modules::registry_with_modules();
+    let fixture = registry_with_remote_module();
     fixture.root([("acme/dns", "")]);
-    fixture.cx.write("calls.tf", far());
+    fixture.cx.write("calls.tf", remote_module_call());
 
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.install([]).expect_code(0);
     fixture
 }
@@ -27,10 +27,6 @@ fn install_and_verify(fixture: &Fixture, arguments: &[&str]) -> Outcome {
     fixture.cx.run(["install", "--platform", LINUX].iter().chain(arguments)).expect_code(0);
     let common = arguments.iter().filter(|argument| !["--locked", "--upgrade"].contains(argument));
     fixture.cx.run(["verify", "--platform", LINUX].iter().chain(common)).expect_code(0)
-}
-
-fn uninstall(fixture: &Fixture) {
-    fixture.uninstall_in(".");
 }
 
 #[test]
@@ -68,7 +64,7 @@ fn provider_under_development_need_not_be_installed() {
     fixture.cx.config(&format!("provider_installation {{\n{overrides}\n}}\n"));
     install_and_verify(&fixture, &[]);
 
-    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    fs::remove_file(fixture.cx.work_dir().join(LOCK_FILE)).unwrap();
     install_and_verify(&fixture, &[]);
 }
 
@@ -134,7 +130,7 @@ fn module_that_is_installed_past_its_lock_entry_is_named() {
     assert!(outcome.stdout.contains("acme/far/any"), "{outcome}");
     assert!(outcome.stderr.contains("run `provender lock"), "{outcome}");
 
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     install_and_verify(&fixture, &[]);
 }
 

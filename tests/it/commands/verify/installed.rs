@@ -4,12 +4,14 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
-use super::mirror::problems;
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::provider::default_platforms;
-use crate::support::{Outcome, ProviderSpec, tree};
-
-const LOCK: &str = ".terraform.lock.hcl";
+use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE};
+use provender_test_support::fixtures::verify::{
+    AfterFix, Damage, reported_problems, run_verify, without_lines,
+};
+use provender_test_support::provider::default_platforms;
+use provender_test_support::{Outcome, ProviderSpec, programs, tree};
 
 /// A root module with two providers, installed and locked.
 fn installed() -> Fixture {
@@ -18,11 +20,6 @@ fn installed() -> Fixture {
     fixture.root([("acme/net", "1.0.0"), ("acme/dns", "")]);
     fixture.install([]).expect_code(0);
     fixture
-}
-
-fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let base_arguments = ["verify", "--platform", LINUX];
-    fixture.cx.run(base_arguments.iter().chain(more))
 }
 
 fn dir(fixture: &Fixture, ty: &str, version: &str) -> PathBuf {
@@ -42,27 +39,8 @@ fn replace(path: PathBuf, content: &str) {
 
 fn edit_lock(fixture: &Fixture, change: impl FnOnce(String) -> String) {
     let text = fixture.lock_file().unwrap();
-    fixture.cx.write(LOCK, change(text));
+    fixture.cx.write(LOCK_FILE, change(text));
 }
-
-/// The text without the lines for which `is_dropped` is true.
-fn without_lines(text: &str, is_dropped: impl Fn(&str) -> bool) -> String {
-    let kept = text.split_inclusive('\n').filter(|line| !is_dropped(line));
-    kept.collect()
-}
-
-/// Which problems remain after `--fix`.
-#[derive(Clone, Copy, PartialEq)]
-enum AfterFix {
-    Nothing,
-    All,
-}
-
-use AfterFix::{All, Nothing};
-use insta::assert_snapshot;
-
-/// A test case: name, change, expected problems, exit code, and the problems that remain after `--fix`.
-type Damage = (&'static str, fn(&Fixture), &'static [&'static str], i32, AfterFix);
 
 const DAMAGES: [Damage; 20] = [
     (
@@ -70,42 +48,42 @@ const DAMAGES: [Damage; 20] = [
         |fixture| replace(plugin(fixture), "evil"),
         &["mismatch 1.0.0 linux_amd64"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "plugin that may not be executed",
         |fixture| fs::set_permissions(plugin(fixture), Permissions::from_mode(0o644)).unwrap(),
         &["not-executable 1.0.0 linux_amd64"],
         11,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "file added",
         |fixture| fs::write(dir(fixture, "net", "1.0.0").join("extra"), "x").unwrap(),
         &["mismatch 1.0.0 linux_amd64"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "file gone",
         |fixture| fs::remove_file(plugin(fixture)).unwrap(),
         &["mismatch 1.0.0 linux_amd64"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "package gone",
         |fixture| fs::remove_dir_all(dir(fixture, "net", "1.0.0")).unwrap(),
         &["missing 1.0.0 linux_amd64"],
         11,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "everything gone",
         |fixture| fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap(),
         &["missing 2.0.0 linux_amd64", "missing 1.0.0 linux_amd64"],
         11,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "package a link that leads nowhere",
@@ -116,7 +94,7 @@ const DAMAGES: [Damage; 20] = [
         },
         &["missing 1.0.0 linux_amd64"],
         11,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "package a link to another package",
@@ -127,14 +105,14 @@ const DAMAGES: [Damage; 20] = [
         },
         &["mismatch 1.0.0 linux_amd64"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "link out of the package",
         |fixture| link(&fixture.cx.work_dir(), &dir(fixture, "net", "1.0.0").join("out")),
         &["damaged 1.0.0 linux_amd64"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "older version that an upgrade left, which is no problem",
@@ -145,7 +123,7 @@ const DAMAGES: [Damage; 20] = [
         },
         &[],
         0,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "provider that is neither required nor locked, which is no problem",
@@ -156,7 +134,7 @@ const DAMAGES: [Damage; 20] = [
         },
         &[],
         0,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "lock file without its h1 hashes, whose archives are compared instead",
@@ -166,7 +144,7 @@ const DAMAGES: [Damage; 20] = [
         },
         &[],
         0,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "lock file with nothing but an h1 hash that is another package's",
@@ -185,7 +163,7 @@ const DAMAGES: [Damage; 20] = [
         },
         &["mismatch 2.0.0 linux_amd64"],
         10,
-        All,
+        AfterFix::All,
     ),
     (
         "lock file with a zh hash in capitals, which `install` accepts",
@@ -202,7 +180,7 @@ const DAMAGES: [Damage; 20] = [
         },
         &[],
         0,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "lock file whose hashes are not sorted, which `install` accepts",
@@ -216,7 +194,7 @@ const DAMAGES: [Damage; 20] = [
         },
         &[],
         0,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "lock file with an unresolved merge",
@@ -227,14 +205,14 @@ const DAMAGES: [Damage; 20] = [
         },
         &["bad-lock - -"],
         1,
-        All,
+        AfterFix::All,
     ),
     (
         "lock file with a version that no tool writes",
         |fixture| edit_lock(fixture, |text| text.replacen("\"2.0.0\"", "\"2.0\"", 1)),
         &["bad-lock - -"],
         1,
-        All,
+        AfterFix::All,
     ),
     (
         "lock file with a provider twice",
@@ -247,14 +225,14 @@ const DAMAGES: [Damage; 20] = [
         },
         &["bad-lock - -", "bad-lock - -"],
         1,
-        All,
+        AfterFix::All,
     ),
     (
         "lock file cut short",
         |fixture| edit_lock(fixture, |text| text[..text.len() - 20].to_owned()),
         &["bad-lock - -"],
         1,
-        All,
+        AfterFix::All,
     ),
     (
         "lock file that does not have a provider that is installed",
@@ -266,7 +244,7 @@ const DAMAGES: [Damage; 20] = [
         },
         &["unlocked - -"],
         11,
-        All,
+        AfterFix::All,
     ),
 ];
 
@@ -308,7 +286,7 @@ fn healthy_root_module_gives_no_finding() {
     let before = tree::tree_with_digests(&fixture.cx.work_dir());
     fixture.registry.clear_requests();
 
-    assert_snapshot!(verify(&fixture, &[]), @"
+    assert_snapshot!(run_verify(&fixture, &[]), @"
     code: 0
     --- stdout
     verified 2 provider packages, no problems
@@ -324,10 +302,10 @@ fn expired_keys_option_is_rejected_if_no_signature_is_checked() {
     let fixture = installed();
     let reject = ["--expired-keys", "reject"];
 
-    let outcome = verify(&fixture, &reject).expect_code(2);
+    let outcome = run_verify(&fixture, &reject).expect_code(2);
     assert!(outcome.stderr.contains("no signatures are checked"), "{outcome}");
 
-    verify(&fixture, &[&reject[..], &["--registry"]].concat()).expect_code(0);
+    run_verify(&fixture, &[&reject[..], &["--registry"]].concat()).expect_code(0);
 }
 
 #[test]
@@ -335,11 +313,11 @@ fn pipe_in_place_of_the_lock_file_is_not_waited_for() {
     let fixture = installed();
     let path = fixture.cx.work_dir().join(".terraform.lock.hcl");
     fs::remove_file(&path).unwrap();
-    let Some(mkfifo) = crate::support::programs::find("mkfifo") else { return };
+    let Some(mkfifo) = programs::find("mkfifo") else { return };
     fixture.cx.run_program(&mkfifo, [&path]).expect_code(0);
 
     for arguments in [&[][..], &["--registry"]] {
-        let outcome = verify(&fixture, arguments).expect_code(1);
+        let outcome = run_verify(&fixture, arguments).expect_code(1);
         assert!(outcome.stderr.contains("a pipe or device"), "{outcome}");
     }
 }
@@ -352,18 +330,18 @@ fn every_damage_of_a_root_module_is_reported_and_repaired_if_possible() {
         damage(&fixture);
         let lock = fixture.lock_file();
 
-        let outcome = verify(&fixture, &["--json"]);
-        let found = problems(&outcome);
+        let outcome = run_verify(&fixture, &["--json"]);
+        let found = reported_problems(&outcome);
         if found != expected || outcome.code != code {
             wrong.push(format!("{name}: {} {found:?}, expected {code} {expected:?}", outcome.code));
         }
 
-        let outcome = verify(&fixture, &["--fix", "--json"]);
-        let fixed = if left == Nothing { " fixed" } else { "" };
+        let outcome = run_verify(&fixture, &["--fix", "--json"]);
+        let fixed = if left == AfterFix::Nothing { " fixed" } else { "" };
         let expected: Vec<String> =
             expected.iter().map(|problem| format!("{problem}{fixed}")).collect();
-        let code = if left == Nothing { 0 } else { code };
-        let found = problems(&outcome);
+        let code = if left == AfterFix::Nothing { 0 } else { code };
+        let found = reported_problems(&outcome);
         if found != expected || outcome.code != code {
             wrong.push(format!(
                 "{name}, fixed: {} {found:?}, expected {code} {expected:?}\n{}",
@@ -382,7 +360,7 @@ fn problems_show_actual_and_expected_values() {
     let fixture = installed();
     fs::remove_dir_all(dir(&fixture, "dns", "2.0.0")).unwrap();
 
-    assert_snapshot!(verify(&fixture, &[]), @"
+    assert_snapshot!(run_verify(&fixture, &[]), @"
     code: 11
     --- stdout
     problem  address                         version  platform
@@ -405,9 +383,9 @@ fn every_lock_file_below_is_verified() {
     fixture.root_in("without-providers", []);
     fixture.backend_in("without-providers");
 
-    let verify = |more: &[&str]| verify(&fixture, &[&["--recursive"], more].concat());
+    let verify = |more: &[&str]| run_verify(&fixture, &[&["--recursive"], more].concat());
     let outcome = verify(&["--json"]).expect_code(0);
-    let roots = |outcome: &crate::support::Outcome| -> Vec<(String, String)> {
+    let roots = |outcome: &Outcome| -> Vec<(String, String)> {
         let report = outcome.result();
         let packages = report["packages"].as_array().unwrap().iter();
         let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();
@@ -429,7 +407,10 @@ fn every_lock_file_below_is_verified() {
     hint: run `provender install --recursive --platform linux_amd64`
     ");
 
-    assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);
+    assert_eq!(
+        reported_problems(&verify(&["--fix", "--json"])),
+        ["missing 1.0.0 linux_amd64 fixed"]
+    );
     verify(&[]).expect_code(0);
 
     fixture.root_in("unlocked", [("acme/net", "")]);
@@ -474,7 +455,7 @@ fn no_file_behind_a_link_is_made_executable() {
     fs::rename(&package, &outside).unwrap();
     link(&outside, &package);
 
-    verify(&fixture, &["--fix"]).expect_code(0);
+    run_verify(&fixture, &["--fix"]).expect_code(0);
 
     assert!(!package.is_symlink());
     assert_eq!(

@@ -2,29 +2,24 @@
 
 use std::fs;
 
-use super::mirror::problems;
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::support::archive::{self, ArchiveEntry};
-use crate::support::{Outcome, ProviderSpec, TestRegistry, TestServer};
-
-const LOCK: &str = ".terraform.lock.hcl";
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::archive::{self, ArchiveEntry};
+use provender_test_support::fixtures::basic::{Fixture, net_with_one_version};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, NET};
+use provender_test_support::fixtures::verify::{reported_problems, without_lines};
+use provender_test_support::registry::paths;
+use provender_test_support::{Outcome, ProviderSpec, Reply, Signing, TestRegistry, TestServer};
 
 /// A lock file of `acme/net` 1.0.0, and a mirror of it for two platforms.
 fn locked_and_mirrored(net: ProviderSpec) -> Fixture {
     let fixture = Fixture::with_providers([net]);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
-    fixture.mirror(["--platform", "darwin_arm64", "--lock", LOCK]).expect_code(0);
+    fixture.mirror(["--platform", "darwin_arm64", "--lock", LOCK_FILE]).expect_code(0);
     fixture
 }
 
-fn net() -> ProviderSpec {
-    ProviderSpec::new("acme/net").version("1.0.0")
-}
-
 fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    verify_locks(fixture, &["--lock", LOCK], more)
+    verify_locks(fixture, &["--lock", LOCK_FILE], more)
 }
 
 /// Runs `mirror verify` if `more` names a mirror, and otherwise `verify`.
@@ -36,12 +31,7 @@ fn verify_locks(fixture: &Fixture, locks: &[&str], more: &[&str]) -> Outcome {
 }
 
 fn edit_lock(fixture: &Fixture, change: impl FnOnce(String) -> String) {
-    fixture.cx.write(LOCK, change(fixture.lock_file().unwrap()));
-}
-
-fn without_lines(text: &str, is_dropped: impl Fn(&str) -> bool) -> String {
-    let kept = text.split_inclusive('\n').filter(|line| !is_dropped(line));
-    kept.collect()
+    fixture.cx.write(LOCK_FILE, change(fixture.lock_file().unwrap()));
 }
 
 /// An archive with a directory entry, so that its `h1:` hash differs from the hash of the unpacked files.
@@ -53,7 +43,7 @@ fn with_directory_entry() -> Vec<u8> {
 
 #[test]
 fn complete_mirrors_match_the_lock_file() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     let healthy =
         "code: 0\n--- stdout\nverified 2 provider packages (2.7 KiB), no problems\n--- stderr\n";
     let both = ["--platform", "darwin_arm64", "--mirror"];
@@ -66,7 +56,7 @@ fn complete_mirrors_match_the_lock_file() {
 
 #[test]
 fn missing_and_changed_packages_in_a_mirror_are_found() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     let mirror = fixture.cx.work_dir().join("mirror");
     let server = TestServer::serve_directory(&mirror);
     let url = server.url("/");
@@ -78,7 +68,7 @@ fn missing_and_changed_packages_in_a_mirror_are_found() {
         for (location, expected) in [("mirror", in_directory), (&url, by_index)] {
             let outcome = verify(&fixture, &["--json", "--mirror", location]);
             assert_eq!(
-                (problems(&outcome), outcome.code),
+                (reported_problems(&outcome), outcome.code),
                 (vec![format!("{expected} 1.0.0 linux_amd64")], code),
                 "{outcome}"
             );
@@ -109,13 +99,13 @@ fn missing_and_changed_packages_in_a_mirror_are_found() {
 
     // `--fix` restores the archive of a mirror directory from the registry.
     let outcome = verify(&fixture, &["--json", "--fix", "--mirror", "mirror"]);
-    assert_eq!(problems(&outcome), ["missing 1.0.0 linux_amd64 fixed"], "{outcome}");
+    assert_eq!(reported_problems(&outcome), ["missing 1.0.0 linux_amd64 fixed"], "{outcome}");
     assert_eq!(fs::read(&archive).unwrap(), healthy);
 }
 
 #[test]
 fn platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     let macos = "darwin_arm64";
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
@@ -128,7 +118,7 @@ fn platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
     let unlocked = [format!("unlocked 1.0.0 {macos}")];
     for location in ["mirror", &url] {
         let outcome = verify(location);
-        assert_eq!(problems(&outcome), unlocked, "{outcome}");
+        assert_eq!(reported_problems(&outcome), unlocked, "{outcome}");
         assert!(outcome.stdout.contains("other platforms: `linux_amd64`"));
         outcome.expect_code(11);
     }
@@ -139,13 +129,13 @@ fn platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
     let mismatch = format!("mismatch 1.0.0 {macos}");
     for location in ["mirror", &url] {
         let outcome = verify(location).expect_code(10);
-        assert!(problems(&outcome).contains(&mismatch), "{outcome}");
+        assert!(reported_problems(&outcome).contains(&mismatch), "{outcome}");
     }
 }
 
 #[test]
 fn locked_package_in_the_place_of_another_platform_hides_no_change() {
-    let mut fixture = locked_and_mirrored(net());
+    let mut fixture = locked_and_mirrored(net_with_one_version());
     fixture.cx.another_machine();
 
     let other = archive::zip(&archive::release_entries("net", "1.0.0", "5", 77));
@@ -160,23 +150,24 @@ fn locked_package_in_the_place_of_another_platform_hides_no_change() {
     }
 
     let outcome = verify(&fixture, &["--json", "--mirror", "plain"]).expect_code(10);
-    assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"]);
+    assert_eq!(reported_problems(&outcome), ["mismatch 1.0.0 linux_amd64"]);
 }
 
 #[test]
 fn network_mirror_that_contradicts_itself_is_found() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let archive = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     fs::write(archive, "other bytes").unwrap();
 
     let outcome = verify(&fixture, &["--json", "--mirror", &server.url("/")]);
-    assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"], "{outcome}");
+    assert_eq!(reported_problems(&outcome), ["mismatch 1.0.0 linux_amd64"], "{outcome}");
 }
 
 #[test]
 fn both_forms_of_h1_are_distinguished() {
-    let fixture = locked_and_mirrored(net().archive(LINUX, with_directory_entry()));
+    let fixture =
+        locked_and_mirrored(net_with_one_version().archive(LINUX, with_directory_entry()));
     verify(&fixture, &["--mirror", "mirror"]).expect_code(0);
 
     edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
@@ -206,7 +197,7 @@ fn both_forms_of_h1_are_distinguished() {
 
 #[test]
 fn packed_and_unpacked_mirrors_are_read_as_the_tools_read_them() {
-    let mut fixture = locked_and_mirrored(net());
+    let mut fixture = locked_and_mirrored(net_with_one_version());
     fixture.cx.another_machine();
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
 
@@ -220,11 +211,11 @@ fn packed_and_unpacked_mirrors_are_read_as_the_tools_read_them() {
 
     fixture.cx.write(&format!("{version_dir}/{LINUX}/extra"), "x");
     let outcome = verify(&fixture, &["--json", "--mirror", "plain"]);
-    assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"], "{outcome}");
+    assert_eq!(reported_problems(&outcome), ["mismatch 1.0.0 linux_amd64"], "{outcome}");
 
     edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("h1:")));
     let outcome = verify(&fixture, &["--json", "--mirror", "plain"]);
-    assert_eq!(problems(&outcome), ["incomparable 1.0.0 linux_amd64"], "{outcome}");
+    assert_eq!(reported_problems(&outcome), ["incomparable 1.0.0 linux_amd64"], "{outcome}");
 }
 
 /// Points the fixture's host to a new registry that serves `net`.
@@ -237,24 +228,33 @@ fn publish(fixture: &mut Fixture, net: ProviderSpec) {
 #[test]
 fn withdrawn_and_replaced_releases_are_found() {
     let cases: [(ProviderSpec, &[&str], i32); 5] = [
-        (net().payload_size(77), &["unpublished-hash 1.0.0 -"], 10),
+        (net_with_one_version().payload_size(77), &["unpublished-hash 1.0.0 -"], 10),
         (ProviderSpec::new("acme/net").version("1.0.1"), &["not-published 1.0.0 -"], 12),
-        (net().platforms(["darwin_arm64"]), &["not-published 1.0.0 linux_amd64"], 12),
         (
-            net().archive(LINUX, archive::zip(&archive::release_entries("net", "1.0.0", "5", 77))),
+            net_with_one_version().platforms(["darwin_arm64"]),
+            &["not-published 1.0.0 linux_amd64"],
+            12,
+        ),
+        (
+            net_with_one_version()
+                .archive(LINUX, archive::zip(&archive::release_entries("net", "1.0.0", "5", 77))),
             &["unpublished-hash 1.0.0 -"],
             10,
         ),
-        (net().signing(crate::support::Signing::Garbage), &["bad-signature 1.0.0 linux_amd64"], 10),
+        (
+            net_with_one_version().signing(Signing::Garbage),
+            &["bad-signature 1.0.0 linux_amd64"],
+            10,
+        ),
     ];
 
     let mut wrong = Vec::new();
     for (number, (published, expected, code)) in cases.into_iter().enumerate() {
-        let mut fixture = locked_and_mirrored(net());
+        let mut fixture = locked_and_mirrored(net_with_one_version());
         publish(&mut fixture, published);
 
         let outcome = verify(&fixture, &["--json", "--registry"]);
-        let found = problems(&outcome);
+        let found = reported_problems(&outcome);
         if found != expected || outcome.code != code {
             wrong.push(format!(
                 "{number}: {} {found:?}, expected {code} {expected:?}",
@@ -287,28 +287,31 @@ fn lock_files_with_different_platforms_are_all_checked() {
 
 #[test]
 fn unlisted_version_counts_as_withdrawn() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     let others = serde_json::json!({ "versions": [{ "version": "9.9.9" }] });
-    let path = crate::support::registry::paths::versions("acme/net");
-    fixture.registry.route(&path, crate::support::Reply::json(&others));
+    let path = paths::versions("acme/net");
+    fixture.registry.route(&path, Reply::json(&others));
 
     let outcome = verify(&fixture, &["--json", "--registry"]);
-    assert_eq!((problems(&outcome), outcome.code), (vec!["not-published 1.0.0 -".to_owned()], 12));
+    assert_eq!(
+        (reported_problems(&outcome), outcome.code),
+        (vec!["not-published 1.0.0 -".to_owned()], 12)
+    );
 }
 
 #[test]
 fn unavailable_version_list_is_a_failure() {
-    let fixture = locked_and_mirrored(net());
-    let path = crate::support::registry::paths::versions("acme/net");
+    let fixture = locked_and_mirrored(net_with_one_version());
+    let path = paths::versions("acme/net");
 
     for (status, found, code) in
         [(404, &["not-published 1.0.0 -"][..], 12), (403, &[], 4), (400, &[], 13)]
     {
-        let response = crate::support::Reply::status(status);
+        let response = Reply::status(status);
         fixture.registry.route(&path, response);
         let outcome = verify(&fixture, &["--json", "--registry"]);
         assert_eq!(
-            (problems(&outcome), outcome.code),
+            (reported_problems(&outcome), outcome.code),
             (found.iter().map(|problem| (*problem).to_owned()).collect(), code),
             "{status}: {outcome}"
         );
@@ -317,30 +320,30 @@ fn unavailable_version_list_is_a_failure() {
 
 #[test]
 fn metadata_that_contradicts_the_signed_document_is_found() {
-    let mut fixture = locked_and_mirrored(net());
+    let mut fixture = locked_and_mirrored(net_with_one_version());
     publish(
         &mut fixture,
-        net().edit_download(|document| {
+        net_with_one_version().edit_download(|document| {
             document["filename"] = "terraform-provider-net_9.9.9_linux_amd64.zip".into();
         }),
     );
 
     let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
-        (problems(&outcome), outcome.code),
+        (reported_problems(&outcome), outcome.code),
         (vec!["mismatch 1.0.0 linux_amd64".to_owned()], 10)
     );
 }
 
 #[test]
 fn version_missing_from_a_network_mirror_index_is_reported() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fs::write(fixture.mirrored("net").join("index.json"), "{\"versions\":{\"1.0.1\":{}}}").unwrap();
 
     let outcome = verify(&fixture, &["--json", "--mirror", &server.url("/")]);
     assert_eq!(
-        (problems(&outcome), outcome.code),
+        (reported_problems(&outcome), outcome.code),
         (vec!["missing 1.0.0 linux_amd64".to_owned()], 11),
         "{outcome}"
     );
@@ -348,17 +351,17 @@ fn version_missing_from_a_network_mirror_index_is_reported() {
 
 #[test]
 fn unpublished_hash_is_found() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     let invented = format!("    \"zh:{}\",\n  ]", "f".repeat(64));
     edit_lock(&fixture, |text| text.replacen("  ]", &invented, 1));
 
     // The mirror's catalog entry shows this without any request.
     let outcome = verify(&fixture, &["--json", "--offline", "--mirror", "mirror"]);
-    assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -"], "{outcome}");
+    assert_eq!(reported_problems(&outcome), ["unpublished-hash 1.0.0 -"], "{outcome}");
 
     let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
-        (problems(&outcome), outcome.code),
+        (reported_problems(&outcome), outcome.code),
         (vec!["unpublished-hash 1.0.0 -".to_owned()], 10)
     );
 
@@ -369,32 +372,36 @@ fn unpublished_hash_is_found() {
 #[cfg(unix)]
 #[test]
 fn hash_of_a_platform_that_the_server_lacks_is_unchecked() {
-    use crate::support::TestContext;
-    use crate::support::serve::MirrorServer;
+    use provender_test_support::TestContext;
+    use provender_test_support::serve::MirrorServer;
 
-    let fixture = Fixture::with_providers([net().platforms([LINUX, "darwin_arm64"])]);
+    let fixture =
+        Fixture::with_providers([net_with_one_version().platforms([LINUX, "darwin_arm64"])]);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--platform", LINUX, "--platform", "darwin_arm64"]).expect_code(0);
     fixture.mirror([NET]).expect_code(0);
 
     let check = |lock: &str| {
         let server = MirrorServer::start(&fixture.cx, "mirror");
-        let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut client = TestContext::new();
         server.configure(&mut client);
         client.write("main.tf", fixture.cx.read("main.tf"));
-        client.write(LOCK, lock);
+        client.write(LOCK_FILE, lock);
         client.run(["verify", "--registry", "--json", "--platform", LINUX])
     };
 
-    let honest = fixture.cx.read(LOCK);
+    let honest = fixture.cx.read(LOCK_FILE);
     let outcome = check(&honest).expect_code(10);
-    assert_eq!(problems(&outcome), ["unchecked-hash 1.0.0 -"]);
+    assert_eq!(reported_problems(&outcome), ["unchecked-hash 1.0.0 -"]);
     assert!(outcome.stdout.contains("the source lacks `darwin_arm64`"), "{outcome}");
     assert!(!outcome.to_string().contains("forged"), "{outcome}");
 
     // The publisher's checksums show that no platform has this one.
     let forged = honest.replacen("  ]", &format!("    \"zh:{}\",\n  ]", "f".repeat(64)), 1);
-    assert_eq!(problems(&check(&forged)), ["unpublished-hash 1.0.0 -", "unchecked-hash 1.0.0 -"]);
+    assert_eq!(
+        reported_problems(&check(&forged)),
+        ["unpublished-hash 1.0.0 -", "unchecked-hash 1.0.0 -"]
+    );
 
     fixture.mirror([NET, "--platform", "darwin_arm64"]).expect_code(0);
     check(&honest).expect_code(0);
@@ -402,7 +409,7 @@ fn hash_of_a_platform_that_the_server_lacks_is_unchecked() {
 
 #[test]
 fn named_mirror_replaces_the_registry_whether_signed_or_not() {
-    let fixture = Fixture::with_providers([net().platforms([LINUX])]);
+    let fixture = Fixture::with_providers([net_with_one_version().platforms([LINUX])]);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.mirror([NET]).expect_code(0);
 
@@ -420,9 +427,9 @@ fn named_mirror_replaces_the_registry_whether_signed_or_not() {
 
         edit_lock(&fixture, |text| text.replace("hashes = [", &forged));
         let outcome = fixture.run(check).expect_code(10);
-        assert_eq!(problems(&outcome), [format!("{problem} 1.0.0 -")]);
+        assert_eq!(reported_problems(&outcome), [format!("{problem} 1.0.0 -")]);
 
-        fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+        fs::remove_file(fixture.cx.work_dir().join(LOCK_FILE)).unwrap();
     }
 
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -430,17 +437,17 @@ fn named_mirror_replaces_the_registry_whether_signed_or_not() {
 
 #[test]
 fn hashes_that_no_tool_would_write_are_found() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     edit_lock(&fixture, |text| text.replacen("  ]", "    \"h1:short\",\n  ]", 1));
     let outcome = verify(&fixture, &["--json", "--registry"]).expect_code(10);
-    assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -", "hand-edited 1.0.0 -"]);
+    assert_eq!(reported_problems(&outcome), ["unpublished-hash 1.0.0 -", "hand-edited 1.0.0 -"]);
 }
 
 #[test]
 fn every_lock_file_below_is_compared_and_each_package_fetched_once() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     for root in ["a", "b"] {
-        fixture.cx.write(&format!("{root}/{LOCK}"), fixture.lock_file().unwrap());
+        fixture.cx.write(&format!("{root}/{LOCK_FILE}"), fixture.lock_file().unwrap());
     }
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
@@ -452,7 +459,9 @@ fn every_lock_file_below_is_compared_and_each_package_fetched_once() {
     let archives = server.request_lines().into_iter().filter(|line| line.contains(".zip"));
     assert_eq!(archives.count(), 1);
 
-    fixture.cx.write(&format!("b/{LOCK}"), fixture.lock_file().unwrap().replace("1.0.0", "1.0.1"));
+    fixture
+        .cx
+        .write(&format!("b/{LOCK_FILE}"), fixture.lock_file().unwrap().replace("1.0.0", "1.0.1"));
     let outcome = verify(&["--mirror", "mirror"]);
     assert_eq!(outcome.code, 11, "{outcome}");
     assert!(outcome.stdout.contains("linux_amd64  b\n"), "{outcome}");
@@ -460,7 +469,7 @@ fn every_lock_file_below_is_compared_and_each_package_fetched_once() {
 
 #[test]
 fn offline_makes_no_request() {
-    let fixture = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net_with_one_version());
     fixture.registry.clear_requests();
 
     verify(&fixture, &["--offline", "--mirror", "mirror"]).expect_code(0);

@@ -3,25 +3,21 @@
 use std::fs;
 use std::path::PathBuf;
 
-use AfterFix::{Kept, Repaired};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::{Fixture, package_digests};
+use provender_test_support::fixtures::names::{HOST, LINUX, MACOS, NET};
+use provender_test_support::fixtures::verify::reported_problems;
+use provender_test_support::signing::Signer;
+use provender_test_support::{Outcome, ProviderSpec, TestRegistry, tree};
 use serde_json::Value;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, packages};
-use crate::support::signing::Signer;
-use crate::support::{Outcome, ProviderSpec, tree};
-
-const NET: &str = "registry.example.test/acme/net";
-
-const OTHER: &str = "darwin_arm64";
 
 /// A mirror of two versions for two platforms.
 fn mirrored() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
     let fixture = Fixture::with_providers([net]);
-    fixture.mirror(["--all-versions", "--platform", OTHER, NET]).expect_code(0);
+    fixture.mirror(["--all-versions", "--platform", MACOS, NET]).expect_code(0);
     fixture
 }
 
@@ -73,22 +69,8 @@ fn remove(fixture: &Fixture, name: &str) {
     fs::remove_file(file(fixture, name)).unwrap();
 }
 
-fn copy(fixture: &Fixture, from: &str, to: &str) {
+fn copy_file(fixture: &Fixture, from: &str, to: &str) {
     fs::copy(file(fixture, from), file(fixture, to)).unwrap();
-}
-
-/// The problems in the JSON document: kind, version and platform.
-pub(crate) fn problems(outcome: &Outcome) -> Vec<String> {
-    let document = outcome.result();
-    let findings =
-        document["findings"].as_array().unwrap_or_else(|| panic!("no findings\n{outcome}"));
-
-    let text = |finding: &Value| {
-        let word = |name: &str| finding[name].as_str().unwrap_or("-").to_owned();
-        let fixed = if finding["fixed"] == true { " fixed" } else { "" };
-        format!("{} {} {}{fixed}", word("kind"), word("version"), word("platform"))
-    };
-    findings.iter().map(text).collect()
 }
 
 fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
@@ -160,7 +142,7 @@ fn unverified_package_is_not_reported_as_signed() {
 
     // A wrong index file does not affect the verdicts.
     let fixture = mirrored();
-    copy(&fixture, "1.1.0.json", "1.0.0.json");
+    copy_file(&fixture, "1.1.0.json", "1.0.0.json");
     assert_eq!(verdicts(&fixture), expected(&signed, &signed));
 }
 
@@ -206,13 +188,13 @@ fn version_with_upper_case_letters_needs_its_unpacked_files() {
     let unpacked = file(&fixture, "3.0.0-RC2/linux_amd64");
 
     fs::remove_dir_all(&unpacked).unwrap();
-    let found = problems(&verify(&fixture, &["--json"]));
+    let found = reported_problems(&verify(&fixture, &["--json"]));
     assert_eq!(found, ["wrong-index 3.0.0-RC2 -"]);
     verify(&fixture, &["--fix"]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
 
     write(&fixture, "3.0.0-RC2/linux_amd64/more", "evil");
-    let found = problems(&verify(&fixture, &["--json"]));
+    let found = reported_problems(&verify(&fixture, &["--json"]));
     assert_eq!(found, ["wrong-index 3.0.0-RC2 -"]);
     verify(&fixture, &["--fix"]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
@@ -253,7 +235,7 @@ fn damaged_catalog_hides_no_other_problem_and_is_not_changed() {
 
     let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(10);
 
-    assert_eq!(problems(&outcome), ["mismatch 1.1.0 linux_amd64 fixed"]);
+    assert_eq!(reported_problems(&outcome), ["mismatch 1.1.0 linux_amd64 fixed"]);
     assert!(outcome.stdout.contains("dns.json` is damaged"), "{outcome}");
     assert_eq!(fixture.cx.read(&path), "{ mine");
 }
@@ -280,7 +262,7 @@ fn directory_that_cannot_be_read_hides_no_other_problem() {
 
     if let Some(outcome) = verify_without_access(&fixture, &dir) {
         let outcome = outcome.expect_code(10);
-        assert_eq!(problems(&outcome), ["mismatch 1.1.0 linux_amd64"]);
+        assert_eq!(reported_problems(&outcome), ["mismatch 1.1.0 linux_amd64"]);
     }
 
     fs::set_permissions(&dir, fs::Permissions::from_mode(0o755)).unwrap();
@@ -313,7 +295,7 @@ fn offline_fix_deletes_damaged_packages_so_that_they_are_mirrored_again() {
     assert!(outcome.stderr.contains("deleted the damaged package"), "{outcome}");
     assert!(outcome.stderr.contains("import an export that has this package"), "{outcome}");
     assert!(outcome.code == 12 && !outcome.stderr.contains(hint), "{outcome}");
-    assert_eq!(problems(&verify(&fixture, &["--json"])), ["missing 1.0.0 linux_amd64"]);
+    assert_eq!(reported_problems(&verify(&fixture, &["--json"])), ["missing 1.0.0 linux_amd64"]);
 
     fixture.mirror(["--all-versions", NET]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
@@ -337,7 +319,7 @@ fn flipped_bit_in_a_large_package_is_found_and_fixed() {
     edit(&fixture, &archive("1.0.0", LINUX), |bytes| bytes[12 << 20] ^= 1);
 
     let outcome = verify(&fixture, &["--fix", "--json"]).expect_code(0);
-    assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64 fixed"]);
+    assert_eq!(reported_problems(&outcome), ["mismatch 1.0.0 linux_amd64 fixed"]);
 }
 
 #[test]
@@ -351,7 +333,7 @@ fn keys_file_overrides_the_keys_in_the_mirror() {
     let untrusted = Signer::untrusted();
     fixture.cx.write("keys.txt", keys.replace(publisher.key_id(), untrusted.key_id()));
     let outcome = verify(&fixture, &["--keys", "keys.txt", "--json"]).expect_code(10);
-    assert_eq!(problems(&outcome), ["changed-key 1.0.0 -", "changed-key 1.1.0 -"]);
+    assert_eq!(reported_problems(&outcome), ["changed-key 1.0.0 -", "changed-key 1.1.0 -"]);
 
     // The command from the hint works even though the mirror already has the package.
     fixture.mirror(["--keys", "keys.txt", "--accept-new-keys", NET]).expect_code(0);
@@ -369,7 +351,7 @@ fn mirror_location_defaults_to_the_environment_variable() {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum AfterFix {
+enum MirrorAfterFix {
     /// The mirror is restored to its state before the damage.
     Repaired,
     /// Nothing changes, because the user has to decide.
@@ -377,7 +359,7 @@ enum AfterFix {
 }
 
 /// A name, the change, the problems, the exit code, and the effect of `--fix`.
-type Damage = (&'static str, fn(&Fixture), &'static [&'static str], i32, AfterFix);
+type MirrorDamage = (&'static str, fn(&Fixture), &'static [&'static str], i32, MirrorAfterFix);
 
 const MISMATCH: &[&str] = &["mismatch 1.0.0 linux_amd64"];
 const WRONG_LIST: &[&str] = &["wrong-index - -"];
@@ -388,75 +370,123 @@ fn flip(fixture: &Fixture, name: &str) {
     edit(fixture, name, |bytes| bytes[20] ^= 1);
 }
 
-const DAMAGES: &[Damage] = &[
-    ("bit in a package", |fixture| flip(fixture, &archive("1.0.0", LINUX)), MISMATCH, 10, Repaired),
+const DAMAGES: &[MirrorDamage] = &[
+    (
+        "bit in a package",
+        |fixture| flip(fixture, &archive("1.0.0", LINUX)),
+        MISMATCH,
+        10,
+        MirrorAfterFix::Repaired,
+    ),
     (
         "short package",
         |fixture| write(fixture, &archive("1.0.0", LINUX), "PK"),
         MISMATCH,
         10,
-        Repaired,
+        MirrorAfterFix::Repaired,
     ),
     (
         "no package",
         |fixture| remove(fixture, &archive("1.0.0", LINUX)),
         &["missing 1.0.0 linux_amd64"],
         11,
-        Repaired,
+        MirrorAfterFix::Repaired,
     ),
     (
         "bit in the catalog's signature",
         flip_signature_bit,
         &["wrong-index - -", "bad-signature 1.0.0 -", "wrong-index 1.0.0 -"],
         10,
-        Repaired,
+        MirrorAfterFix::Repaired,
     ),
     (
         "other h1 in the catalog",
         |fixture| {
             edit_release(fixture, |release| {
-                release["packages"][LINUX]["h1"] = release["packages"][OTHER]["h1"].clone();
+                release["packages"][LINUX]["h1"] = release["packages"][MACOS]["h1"].clone();
             });
         },
         &["wrong-index - -", "wrong-index 1.0.0 -", "mismatch 1.0.0 linux_amd64"],
         10,
-        Repaired,
+        MirrorAfterFix::Repaired,
     ),
-    ("bit in index.json", |fixture| flip(fixture, "index.json"), WRONG_LIST, 10, Repaired),
-    ("bit in catalog.json", |fixture| flip(fixture, "catalog.json"), WRONG_LIST, 10, Repaired),
-    ("no list of versions", |fixture| remove(fixture, "versions"), WRONG_LIST, 10, Repaired),
-    ("bit in a version document", |fixture| flip(fixture, "1.0.0.json"), WRONG_INDEX, 10, Repaired),
+    (
+        "bit in index.json",
+        |fixture| flip(fixture, "index.json"),
+        WRONG_LIST,
+        10,
+        MirrorAfterFix::Repaired,
+    ),
+    (
+        "bit in catalog.json",
+        |fixture| flip(fixture, "catalog.json"),
+        WRONG_LIST,
+        10,
+        MirrorAfterFix::Repaired,
+    ),
+    (
+        "no list of versions",
+        |fixture| remove(fixture, "versions"),
+        WRONG_LIST,
+        10,
+        MirrorAfterFix::Repaired,
+    ),
+    (
+        "bit in a version document",
+        |fixture| flip(fixture, "1.0.0.json"),
+        WRONG_INDEX,
+        10,
+        MirrorAfterFix::Repaired,
+    ),
     (
         "bit in a response",
         |fixture| flip(fixture, "1.0.0/download/linux/amd64"),
         WRONG_INDEX,
         10,
-        Repaired,
+        MirrorAfterFix::Repaired,
     ),
-    ("bit in SHA256SUMS", |fixture| flip(fixture, &sums("1.0.0")), WRONG_INDEX, 10, Repaired),
+    (
+        "bit in SHA256SUMS",
+        |fixture| flip(fixture, &sums("1.0.0")),
+        WRONG_INDEX,
+        10,
+        MirrorAfterFix::Repaired,
+    ),
     (
         "no signature file",
         |fixture| remove(fixture, &(sums("1.0.0") + ".sig")),
         WRONG_INDEX,
         10,
-        Repaired,
+        MirrorAfterFix::Repaired,
     ),
     (
         "hidden archive of terraform",
         |fixture| write(fixture, &format!(".{}", archive("1.0.0", LINUX)), "poison"),
         &["leftover - -"],
         11,
-        Repaired,
+        MirrorAfterFix::Repaired,
     ),
-    ("unknown archive", |fixture| write(fixture, &archive("9.0.0", LINUX), "PK"), STRAY, 11, Kept),
+    (
+        "unknown archive",
+        |fixture| write(fixture, &archive("9.0.0", LINUX), "PK"),
+        STRAY,
+        11,
+        MirrorAfterFix::Kept,
+    ),
     (
         "unpacked files",
         |fixture| write(fixture, "1.0.0/linux_amd64/plugin", "other"),
         STRAY,
         11,
-        Kept,
+        MirrorAfterFix::Kept,
     ),
-    ("file at the top", |fixture| _ = fixture.cx.write("mirror/notes.txt", ""), STRAY, 11, Kept),
+    (
+        "file at the top",
+        |fixture| _ = fixture.cx.write("mirror/notes.txt", ""),
+        STRAY,
+        11,
+        MirrorAfterFix::Kept,
+    ),
 ];
 
 #[test]
@@ -472,12 +502,13 @@ fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
         let damaged = digests(&fixture);
 
         let outcome = verify(&fixture, &["--json"]);
-        assert_eq!(problems(&outcome), expected, "{name}: {outcome}");
+        assert_eq!(reported_problems(&outcome), expected, "{name}: {outcome}");
         assert_eq!(outcome.code, code, "{name}: {outcome}");
         assert_eq!(digests(&fixture), damaged, "{name}");
 
         let outcome = verify(&fixture, &["--fix"]);
-        let (code, files) = if after_fix == Repaired { (0, &healthy) } else { (code, &damaged) };
+        let (code, files) =
+            if after_fix == MirrorAfterFix::Repaired { (0, &healthy) } else { (code, &damaged) };
         assert_eq!((outcome.code, &digests(&fixture)), (code, files), "{name}: {outcome}");
 
         fs::remove_dir_all(&mirror).unwrap();
@@ -495,7 +526,7 @@ fn digests(fixture: &Fixture) -> Vec<String> {
 #[test]
 fn fix_rejects_a_republished_release() {
     let mut fixture = mirrored();
-    let registry = crate::support::TestRegistry::new([ProviderSpec::new("acme/net")
+    let registry = TestRegistry::new([ProviderSpec::new("acme/net")
         .payload_size(99)
         .version("1.0.0")
         .version("1.1.0")]);
@@ -503,13 +534,13 @@ fn fix_rejects_a_republished_release() {
     fixture.registry = registry;
 
     write(&fixture, &archive("1.0.0", LINUX), "damaged");
-    let damaged = packages(&fixture);
+    let damaged = package_digests(&fixture);
     assert!(damaged.iter().any(|line| line.contains("net.json ")), "{damaged:?}");
 
     let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
 
     assert!(outcome.stderr.contains("--replace"), "{outcome}");
-    assert_eq!(packages(&fixture), damaged);
+    assert_eq!(package_digests(&fixture), damaged);
 }
 
 #[test]
@@ -517,7 +548,11 @@ fn mirror_without_catalogs_is_compared_with_its_index_and_not_repaired() {
     type Damage = fn(&Fixture);
     let cases: [(Damage, &[&str], i32); 6] = [
         (|_| {}, &[], 0),
-        (|fixture| copy(fixture, &archive("1.1.0", LINUX), &archive("1.0.0", LINUX)), MISMATCH, 10),
+        (
+            |fixture| copy_file(fixture, &archive("1.1.0", LINUX), &archive("1.0.0", LINUX)),
+            MISMATCH,
+            10,
+        ),
         (
             |fixture| write(fixture, &archive("1.0.0", LINUX), "x"),
             &["damaged 1.0.0 linux_amd64"],
@@ -541,7 +576,7 @@ fn mirror_without_catalogs_is_compared_with_its_index_and_not_repaired() {
         damage(&fixture);
 
         let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(code);
-        assert_eq!(problems(&outcome), expected);
+        assert_eq!(reported_problems(&outcome), expected);
         assert_eq!(verify(&fixture, &["--require-signature"]).code, 10);
 
         fs::remove_dir_all(fixture.mirrored("net")).unwrap();

@@ -3,44 +3,51 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::mirror::modules::{mirror_dir, registry_with_modules, repository};
-use crate::commands::module_fixture::file;
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::{Reply, tree};
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::{
+    mirror_dir, registry_with_app_module, tagged_repository,
+};
+use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::module::call;
+use provender_test_support::{Reply, tree};
 
 const APP: &str = "modules/registry.example.test/acme/app/any";
 
 /// The change, the kind of the problem, the end of its path, and the exit code.
-type Damage = (fn(&Path), &'static str, &'static str, i32);
+type ModuleDamage = (fn(&Path), &'static str, &'static str, i32);
 
-fn flip_bit(path: &Path) {
+fn flip_bit_in_file(path: &Path) {
     let mut bytes = fs::read(path).unwrap();
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     fs::write(path, bytes).unwrap();
 }
 
-fn find(mirror: &Path, suffix: &str) -> PathBuf {
+fn find_file(mirror: &Path, suffix: &str) -> PathBuf {
     mirror.join(tree::names(mirror).into_iter().find(|name| name.ends_with(suffix)).expect(suffix))
 }
 
 const MODULE: &str = "app/any/1.0.0/module.zip";
 
-const DAMAGES: &[Damage] = &[
-    (|dir| flip_bit(&find(dir, MODULE)), "mismatch", MODULE, 10),
-    (|dir| fs::write(find(dir, MODULE), "PK").unwrap(), "mismatch", MODULE, 10),
-    (|dir| fs::remove_file(find(dir, MODULE)).unwrap(), "missing", MODULE, 11),
-    (|dir| flip_bit(&dir.join(APP).join("1.0.0/download")), "wrong-index", "1.0.0/download", 10),
-    (|dir| flip_bit(&dir.join(APP).join("versions")), "wrong-index", "any/versions", 10),
-    (|dir| fs::write(dir.join(APP).join("1.0.0/notes"), "").unwrap(), "stray", "1.0.0/notes", 11),
-    (|dir| flip_bit(&find(dir, ".bin")), "mismatch", ".bin", 10),
-    (|dir| fs::remove_file(find(dir, ".bin")).unwrap(), "missing", ".bin", 11),
-    (|dir| flip_bit(&find(dir, ".bundle")), "mismatch", ".bundle", 10),
-    (|dir| fs::remove_file(find(dir, ".bundle")).unwrap(), "missing", ".bundle", 11),
+const DAMAGES: &[ModuleDamage] = &[
+    (|dir| flip_bit_in_file(&find_file(dir, MODULE)), "mismatch", MODULE, 10),
+    (|dir| fs::write(find_file(dir, MODULE), "PK").unwrap(), "mismatch", MODULE, 10),
+    (|dir| fs::remove_file(find_file(dir, MODULE)).unwrap(), "missing", MODULE, 11),
     (
-        |dir| fs::write(find(dir, ".bundle").with_file_name("0.bundle"), "").unwrap(),
+        |dir| flip_bit_in_file(&dir.join(APP).join("1.0.0/download")),
+        "wrong-index",
+        "1.0.0/download",
+        10,
+    ),
+    (|dir| flip_bit_in_file(&dir.join(APP).join("versions")), "wrong-index", "any/versions", 10),
+    (|dir| fs::write(dir.join(APP).join("1.0.0/notes"), "").unwrap(), "stray", "1.0.0/notes", 11),
+    (|dir| flip_bit_in_file(&find_file(dir, ".bin")), "mismatch", ".bin", 10),
+    (|dir| fs::remove_file(find_file(dir, ".bin")).unwrap(), "missing", ".bin", 11),
+    (|dir| flip_bit_in_file(&find_file(dir, ".bundle")), "mismatch", ".bundle", 10),
+    (|dir| fs::remove_file(find_file(dir, ".bundle")).unwrap(), "missing", ".bundle", 11),
+    (
+        |dir| fs::write(find_file(dir, ".bundle").with_file_name("0.bundle"), "").unwrap(),
         "leftover",
         "0.bundle",
         11,
@@ -49,14 +56,14 @@ const DAMAGES: &[Damage] = &[
 
 /// A mirror with a module, a repository, an archive and a redirection.
 fn with_filled_mirror() -> Fixture {
-    let fixture = registry_with_modules();
-    let members = [file("top/main.tf", &module([("acme/net", "")]))];
+    let fixture = registry_with_app_module();
+    let members = [archive_file("top/main.tf", &required_providers([("acme/net", "")]))];
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&members)));
     let archive = fixture.registry.url("/files/mod.zip");
     let page = Reply::status(200).header("X-Terraform-Get", &format!("{archive}//top"));
     fixture.registry.route("/vpc", page);
 
-    let repository = repository(&fixture, "net", &[("main.tf", "# a module")]);
+    let repository = tagged_repository(&fixture, "net", &[("main.tf", "# a module")]);
     let calls = call("app", &format!("{HOST}/acme/app/any"))
         + &call("net", &repository)
         + &call("vpc", &fixture.registry.url("/vpc"));
@@ -107,9 +114,9 @@ fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
 #[test]
 fn offline_fix_deletes_damaged_packages() {
     let fixture = with_filled_mirror();
-    let files = [MODULE, ".bin", ".bundle"].map(|suffix| find(&mirror_dir(&fixture), suffix));
+    let files = [MODULE, ".bin", ".bundle"].map(|suffix| find_file(&mirror_dir(&fixture), suffix));
     for file in &files {
-        flip_bit(file);
+        flip_bit_in_file(file);
     }
 
     let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix", "--offline"]);
@@ -138,7 +145,7 @@ fn fix_accepts_only_the_bytes_in_the_catalog_entry() {
     let fixture = with_filled_mirror();
     let archive = mirror_dir(&fixture).join(APP).join("1.0.0/module.zip");
     fs::remove_file(&archive).unwrap();
-    let evil = zip(&[file("main.tf", "# evil")]);
+    let evil = zip(&[archive_file("main.tf", "# evil")]);
     let path = "/v1/modules/acme/app/any/1.0.0/module.zip";
     fixture.registry.route(path, Reply::body(evil));
 

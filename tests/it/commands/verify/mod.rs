@@ -5,7 +5,7 @@ mod after_install;
 #[cfg(unix)]
 mod installed;
 mod locks;
-pub(super) mod mirror;
+mod mirror;
 #[cfg(unix)]
 mod mirror_modules;
 #[cfg(unix)]

@@ -2,28 +2,29 @@
 
 use std::fs;
 
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::install::modules::MANIFEST;
-use crate::commands::lock::modules::{LOCK, lock};
-use crate::commands::mirror::modules::{locate, publish, registry_with_modules, repository};
-use crate::commands::module_fixture::file;
-use crate::support::Outcome;
-use crate::support::module::call;
-use crate::support::repository::git;
+use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::basic::{Fixture, run_lock};
+use provender_test_support::fixtures::module_mirror::{
+    locate, publish_module_files, registry_with_app_module, tagged_repository,
+};
+use provender_test_support::fixtures::names::{HOST, MANIFEST, MODULE_LOCK};
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+use provender_test_support::{Outcome, tree};
 
 const PACKAGE: &str = "/v1/modules/acme/deep/any/1.0.0/module.zip";
 
 /// A root module that calls `acme/deep/any`, which is the directory `pkg` of its package. Both of them
 /// also call its submodule `modules/ep`.
 fn deep() -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let members = [
-        file("top.tf", ""),
-        file("pkg/main.tf", &call("ep", "./modules/ep")),
-        file("pkg/modules/ep/main.tf", ""),
-        file("pkg/other/modules/ep/main.tf", ""),
+        archive_file("top.tf", ""),
+        archive_file("pkg/main.tf", &call("ep", "./modules/ep")),
+        archive_file("pkg/modules/ep/main.tf", ""),
+        archive_file("pkg/other/modules/ep/main.tf", ""),
     ];
-    publish(&fixture, "acme/deep/any", &["1.0.0"], &members);
+    publish_module_files(&fixture, "acme/deep/any", &["1.0.0"], &members);
     locate(&fixture, "acme/deep/any", "1.0.0", "./module.zip//pkg");
 
     let address = format!("{HOST}/acme/deep/any");
@@ -35,7 +36,7 @@ fn deep() -> Fixture {
 
 fn installed() -> Fixture {
     let fixture = deep();
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
     fixture
 }
@@ -59,7 +60,7 @@ fn run(fixture: &Fixture, arguments: &[&str]) -> Outcome {
 fn another_directory_is_found_and_repaired() {
     let own = ".terraform/modules";
     let fixture = installed();
-    let text = fixture.cx.read(LOCK);
+    let text = fixture.cx.read(MODULE_LOCK);
     for line in ["  directory = \"pkg\"\n", "  directory = \"pkg/modules/ep\"\n"] {
         assert!(text.contains(line), "{text}");
     }
@@ -124,7 +125,7 @@ fn wrong_directory_is_reinstalled_without_a_lock() {
 #[test]
 fn directory_changed_by_the_registry_is_rejected() {
     let fixture = deep();
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     locate(&fixture, "acme/deep/any", "1.0.0", "./module.zip//pkg/other");
 
     let message = format!(
@@ -142,19 +143,19 @@ fn directory_changed_by_the_registry_is_rejected() {
         assert!(!fixture.cx.work_dir().join(".terraform/modules/sub").exists());
     }
 
-    let stored = crate::support::tree::names(&fixture.cx.work_dir().join("mirror/modules"));
+    let stored = tree::names(&fixture.cx.work_dir().join("mirror/modules"));
     assert!(stored.iter().all(|name| name.ends_with('/')), "{stored:?}");
 }
 
 #[test]
 fn pattern_is_locked_as_the_matching_directory() {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_app_module();
     let files = [("modules/one/main.tf", ""), ("other/main.tf", "")];
-    let url = repository(&fixture, "net", &files);
+    let url = tagged_repository(&fixture, "net", &files);
     fixture.cx.write("main.tf", call("net", &format!("{url}//modules/o*?ref=v1")));
 
-    lock(&fixture, &["--modules-only"]).expect_code(0);
-    assert!(fixture.cx.read(LOCK).contains("directory = \"modules/one\""));
+    run_lock(&fixture, &["--modules-only"]).expect_code(0);
+    assert!(fixture.cx.read(MODULE_LOCK).contains("directory = \"modules/one\""));
     run(&fixture, &["install", "--modules-only", "--locked"]).expect_code(0);
     run(&fixture, &["verify"]).expect_code(0);
 
@@ -166,8 +167,8 @@ fn pattern_is_locked_as_the_matching_directory() {
 
 #[test]
 fn local_call_through_a_symlink_out_of_the_package_is_rejected() {
-    let fixture = registry_with_modules();
-    let url = repository(&fixture, "net", &[("main.tf", &call("out", "./out"))]);
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", &call("out", "./out"))]);
     let dir = fixture.cx.path("net");
     let outside = fixture.cx.path("outside");
     fs::create_dir_all(&outside).unwrap();
@@ -198,7 +199,7 @@ fn local_call_through_a_symlink_out_of_the_package_is_rejected() {
             "module \"net\" {{\n  source = \"{source}\"\n  commit = \"{}\"\n  hash = \"{hash}\"\n}}\n",
             commit.trim()
         );
-        fixture.cx.write(LOCK, text);
+        fixture.cx.write(MODULE_LOCK, text);
     };
 
     lock("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
@@ -224,7 +225,7 @@ fn directory_outside_of_the_package_is_refused_before_the_download() {
 #[test]
 fn modules_in_the_same_package_share_one_download() {
     let fixture = deep();
-    publish(&fixture, "acme/twin/any", &["1.0.0"], &[file("main.tf", "")]);
+    publish_module_files(&fixture, "acme/twin/any", &["1.0.0"], &[archive_file("main.tf", "")]);
     locate(&fixture, "acme/twin/any", "1.0.0", &format!("{PACKAGE}//pkg"));
     let calls = ["deep", "twin"].map(|name| call(name, &format!("{HOST}/acme/{name}/any")));
     fixture.cx.write("main.tf", calls.concat());

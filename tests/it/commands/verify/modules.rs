@@ -3,35 +3,34 @@
 use std::fs;
 use std::path::PathBuf;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{MANIFEST, far, file, registry_with_modules};
-use crate::commands::lock::modules::{LOCK, change_archive, lock, locked_value, module_lock};
-use crate::support::archive::zip;
-use crate::support::module::call;
-use crate::support::{Outcome, Reply, tree};
+use insta::assert_snapshot;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::basic::{Fixture, required_providers, run_lock};
+use provender_test_support::fixtures::names::{HOST, MANIFEST, MODULE_LOCK};
+use provender_test_support::fixtures::remote_module::{
+    change_archive, locked_value, module_lock, registry_with_remote_module, remote_module_call,
+};
+use provender_test_support::fixtures::verify::{AfterFix, Damage, run_verify};
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, Reply, tree};
 
 /// A root module with `far` and, in a module of another registry package, `outer.far`, locked and installed.
 fn installed() -> Fixture {
-    let fixture = registry_with_modules();
+    let fixture = registry_with_remote_module();
     let base = "/v1/modules/acme/outer/any";
     let versions = "{\"modules\":[{\"versions\":[{\"version\":\"2.0.0\"}]}]}";
     fixture.registry.route(&format!("{base}/versions"), Reply::body(versions));
     let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
     fixture.registry.route(&format!("{base}/2.0.0/download"), location);
-    let members = [file("main.tf", &far()), file("x/y.tf", "")];
+    let members = [archive_file("main.tf", &remote_module_call()), archive_file("x/y.tf", "")];
     fixture.registry.route(&format!("{base}/2.0.0/module.zip"), Reply::body(zip(&members)));
 
     let outer = call("outer", &format!("{HOST}/acme/outer/any"));
-    fixture.cx.write("main.tf", far() + &outer);
+    fixture.cx.write("main.tf", remote_module_call() + &outer);
 
-    lock(&fixture, &[]).expect_code(0);
+    run_lock(&fixture, &[]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
     fixture
-}
-
-fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let base_arguments = ["verify", "--platform", LINUX];
-    fixture.cx.run(base_arguments.iter().chain(more))
 }
 
 fn dir(fixture: &Fixture, key: &str) -> PathBuf {
@@ -56,19 +55,6 @@ fn findings(outcome: &Outcome) -> Vec<String> {
     findings.map(word).collect()
 }
 
-/// Which problems remain after `--fix`.
-#[derive(Clone, Copy, PartialEq)]
-enum AfterFix {
-    Nothing,
-    All,
-}
-
-use AfterFix::{All, Nothing};
-use insta::assert_snapshot;
-
-/// A test case: name, change, expected problems, exit code, and the problems that remain after `--fix`.
-type Damage = (&'static str, fn(&Fixture), &'static [&'static str], i32, AfterFix);
-
 const DAMAGES: [Damage; 15] = [
     (
         "file changed",
@@ -80,28 +66,28 @@ const DAMAGES: [Damage; 15] = [
         },
         &["mismatch far"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "file added",
         |fixture| fs::write(dir(fixture, "outer").join("x/z.tf"), "").unwrap(),
         &["mismatch outer"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "file gone",
         |fixture| fs::remove_file(dir(fixture, "outer.far").join("main.tf")).unwrap(),
         &["mismatch outer.far"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "hidden file added",
         |fixture| fs::write(dir(fixture, "far").join(".internal.tf"), "").unwrap(),
         &["mismatch far"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "file in place of which is a link to a copy",
@@ -113,42 +99,42 @@ const DAMAGES: [Damage; 15] = [
         },
         &["mismatch far"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "file whose name forges lines of what is hashed",
         |fixture| fs::write(dir(fixture, "far").join("a\nb"), "").unwrap(),
         &["damaged far"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "package gone",
         |fixture| fs::remove_dir_all(dir(fixture, "outer")).unwrap(),
         &["missing outer"],
         11,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "everything gone",
         |fixture| fs::remove_dir_all(fixture.cx.work_dir().join(".terraform/modules")).unwrap(),
         &["missing far", "missing outer", "missing outer.far"],
         11,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "record of another source",
         |fixture| edit(fixture, MANIFEST, "acme/outer/any", "acme/other/any"),
         &["mismatch outer"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "record of another version",
         |fixture| edit(fixture, MANIFEST, "2.0.0", "2.0.1"),
         &["mismatch outer"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "record of another directory",
@@ -157,18 +143,19 @@ const DAMAGES: [Damage; 15] = [
         },
         &["mismatch outer"],
         10,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "call that is not locked, which `install` accepts",
         |fixture| {
-            let text = fixture.cx.read("main.tf") + &far().replace("\"far\"", "\"more\"");
+            let text =
+                fixture.cx.read("main.tf") + &remote_module_call().replace("\"far\"", "\"more\"");
             fixture.cx.write("main.tf", text);
             fixture.install(["--modules-only"]).expect_code(0);
         },
         &[],
         0,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "record that no call uses, which the tools leave lying",
@@ -179,28 +166,28 @@ const DAMAGES: [Damage; 15] = [
         },
         &[],
         0,
-        Nothing,
+        AfterFix::Nothing,
     ),
     (
         "lock of another hash",
         |fixture| {
             let hash = locked_value(fixture, "hash");
             let none = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
-            edit(fixture, LOCK, &hash, none);
+            edit(fixture, MODULE_LOCK, &hash, none);
         },
         &["mismatch far", "mismatch outer.far"],
         10,
-        All,
+        AfterFix::All,
     ),
     (
         "lock with a merge conflict",
         |fixture| {
             let text = module_lock(fixture).unwrap();
-            fixture.cx.write(LOCK, format!("<<<<<<< HEAD\n{text}"));
+            fixture.cx.write(MODULE_LOCK, format!("<<<<<<< HEAD\n{text}"));
         },
         &["bad-lock -"],
         1,
-        All,
+        AfterFix::All,
     ),
 ];
 
@@ -211,24 +198,24 @@ fn every_damage_is_found_and_repaired_if_possible() {
         damage(&fixture);
         let before = module_lock(&fixture);
 
-        let outcome = verify(&fixture, &["--json"]);
+        let outcome = run_verify(&fixture, &["--json"]);
         assert_eq!(findings(&outcome), problems, "{name}\n{outcome}");
         assert_eq!(outcome.code, code, "{name}\n{outcome}");
 
         let files = tree::tree_with_digests(&fixture.cx.work_dir());
-        assert_eq!(findings(&verify(&fixture, &["--json"])), problems, "{name}");
+        assert_eq!(findings(&run_verify(&fixture, &["--json"])), problems, "{name}");
         assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), files, "{name}");
 
-        let outcome = verify(&fixture, &["--json", "--fix"]);
+        let outcome = run_verify(&fixture, &["--json", "--fix"]);
         let expected: Vec<String> = match left {
-            All => problems.iter().map(|&problem| problem.to_owned()).collect(),
-            Nothing => problems.iter().map(|problem| format!("({problem})")).collect(),
+            AfterFix::All => problems.iter().map(|&problem| problem.to_owned()).collect(),
+            AfterFix::Nothing => problems.iter().map(|problem| format!("({problem})")).collect(),
         };
         assert_eq!(findings(&outcome), expected, "{name}\n{outcome}");
         assert_eq!(module_lock(&fixture), before, "{name}");
 
-        let again = verify(&fixture, &[]);
-        assert_eq!(again.code == 0, left == Nothing, "{name}\n{again}");
+        let again = run_verify(&fixture, &[]);
+        assert_eq!(again.code == 0, left == AfterFix::Nothing, "{name}\n{again}");
     }
 }
 
@@ -244,32 +231,32 @@ fn record_of_a_local_call_cannot_lead_through_a_link() {
 
     for dir in [".hidden/near", "near"] {
         fixture.install([]).expect_code(0);
-        verify(&fixture, &[]).expect_code(0);
+        run_verify(&fixture, &[]).expect_code(0);
 
         edit(&fixture, MANIFEST, "\"Dir\":\"real\"", &format!("\"Dir\":\"{dir}\""));
-        assert_eq!(findings(&verify(&fixture, &["--json"])), ["mismatch near"], "{dir}");
+        assert_eq!(findings(&run_verify(&fixture, &["--json"])), ["mismatch near"], "{dir}");
     }
 }
 
 #[test]
 fn module_from_a_changed_archive_is_reported_with_both_hashes() {
-    let fixture = registry_with_modules();
-    fixture.cx.write("main.tf", far());
-    lock(&fixture, &[]).expect_code(0);
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
     let expected = locked_value(&fixture, "hash");
     let lock_text = module_lock(&fixture).unwrap();
     change_archive(&fixture);
 
     // Install without the module lock, as the tools would.
-    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    fs::remove_file(fixture.cx.work_dir().join(MODULE_LOCK)).unwrap();
     fixture.install([]).expect_code(0);
-    fixture.cx.write(LOCK, &lock_text);
+    fixture.cx.write(MODULE_LOCK, &lock_text);
 
-    let json = verify(&fixture, &["--json"]).expect_code(10).result();
+    let json = run_verify(&fixture, &["--json"]).expect_code(10).result();
     let got = json["findings"][0]["got"].as_str().unwrap().to_owned();
     assert!(got.starts_with("h1:") && got != expected);
     assert_eq!(
-        verify(&fixture, &[]).to_string(),
+        run_verify(&fixture, &[]).to_string(),
         format!(
             "code: 10
 --- stdout
@@ -291,7 +278,7 @@ hint: after finding the cause, run `provender verify --fix --platform linux_amd6
     );
 
     // `--fix` fails, because the registry only has the changed archive.
-    let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
+    let outcome = run_verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
     assert!(outcome.stderr.contains("has changed since it was locked"), "{outcome}");
 
     let finding = &json["findings"][0];
@@ -305,32 +292,32 @@ hint: after finding the cause, run `provender verify --fix --platform linux_amd6
 
 #[test]
 fn root_modules_without_providers_and_trees_are_verified() {
-    let fixture = registry_with_modules();
-    let members = [file("main.tf", "")];
+    let fixture = registry_with_remote_module();
+    let members = [archive_file("main.tf", "")];
     fixture.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(zip(&members)));
-    fixture.cx.write("a/main.tf", far());
-    fixture.cx.write("b/main.tf", far() + &module([("acme/net", "")]));
-    lock(&fixture, &["--recursive", "--modules-only"]).expect_code(0);
+    fixture.cx.write("a/main.tf", remote_module_call());
+    fixture.cx.write("b/main.tf", remote_module_call() + &required_providers([("acme/net", "")]));
+    run_lock(&fixture, &["--recursive", "--modules-only"]).expect_code(0);
 
-    let outcome = verify(&fixture, &["--chdir", "a"]).expect_code(11);
+    let outcome = run_verify(&fixture, &["--chdir", "a"]).expect_code(11);
     assert!(outcome.stderr.contains("nothing is installed"), "{outcome}");
 
     fixture.install(["--recursive"]).expect_code(0);
-    assert_snapshot!(verify(&fixture, &["--chdir", "a"]), @"
+    assert_snapshot!(run_verify(&fixture, &["--chdir", "a"]), @"
     code: 0
     --- stdout
     verified 0 provider packages, 1 module, no problems
     --- stderr
     ");
-    assert_snapshot!(verify(&fixture, &["--recursive"]), @"
+    assert_snapshot!(run_verify(&fixture, &["--recursive"]), @"
     code: 0
     --- stdout
     verified 1 provider package, 1 module, no problems
     --- stderr
     ");
 
-    fs::remove_file(fixture.cx.work_dir().join("a").join(LOCK)).unwrap();
+    fs::remove_file(fixture.cx.work_dir().join("a").join(MODULE_LOCK)).unwrap();
     fs::remove_file(fixture.cx.work_dir().join("a/.terraform.lock.hcl")).unwrap_or_default();
-    let outcome = verify(&fixture, &["--chdir", "a"]).expect_code(0);
+    let outcome = run_verify(&fixture, &["--chdir", "a"]).expect_code(0);
     assert!(outcome.stderr.contains("skipped modules"), "{outcome}");
 }

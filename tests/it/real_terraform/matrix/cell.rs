@@ -30,20 +30,20 @@ pub(super) enum Source {
 pub(super) enum Event {
     Nothing,
     /// The upstream gets a second release, which also replaces the first one.
-    Upstream(Change),
+    Upstream(ReleaseChange),
     /// A colleague locks the second release, and the user pulls that.
-    Pull(Change),
+    Pull(ReleaseChange),
     /// The upstream changes, and the user runs `init -upgrade` without `provender`.
-    Upgrade(Change),
+    Upgrade(ReleaseChange),
     /// After a pull, the working directory of the first release is restored.
-    Restore(Change),
+    Restore(ReleaseChange),
     /// The control: a plan rewrites the data file.
     Plan,
 }
 
 /// How the second release differs from the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum ReleaseChange {
     /// Only in the data file, which a plan could also have written.
     Data,
     /// In the data file and in the configuration.
@@ -70,14 +70,14 @@ const SOURCES: [(&str, Source); 5] = [
 
 const EVENTS: [(&str, Event); 10] = [
     ("nothing", Event::Nothing),
-    ("upstream-data", Event::Upstream(Change::Data)),
-    ("upstream-both", Event::Upstream(Change::Both)),
-    ("pull-data", Event::Pull(Change::Data)),
-    ("pull-both", Event::Pull(Change::Both)),
-    ("upgrade-data", Event::Upgrade(Change::Data)),
-    ("upgrade-both", Event::Upgrade(Change::Both)),
-    ("restore-data", Event::Restore(Change::Data)),
-    ("restore-both", Event::Restore(Change::Both)),
+    ("upstream-data", Event::Upstream(ReleaseChange::Data)),
+    ("upstream-both", Event::Upstream(ReleaseChange::Both)),
+    ("pull-data", Event::Pull(ReleaseChange::Data)),
+    ("pull-both", Event::Pull(ReleaseChange::Both)),
+    ("upgrade-data", Event::Upgrade(ReleaseChange::Data)),
+    ("upgrade-both", Event::Upgrade(ReleaseChange::Both)),
+    ("restore-data", Event::Restore(ReleaseChange::Data)),
+    ("restore-both", Event::Restore(ReleaseChange::Both)),
     ("plan", Event::Plan),
 ];
 

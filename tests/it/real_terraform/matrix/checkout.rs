@@ -4,15 +4,15 @@ use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::support::repository::git;
-use crate::support::terraform::RealTool;
-use crate::support::{Outcome, TestContext, symlink, tree};
+use provender_test_support::repository::git;
+use provender_test_support::terraform::RealTool;
+use provender_test_support::{Outcome, TestContext, symlink, tree};
 
 use super::cell::Runner;
 use super::upstream::Upstream;
 
 /// There are two calls, because the tool copies its download of the first for the second.
-pub(super) const CALLS: [&str; 2] = ["a", "b"];
+pub(super) const CALL_NAMES: [&str; 2] = ["a", "b"];
 
 const APPLY: &str = "apply -auto-approve";
 const EXEC: &str = "provender exec --";
@@ -24,7 +24,7 @@ pub(super) struct Tools {
 }
 
 /// A repository with one root module, unit or stack, in whose directory all commands run.
-pub(super) struct Checkout {
+pub(super) struct MatrixCheckout {
     context: TestContext,
     /// `terraform` or `tofu`.
     tool: &'static str,
@@ -33,11 +33,11 @@ pub(super) struct Checkout {
     pub(super) transcript: String,
 }
 
-impl Checkout {
+impl MatrixCheckout {
     /// A checkout that has locked the newest release, and installed nothing.
     pub(super) fn locked(tools: &Tools, runner: Runner, upstream: &Upstream) -> Self {
         let tool = tools.tool.name;
-        let mut context = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut context = TestContext::new();
         symlink(&tools.tool.program, context.path(&format!("bin/{tool}"))).unwrap();
         symlink(&tools.terragrunt, context.path("bin/terragrunt")).unwrap();
         fs::write(context.home().join(".gitconfig"), upstream.git_config()).unwrap();
@@ -75,7 +75,7 @@ impl Checkout {
             ""
         };
 
-        for name in CALLS {
+        for name in CALL_NAMES {
             let output = format!("output \"{name}\" {{\n  value = module.{name}.marks\n}}\n");
             self.context.write(&format!("{dir}{name}.tf"), upstream.call(name, subdir) + &output);
         }

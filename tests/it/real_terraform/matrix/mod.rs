@@ -11,7 +11,7 @@ mod upstream;
 
 use std::env;
 
-use crate::support::{programs, terraform};
+use provender_test_support::{programs, terraform};
 
 use cell::Cell;
 use checkout::Tools;

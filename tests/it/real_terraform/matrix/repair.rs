@@ -1,8 +1,8 @@
 //! Follows the hints of a failed command, as a user would.
 
-use crate::support::Outcome;
+use provender_test_support::Outcome;
 
-use super::checkout::Checkout;
+use super::checkout::MatrixCheckout;
 
 #[derive(Debug, PartialEq, Eq)]
 enum Remedy {
@@ -18,9 +18,9 @@ enum Remedy {
 ///
 /// Fails if a repeated command succeeds, if a hint's command fails, or if no untried hint is left.
 /// Only a hint that starts with "if" may leave the same error.
-pub(super) fn apply_with_repairs(checkout: &mut Checkout) -> Result<Outcome, String> {
-    let mut outcome = apply(checkout, "")?;
-    if outcome.code != 0 && apply(checkout, "")?.code == 0 {
+pub(super) fn apply_with_repairs(checkout: &mut MatrixCheckout) -> Result<Outcome, String> {
+    let mut outcome = apply_once(checkout, "")?;
+    if outcome.code != 0 && apply_once(checkout, "")?.code == 0 {
         return Err("the failed command succeeds when it is repeated".to_owned());
     }
 
@@ -46,7 +46,10 @@ pub(super) fn apply_with_repairs(checkout: &mut Checkout) -> Result<Outcome, Str
 }
 
 /// Applies once. Fails if that changes the module lock, or reports a failure after applying.
-pub(super) fn apply(checkout: &mut Checkout, terragrunt_options: &str) -> Result<Outcome, String> {
+pub(super) fn apply_once(
+    checkout: &mut MatrixCheckout,
+    terragrunt_options: &str,
+) -> Result<Outcome, String> {
     let lock = checkout.module_lock();
     let outcome = checkout.apply(terragrunt_options);
 
@@ -60,9 +63,9 @@ pub(super) fn apply(checkout: &mut Checkout, terragrunt_options: &str) -> Result
 }
 
 /// Uses `remedy`, and applies again.
-fn follow(checkout: &mut Checkout, remedy: &Remedy) -> Result<Outcome, String> {
+fn follow(checkout: &mut MatrixCheckout, remedy: &Remedy) -> Result<Outcome, String> {
     let outcome = match remedy {
-        Remedy::SourceUpdate => return apply(checkout, "--source-update"),
+        Remedy::SourceUpdate => return apply_once(checkout, "--source-update"),
         Remedy::Command(line) => checkout.run(line),
         Remedy::Init => checkout.init(),
     };
@@ -70,7 +73,7 @@ fn follow(checkout: &mut Checkout, remedy: &Remedy) -> Result<Outcome, String> {
     if outcome.code != 0 {
         return Err(format!("the hint fails: {remedy:?}"));
     }
-    apply(checkout, "")
+    apply_once(checkout, "")
 }
 
 fn parse_remedy(line: &str) -> Option<Remedy> {

@@ -2,11 +2,11 @@
 
 use std::fs;
 
-use crate::support::Outcome;
+use provender_test_support::Outcome;
 
 use super::cell::{Cell, Event, Source};
-use super::checkout::{CALLS, Checkout, Tools};
-use super::repair::{apply, apply_with_repairs};
+use super::checkout::{CALL_NAMES, MatrixCheckout, Tools};
+use super::repair::{apply_once, apply_with_repairs};
 use super::upstream::{DATA_FILE, Marks, Upstream};
 
 /// The key of a unit's source in the module lock.
@@ -20,7 +20,7 @@ pub(super) struct Scenario<'s> {
     cell: &'s Cell,
     tools: &'s Tools,
     upstream: Upstream,
-    pub(super) checkout: Checkout,
+    pub(super) checkout: MatrixCheckout,
     /// The module lock of the first release.
     first_lock: String,
 }
@@ -37,7 +37,7 @@ impl<'s> Scenario<'s> {
     /// Publishes and locks the first release.
     pub(super) fn new(cell: &'s Cell, tools: &'s Tools) -> Self {
         let upstream = Upstream::new(cell.source);
-        let checkout = Checkout::locked(tools, cell.runner, &upstream);
+        let checkout = MatrixCheckout::locked(tools, cell.runner, &upstream);
         let first_lock = checkout.module_lock();
         Self { cell, tools, upstream, checkout, first_lock }
     }
@@ -83,7 +83,7 @@ impl<'s> Scenario<'s> {
 
         // Naming a file once is not enough.
         if names_data_file(&outcome) {
-            let repeated = require_success(apply(&mut self.checkout, "")?)?;
+            let repeated = require_success(apply_once(&mut self.checkout, "")?)?;
             self.compare_marks(&repeated)?;
         }
         Ok(())
@@ -91,7 +91,7 @@ impl<'s> Scenario<'s> {
 
     fn check_quiet(&mut self) -> Result<(), String> {
         for run in ["first", "second"] {
-            let outcome = require_success(apply(&mut self.checkout, "")?)?;
+            let outcome = require_success(apply_once(&mut self.checkout, "")?)?;
             self.compare_marks(&outcome)?;
 
             let noise = ["warning:", "note:", "hint:", "error:", DATA_FILE];
@@ -105,13 +105,13 @@ impl<'s> Scenario<'s> {
 
     fn check_rewritten_file(&mut self) -> Result<(), String> {
         // Only a provider can write during a plan, so the test writes in its place.
-        let outcome = require_success(apply(&mut self.checkout, "")?)?;
+        let outcome = require_success(apply_once(&mut self.checkout, "")?)?;
         for module in self.applied(&outcome)? {
             fs::write(self.checkout.real_path(module.dir).join(DATA_FILE), REBUILT).unwrap();
         }
 
         for run in ["first", "second"] {
-            let outcome = require_success(apply(&mut self.checkout, "")?)?;
+            let outcome = require_success(apply_once(&mut self.checkout, "")?)?;
             if let Some(module) =
                 self.applied(&outcome)?.iter().find(|module| module.data != REBUILT)
             {
@@ -165,7 +165,7 @@ impl<'s> Scenario<'s> {
         };
 
         let unit = self.cell.runner.is_terragrunt().then_some(UNIT_SOURCE);
-        let modules: Option<_> = unit.into_iter().chain(CALLS).map(read).collect();
+        let modules: Option<_> = unit.into_iter().chain(CALL_NAMES).map(read).collect();
         modules.ok_or_else(|| format!("an output is missing:\n{}", outcome.stdout))
     }
 }

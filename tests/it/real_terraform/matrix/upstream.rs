@@ -2,15 +2,14 @@
 
 use std::fs;
 
+use provender_test_support::archive::{ArchiveEntry, zip};
+use provender_test_support::module::{call, versioned_call};
+use provender_test_support::repository::{self, git};
+use provender_test_support::{Reply, TestServer};
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::module::{call, versioned_call};
-use crate::support::repository::{self, git};
-use crate::support::{Reply, TestServer};
-
-use super::cell::{Change, Source};
+use super::cell::{ReleaseChange, Source};
 
 pub(super) const DATA_FILE: &str = "policy.txt";
 
@@ -71,21 +70,21 @@ impl Upstream {
     }
 
     /// Publishes the second release beside the first.
-    pub(super) fn release(&mut self, change: Change) {
+    pub(super) fn release(&mut self, change: ReleaseChange) {
         self.edit(change);
         self.publish(&["1.1.0"]);
     }
 
     /// Publishes the second release, and also puts it in the place of the first.
-    pub(super) fn replace(&mut self, change: Change) {
+    pub(super) fn replace(&mut self, change: ReleaseChange) {
         self.edit(change);
         self.publish(&["1.0.0", "1.1.0"]);
     }
 
-    fn edit(&mut self, change: Change) {
+    fn edit(&mut self, change: ReleaseChange) {
         self.minor = 1;
         self.newest.data = "two";
-        if change == Change::Both {
+        if change == ReleaseChange::Both {
             self.newest.configuration = "two";
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::fixture::Fixture;
+use super::fixture::MirrorFixture;
 use super::laws::current_roots;
 use super::step::{Platforms, Scope};
 use super::storage::release_address;
@@ -16,7 +16,7 @@ const DIFFERENCE: i32 = 11;
 
 /// `check` is the transcript of `mirror --check` for the same scope and platforms.
 pub(super) fn checks_agree(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     scope: Scope,
     platforms: Platforms,
     check: &Transcript,
@@ -55,7 +55,7 @@ pub(super) fn checks_agree(
 
 /// Leaves out what an open selection of the project file matches. `mirror --check` asks the registry
 /// for the newest match, whereas `mirror verify` accepts any.
-fn exact_packages(fixture: &Fixture<'_>, mut objects: Vec<Value>) -> BTreeSet<String> {
+fn exact_packages(fixture: &MirrorFixture<'_>, mut objects: Vec<Value>) -> BTreeSet<String> {
     for (name, &constraint) in &fixture.project.packages {
         let is_match = |object: &Value| {
             object["address"] == name.address()

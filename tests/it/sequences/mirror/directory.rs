@@ -6,12 +6,12 @@ use std::{fmt, fs};
 
 use jiff::civil::Date;
 use jiff::{SignedDuration, Timestamp};
+use provender_test_support::archive::{self, ArchiveEntry};
+use provender_test_support::tree;
 use serde_json::Value;
 
-use super::step::{Name, Release};
-use crate::sequences::origins::platforms;
-use crate::support::archive::{self, ArchiveEntry};
-use crate::support::tree;
+use super::step::{Name, PackageVersion};
+use crate::sequences::origins::release_platforms;
 
 /// The points in time in a catalog entry that `prune` reads, as JSON pointers.
 const DATE_FIELDS: [&str; 3] = ["/requested", "/used", "/status/at"];
@@ -87,7 +87,7 @@ impl MirrorDir {
 
     /// Writes a version of the unpacked provider, which has one file for each platform.
     pub(super) fn add_unpacked(&self, version: &str) {
-        for platform in platforms() {
+        for platform in release_platforms() {
             let dir = self.0.join(Name::UnpackedProvider.address()).join(version).join(&platform);
             let file = dir.join(format!("terraform-provider-cmdb_v{version}"));
 
@@ -144,8 +144,10 @@ impl Offer {
         Self { name, version: version.into(), platform: platform.map(Into::into), digest }
     }
 
-    pub(super) fn is_among(&self, releases: &BTreeSet<Release>) -> bool {
-        releases.iter().any(|&Release(name, version)| name == self.name && version == self.version)
+    pub(super) fn is_among(&self, releases: &BTreeSet<PackageVersion>) -> bool {
+        releases
+            .iter()
+            .any(|&PackageVersion(name, version)| name == self.name && version == self.version)
     }
 }
 

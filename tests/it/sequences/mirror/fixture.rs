@@ -1,28 +1,31 @@
 //! What each step does to the repository and the mirrors.
 
-use super::laws;
+use provender_test_support::fixtures::names::LOCK_FILE;
+use provender_test_support::terraform::RealTool;
+use provender_test_support::tree::remove_path;
+
+use super::laws::check_mirror_laws;
 use super::project::Project;
 use super::step::{
-    Destination, MirrorOptions, Name, Parts, Platforms, Release, Retention, Scope, Step, Variables,
-    Versions,
+    Destination, MirrorOptions, MirrorStep, Name, PackageVersion, Parts, Platforms, Retention,
+    Scope, Variables, Versions,
 };
 use super::storage::Storage;
-use crate::sequences::checkout::{Checkout, LOCK_FILE, Transcript, remove};
-use crate::sequences::configuration::required_providers;
-use crate::sequences::origins::{GitRepository, Registry, platforms};
+use crate::sequences::checkout::{Checkout, Transcript};
+use crate::sequences::configuration::providers_block;
+use crate::sequences::origins::{GitRepository, Registry, release_platforms};
 use crate::sequences::step::{Constraint, Package, Root};
-use crate::support::terraform::RealTool;
 
 /// Another team's root module, relative to the top of the repository.
 const OTHER_TEAM: &str = "../other";
 
-pub(super) struct Fixture<'a> {
+pub(super) struct MirrorFixture<'a> {
     pub(super) project: Project<'a>,
     pub(super) storage: Storage,
     registry: Registry,
 }
 
-impl<'a> Fixture<'a> {
+impl<'a> MirrorFixture<'a> {
     /// All root modules start with current lock files, and the registry has newer versions than
     /// these. The mirror does not exist yet.
     pub(super) fn new(tool: &'a RealTool, repository: &GitRepository) -> Self {
@@ -39,71 +42,73 @@ impl<'a> Fixture<'a> {
     }
 
     /// Takes a step. Fails with the first law that it breaks, and all output.
-    pub(super) fn check(&mut self, step: Step) -> Result<Transcript, String> {
+    pub(super) fn check(&mut self, step: MirrorStep) -> Result<Transcript, String> {
         let transcript = self.perform(step);
 
-        match laws::check(self, step, &transcript) {
+        match check_mirror_laws(self, step, &transcript) {
             Ok(()) => Ok(transcript),
             Err(violation) => Err(format!("{violation}\n=== the step\n{transcript}")),
         }
     }
 
-    fn perform(&mut self, step: Step) -> Transcript {
+    fn perform(&mut self, step: MirrorStep) -> Transcript {
         match step {
-            Step::Mirror(scope, options) => self.mirror(scope, options),
-            Step::MirrorAddress(name, versions) => self.mirror_address(name, versions),
-            Step::ProvidersMirror(provider, constraint, platforms) => {
+            MirrorStep::Mirror(scope, options) => self.mirror(scope, options),
+            MirrorStep::MirrorAddress(name, versions) => self.mirror_address(name, versions),
+            MirrorStep::ProvidersMirror(provider, constraint, platforms) => {
                 self.providers_mirror(provider, constraint, platforms)
             }
-            Step::Prune(scope, retention, variables) => self.prune(scope, retention, variables),
-            Step::AddUnpacked(version) => {
+            MirrorStep::Prune(scope, retention, variables) => {
+                self.prune(scope, retention, variables)
+            }
+            MirrorStep::AddUnpacked(version) => {
                 self.storage.source.add_unpacked(version);
                 Transcript::default()
             }
-            Step::Check(scope, platforms) => self.inspect("--check", scope, platforms),
-            Step::Deny(release) => {
+            MirrorStep::Check(scope, platforms) => self.inspect("--check", scope, platforms),
+            MirrorStep::Deny(release) => {
                 self.project.deny(release);
                 self.apply_rule(release)
             }
-            Step::Allow(release) => {
+            MirrorStep::Allow(release) => {
                 self.project.allow(release);
                 let mut transcript = self.apply_rule(release);
                 transcript.append(self.storage.allow_at_copies(release));
                 transcript
             }
-            Step::Require(name, constraint) => {
+            MirrorStep::Require(name, constraint) => {
                 self.project.require(name, constraint);
                 Transcript::default()
             }
-            Step::Publish(release) => self.storage.publish(release),
-            Step::Delete(release) => {
+            MirrorStep::Publish(release) => self.storage.publish(release),
+            MirrorStep::Delete(release) => {
                 let mut transcript = self.publish_once(release);
                 transcript.append(self.storage.delete(release));
                 transcript
             }
-            Step::Copy(destination) => self.storage.copy(destination),
-            Step::Export(destination) => self.storage.export_and_import(destination, ""),
-            Step::ExportSinceReceipt => self.storage.export_since_receipt(),
-            Step::SendDelta(delivery) => self.storage.send_delta(delivery),
-            Step::ImportLateDelta => self.storage.import_late_delta(),
-            Step::Restore(disk) => self.storage.restore(disk),
-            Step::Edit(root, edit, locks) => self.project.edit(root, edit, locks),
-            Step::Upgrade(root) => self.project.lock(root, "--upgrade"),
-            Step::PassDays(days) => {
+            MirrorStep::Copy(destination) => self.storage.copy(destination),
+            MirrorStep::Export(destination) => self.storage.export_and_import(destination, ""),
+            MirrorStep::ExportSinceReceipt => self.storage.export_since_receipt(),
+            MirrorStep::SendDelta(delivery) => self.storage.send_delta(delivery),
+            MirrorStep::ImportLateDelta => self.storage.import_late_delta(),
+            MirrorStep::Restore(disk) => self.storage.restore(disk),
+            MirrorStep::Edit(root, edit, locks) => self.project.edit(root, edit, locks),
+            MirrorStep::Upgrade(root) => self.project.lock(root, "--upgrade"),
+            MirrorStep::PassDays(days) => {
                 self.storage.source.pass_days(days);
                 self.storage.destination(Destination::Replica).pass_days(days);
                 Transcript::default()
             }
-            Step::DeleteLockFiles(root) => {
+            MirrorStep::DeleteLockFiles(root) => {
                 self.project.delete_lock_files(root);
                 Transcript::default()
             }
-            Step::NewVersion(package) => {
+            MirrorStep::NewVersion(package) => {
                 self.registry.publish(package, 1);
                 Transcript::default()
             }
-            Step::DeleteCache => {
-                remove(&self.project.checkout.context.cache());
+            MirrorStep::DeleteCache => {
+                remove_path(&self.project.checkout.context.cache());
                 Transcript::default()
             }
         }
@@ -165,12 +170,14 @@ impl<'a> Fixture<'a> {
         choice: Platforms,
     ) -> Transcript {
         let checkout = &self.project.checkout;
-        let main = required_providers(&[(provider, constraint)]);
+        let main = providers_block(&[(provider, constraint)]);
         checkout.context.write(&format!("{OTHER_TEAM}/main.tf"), main);
 
         let options = match choice {
             Platforms::Default | Platforms::Current => String::new(),
-            Platforms::Both => platforms().map(|name| format!("-platform={name}")).join(" "),
+            Platforms::Both => {
+                release_platforms().map(|name| format!("-platform={name}")).join(" ")
+            }
         };
         checkout.tool_in(OTHER_TEAM, &format!("providers mirror {options} {}", self.storage.source))
     }
@@ -189,14 +196,14 @@ impl<'a> Fixture<'a> {
         self.run(&format!("mirror prune {targets} --mirror {source} --yes {limits} {variable}"))
     }
 
-    fn apply_rule(&mut self, release: Release) -> Transcript {
+    fn apply_rule(&mut self, release: PackageVersion) -> Transcript {
         let mut transcript = self.publish_once(release);
         transcript.append(self.mirror_address(Name::Provider("dns"), Versions::Locked));
         transcript
     }
 
     /// Publishes an own release, unless an earlier step has done so.
-    fn publish_once(&mut self, release: Release) -> Transcript {
+    fn publish_once(&mut self, release: PackageVersion) -> Transcript {
         if !release.0.is_own() || self.storage.releases.published.contains(&release) {
             return Transcript::default();
         }
@@ -239,7 +246,7 @@ fn version_option(versions: Versions) -> String {
 }
 
 fn platform_option(choice: Platforms) -> String {
-    let [current, foreign] = platforms();
+    let [current, foreign] = release_platforms();
 
     match choice {
         Platforms::Default => String::new(),

@@ -3,27 +3,29 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
+use provender_test_support::tree;
+
 use super::check_laws::checks_agree;
 use super::directory::{MirrorDir, Offer};
-use super::fixture::Fixture;
+use super::fixture::MirrorFixture;
 use super::project::ROOT_WITH_VARIABLE;
 use super::step::{
-    Destination, MirrorOptions, Name, Parts, Platforms, Release, Scope, Step, Variables,
+    Destination, MirrorOptions, MirrorStep, Name, PackageVersion, Parts, Platforms, Scope,
+    Variables,
 };
 use super::transfer_laws::{delta_hides_no_loss, restore_hides_no_loss, transfer_is_complete};
 use crate::sequences::checkout::Transcript;
 use crate::sequences::laws::succeeds;
 use crate::sequences::step::{Constraint, Root};
-use crate::support::tree;
 
 /// Returns a description of the violation, if there is one. `transcript` is that of the step.
-pub(super) fn check(
-    fixture: &Fixture<'_>,
-    step: Step,
+pub(super) fn check_mirror_laws(
+    fixture: &MirrorFixture<'_>,
+    step: MirrorStep,
     transcript: &Transcript,
 ) -> Result<(), String> {
     match step {
-        Step::Mirror(scope, options) if transcript.is_success() => {
+        MirrorStep::Mirror(scope, options) if transcript.is_success() => {
             mirror_leaves_nothing_missing(fixture, scope, options)?;
             mirror_stores_project_packages(fixture, scope, options)?;
 
@@ -31,43 +33,45 @@ pub(super) fn check(
             let check = fixture.inspect("--check", Scope::All, Platforms::Default);
             checks_agree(fixture, Scope::All, Platforms::Default, &check)
         }
-        Step::Check(scope, platforms) => checks_agree(fixture, scope, platforms, transcript),
-        Step::Prune(scope, _, variables) => {
+        MirrorStep::Check(scope, platforms) => checks_agree(fixture, scope, platforms, transcript),
+        MirrorStep::Prune(scope, _, variables) => {
             prune_breaks_no_installation(fixture, scope, variables)?;
             prune_keeps_project_packages(fixture)
         }
-        Step::Copy(destination) | Step::Export(destination) => {
+        MirrorStep::Copy(destination) | MirrorStep::Export(destination) => {
             transfer_is_complete(fixture, destination, transcript)
         }
-        Step::ExportSinceReceipt => transfer_is_complete(fixture, Destination::Replica, transcript),
-        Step::SendDelta(_) | Step::ImportLateDelta => {
+        MirrorStep::ExportSinceReceipt => {
+            transfer_is_complete(fixture, Destination::Replica, transcript)
+        }
+        MirrorStep::SendDelta(_) | MirrorStep::ImportLateDelta => {
             delta_hides_no_loss(fixture, step, transcript)
         }
-        Step::Restore(_) => restore_hides_no_loss(fixture, transcript),
-        Step::Mirror(..)
-        | Step::AddUnpacked(_)
-        | Step::Allow(_)
-        | Step::Require(..)
-        | Step::MirrorAddress(..)
-        | Step::ProvidersMirror(..)
-        | Step::PassDays(_)
-        | Step::Deny(_)
-        | Step::Publish(_)
-        | Step::Delete(_)
-        | Step::Edit(..)
-        | Step::Upgrade(_)
-        | Step::DeleteLockFiles(_)
-        | Step::NewVersion(_)
-        | Step::DeleteCache => Ok(()),
+        MirrorStep::Restore(_) => restore_hides_no_loss(fixture, transcript),
+        MirrorStep::Mirror(..)
+        | MirrorStep::AddUnpacked(_)
+        | MirrorStep::Allow(_)
+        | MirrorStep::Require(..)
+        | MirrorStep::MirrorAddress(..)
+        | MirrorStep::ProvidersMirror(..)
+        | MirrorStep::PassDays(_)
+        | MirrorStep::Deny(_)
+        | MirrorStep::Publish(_)
+        | MirrorStep::Delete(_)
+        | MirrorStep::Edit(..)
+        | MirrorStep::Upgrade(_)
+        | MirrorStep::DeleteLockFiles(_)
+        | MirrorStep::NewVersion(_)
+        | MirrorStep::DeleteCache => Ok(()),
     }
 }
 
 fn mirror_leaves_nothing_missing(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     scope: Scope,
     options: MirrorOptions,
 ) -> Result<(), String> {
-    let Fixture { project, storage, .. } = fixture;
+    let MirrorFixture { project, storage, .. } = fixture;
     let roots = current_roots(fixture, scope);
     if roots.is_empty() {
         return Ok(());
@@ -86,7 +90,7 @@ fn mirror_leaves_nothing_missing(
 }
 
 fn mirror_stores_project_packages(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     scope: Scope,
     options: MirrorOptions,
 ) -> Result<(), String> {
@@ -98,7 +102,7 @@ fn mirror_stores_project_packages(
     is_empty("`mirror --recursive` has left out packages of the project file", &missing)
 }
 
-fn prune_keeps_project_packages(fixture: &Fixture<'_>) -> Result<(), String> {
+fn prune_keeps_project_packages(fixture: &MirrorFixture<'_>) -> Result<(), String> {
     let before = missing_project_packages(fixture, &fixture.storage.backup());
     let after = missing_project_packages(fixture, &fixture.storage.source);
 
@@ -106,11 +110,11 @@ fn prune_keeps_project_packages(fixture: &Fixture<'_>) -> Result<(), String> {
 }
 
 /// The blocks of the project file that no offered version matches, and no denied one either.
-fn missing_project_packages(fixture: &Fixture<'_>, mirror: &MirrorDir) -> BTreeSet<Name> {
+fn missing_project_packages(fixture: &MirrorFixture<'_>, mirror: &MirrorDir) -> BTreeSet<Name> {
     let project = &fixture.project;
     let is_met = |name: Name, constraint: Constraint| {
         let mut denied = project.denied.iter();
-        denied.any(|&Release(other, version)| other == name && constraint.allows(version))
+        denied.any(|&PackageVersion(other, version)| other == name && constraint.allows(version))
             || mirror.versions(name).iter().any(|version| constraint.allows(version))
     };
 
@@ -121,11 +125,11 @@ fn missing_project_packages(fixture: &Fixture<'_>, mirror: &MirrorDir) -> BTreeS
 
 /// Holds whether `prune` succeeds or not.
 fn prune_breaks_no_installation(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     scope: Scope,
     variables: Variables,
 ) -> Result<(), String> {
-    let Fixture { project, storage, .. } = fixture;
+    let MirrorFixture { project, storage, .. } = fixture;
     let before = storage.backup();
     if tree::tree_with_digests(&before.0) == tree::tree_with_digests(&storage.source.0) {
         return Ok(());
@@ -153,7 +157,7 @@ fn prune_breaks_no_installation(
 
 /// Fails if `root` installs from the mirror `before`, but not from `after`.
 pub(super) fn still_installs(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     root: Root,
     before: &MirrorDir,
     after: &MirrorDir,
@@ -170,7 +174,7 @@ pub(super) fn still_installs(
 /// What `before` offers and `after` does not. Denied versions do not count, because the tool's
 /// `providers mirror` lists them again.
 pub(super) fn lost_offers(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     before: &MirrorDir,
     after: &MirrorDir,
 ) -> BTreeSet<Offer> {
@@ -180,13 +184,13 @@ pub(super) fn lost_offers(
     lost
 }
 
-fn is_locked_provider(fixture: &Fixture<'_>, root: Root, offer: &Offer) -> bool {
+fn is_locked_provider(fixture: &MirrorFixture<'_>, root: Root, offer: &Offer) -> bool {
     let Name::Provider(name) = offer.name else { return false };
 
     fixture.project.checkout.state(root).locked_providers.get(name) == Some(&offer.version)
 }
 
-pub(super) fn current_roots(fixture: &Fixture<'_>, scope: Scope) -> Vec<Root> {
+pub(super) fn current_roots(fixture: &MirrorFixture<'_>, scope: Scope) -> Vec<Root> {
     let mut roots = scope.roots();
     roots.retain(|&root| fixture.project.has_current_lock_files(root));
 

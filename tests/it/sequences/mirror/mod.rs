@@ -24,22 +24,23 @@ mod strategy;
 mod transfer_laws;
 
 use proptest::test_runner::TestCaseError;
+use provender_test_support::terraform::{self, RealTool};
 
 use super::origins::GitRepository;
-use super::runner::{self, Settings};
+use super::runner::{self, Settings, run_sequences};
 use super::step::{Constraint, Dependency, Root};
-use crate::support::terraform::{self, RealTool};
-
-use fixture::Fixture;
+use fixture::MirrorFixture;
 use step::{
-    Delivery, Destination, Disk, Edit, Locks, MirrorOptions, Name, Parts, Platforms, Release,
-    Retention, Scope, Step, Variables, Versions,
+    DeltaDelivery, Destination, Disk, Locks, MirrorOptions, MirrorStep, Name, PackageVersion,
+    Parts, Platforms, ProjectEdit, Retention, Scope, Variables, Versions,
 };
+use strategy::mirror_steps;
 
 #[test]
 fn random_sequences_leave_nothing_missing() {
     let settings = Settings::from_environment();
-    let failed_seeds = runner::run(&settings, &strategy::steps(settings.steps), check);
+    let failed_seeds =
+        run_sequences(&settings, &mirror_steps(settings.steps), check_mirror_sequence);
 
     assert!(failed_seeds.is_empty(), "these seeds failed, see above: {failed_seeds:?}");
 }
@@ -54,22 +55,22 @@ fn usual_workflow_succeeds_and_prunes_the_old_version() {
         parts: Parts::Everything,
         variables: Variables::Given,
     };
-    let keep_major = Edit::Constrain(Dependency::RegistryModule, Constraint::FirstMajor);
-    let downgrade = Edit::Constrain(Dependency::Provider("net"), Constraint::Oldest);
+    let keep_major = ProjectEdit::Constrain(Dependency::RegistryModule, Constraint::FirstMajor);
+    let downgrade = ProjectEdit::Constrain(Dependency::Provider("net"), Constraint::Oldest);
     let steps = [
-        Step::ProvidersMirror("log", Constraint::Oldest, Platforms::Both),
-        Step::Mirror(Scope::All, options),
-        Step::Publish(Release(Name::OwnProvider, "1.0.0")),
-        Step::Publish(Release(Name::OwnModule, "1.0.0")),
-        Step::ExportSinceReceipt,
-        Step::Edit(Root::Dev, keep_major, Locks::Updated),
-        Step::Edit(Root::Dev, downgrade, Locks::Updated),
-        Step::Mirror(Scope::One(Root::Dev), options),
-        Step::Delete(Release(Name::OwnModule, "1.0.0")),
-        Step::ExportSinceReceipt,
-        Step::PassDays(100),
-        Step::Prune(Scope::One(Root::Dev), Retention::Default, Variables::Given),
-        Step::Copy(Destination::New),
+        MirrorStep::ProvidersMirror("log", Constraint::Oldest, Platforms::Both),
+        MirrorStep::Mirror(Scope::All, options),
+        MirrorStep::Publish(PackageVersion(Name::OwnProvider, "1.0.0")),
+        MirrorStep::Publish(PackageVersion(Name::OwnModule, "1.0.0")),
+        MirrorStep::ExportSinceReceipt,
+        MirrorStep::Edit(Root::Dev, keep_major, Locks::Updated),
+        MirrorStep::Edit(Root::Dev, downgrade, Locks::Updated),
+        MirrorStep::Mirror(Scope::One(Root::Dev), options),
+        MirrorStep::Delete(PackageVersion(Name::OwnModule, "1.0.0")),
+        MirrorStep::ExportSinceReceipt,
+        MirrorStep::PassDays(100),
+        MirrorStep::Prune(Scope::One(Root::Dev), Retention::Default, Variables::Given),
+        MirrorStep::Copy(Destination::New),
     ];
     let repository = GitRepository::create();
 
@@ -87,19 +88,19 @@ fn usual_workflow_succeeds_and_prunes_the_old_version() {
 #[test]
 fn packages_survive_a_late_delta_a_lifted_denial_and_a_restore() {
     let Some(tool) = terraform::all().pop() else { return };
-    let release = Release(Name::Provider("net"), "2.0.0");
+    let release = PackageVersion(Name::Provider("net"), "2.0.0");
     let steps = [
-        Step::MirrorAddress(release.0, Versions::Locked),
-        Step::AddUnpacked("1.0.0"),
-        Step::SendDelta(Delivery::Lost),
-        Step::Deny(release),
-        Step::Copy(Destination::Replica),
-        Step::SendDelta(Delivery::OnTime),
-        Step::ImportLateDelta,
-        Step::Allow(release),
-        Step::SendDelta(Delivery::OnTime),
-        Step::Export(Destination::Replica),
-        Step::Restore(Disk::Erased),
+        MirrorStep::MirrorAddress(release.0, Versions::Locked),
+        MirrorStep::AddUnpacked("1.0.0"),
+        MirrorStep::SendDelta(DeltaDelivery::Lost),
+        MirrorStep::Deny(release),
+        MirrorStep::Copy(Destination::Replica),
+        MirrorStep::SendDelta(DeltaDelivery::OnTime),
+        MirrorStep::ImportLateDelta,
+        MirrorStep::Allow(release),
+        MirrorStep::SendDelta(DeltaDelivery::OnTime),
+        MirrorStep::Export(Destination::Replica),
+        MirrorStep::Restore(Disk::Erased),
     ];
     let repository = GitRepository::create();
 
@@ -114,9 +115,9 @@ fn packages_survive_a_late_delta_a_lifted_denial_and_a_restore() {
 fn take_successful_steps<'a>(
     tool: &'a RealTool,
     repository: &GitRepository,
-    steps: &[Step],
-) -> Fixture<'a> {
-    let mut fixture = Fixture::new(tool, repository);
+    steps: &[MirrorStep],
+) -> MirrorFixture<'a> {
+    let mut fixture = MirrorFixture::new(tool, repository);
     for &step in steps {
         let transcript = fixture.check(step).unwrap_or_else(|error| panic!("{step:?}: {error}"));
         assert!(transcript.is_success(), "{step:?}\n{transcript}");
@@ -125,8 +126,12 @@ fn take_successful_steps<'a>(
     fixture
 }
 
-fn check(tool: &RealTool, repository: &GitRepository, steps: &[Step]) -> Result<(), TestCaseError> {
-    let mut fixture = Fixture::new(tool, repository);
+fn check_mirror_sequence(
+    tool: &RealTool,
+    repository: &GitRepository,
+    steps: &[MirrorStep],
+) -> Result<(), TestCaseError> {
+    let mut fixture = MirrorFixture::new(tool, repository);
 
     runner::take_steps(steps, |step| Ok(fixture.check(step)?.is_success()))
 }

@@ -3,25 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
+use provender_test_support::TestServer;
+use provender_test_support::fixtures::names::{LOCK_FILE, MODULE_LOCK};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::terraform::RealTool;
+use provender_test_support::tree::{self, remove_path};
+
 use super::directory::MirrorDir;
-use super::step::{Edit, Locks, Name, Release, Variables};
-use crate::sequences::checkout::{
-    COMMITTED_FILES, Checkout, LOCK_FILE, MODULE_LOCK, Transcript, remove,
-};
+use super::step::{Locks, Name, PackageVersion, ProjectEdit, Variables};
+use crate::sequences::checkout::{COMMITTED_FILES, Checkout, Transcript};
 use crate::sequences::configuration::{
-    Dependencies, initial_dependencies, required_providers, root_module,
+    Dependencies, SHARED_FILE, initial_dependencies, providers_block, root_configuration,
 };
 use crate::sequences::differences::ModuleLock;
-use crate::sequences::origins::platforms;
+use crate::sequences::origins::release_platforms;
 use crate::sequences::step::{Constraint, Dependency, Root};
-use crate::support::serve::MirrorServer;
-use crate::support::terraform::RealTool;
-use crate::support::{TestServer, tree};
 
 /// The root module that takes the version of its registry module from a variable.
 pub(super) const ROOT_WITH_VARIABLE: Root = Root::Prod;
-
-const SHARED_FILE: &str = "../shared/main.tf";
 const PROJECT_FILE: &str = "../provender.hcl";
 const SETTINGS_FILE: &str = "settings.tf";
 
@@ -40,9 +39,9 @@ pub(super) struct Project<'a> {
     /// The copy that reaches the origins.
     pub(super) checkout: Checkout,
     /// What the project file denies. There is no such file until it has a block.
-    pub(super) denied: BTreeSet<Release>,
+    pub(super) denied: BTreeSet<PackageVersion>,
     /// What it has allowed at any time. A later denial takes precedence.
-    allowed: BTreeSet<Release>,
+    allowed: BTreeSet<PackageVersion>,
     /// Its `provider` and `module` blocks.
     pub(super) packages: BTreeMap<Name, Constraint>,
     tool: &'a RealTool,
@@ -64,7 +63,7 @@ impl<'a> Project<'a> {
             current: Root::ALL.into(),
         };
 
-        let shared = required_providers(&[("net", Constraint::Any)]);
+        let shared = providers_block(&[("net", Constraint::Any)]);
         project.checkout.context.write("shared/main.tf", shared);
         for root in Root::ALL {
             project.checkout.write(root, SETTINGS_FILE, SETTINGS);
@@ -95,11 +94,13 @@ impl<'a> Project<'a> {
         }
     }
 
-    pub(super) fn edit(&mut self, root: Root, edit: Edit, locks: Locks) -> Transcript {
+    pub(super) fn edit(&mut self, root: Root, edit: ProjectEdit, locks: Locks) -> Transcript {
         let dependencies = self.dependencies.entry(root).or_default();
         match edit {
-            Edit::Constrain(dependency, constraint) => dependencies.insert(dependency, constraint),
-            Edit::Remove(dependency) => dependencies.remove(&dependency),
+            ProjectEdit::Constrain(dependency, constraint) => {
+                dependencies.insert(dependency, constraint)
+            }
+            ProjectEdit::Remove(dependency) => dependencies.remove(&dependency),
         };
         self.write_root_module(root);
         self.current.remove(&root);
@@ -125,17 +126,17 @@ impl<'a> Project<'a> {
     }
 
     pub(super) fn delete_lock_files(&mut self, root: Root) {
-        remove(&self.checkout.path(root, LOCK_FILE));
-        remove(&self.checkout.path(root, MODULE_LOCK));
+        remove_path(&self.checkout.path(root, LOCK_FILE));
+        remove_path(&self.checkout.path(root, MODULE_LOCK));
         self.current.remove(&root);
     }
 
-    pub(super) fn deny(&mut self, release: Release) {
+    pub(super) fn deny(&mut self, release: PackageVersion) {
         self.denied.insert(release);
         self.write_project_file();
     }
 
-    pub(super) fn allow(&mut self, release: Release) {
+    pub(super) fn allow(&mut self, release: PackageVersion) {
         self.denied.remove(&release);
         self.allowed.insert(release);
         self.write_project_file();
@@ -154,7 +155,8 @@ impl<'a> Project<'a> {
             blocks.push(format!("{kind} \"{}\" {{ versions = \"{versions}\" }}\n", name.address()));
         }
 
-        let rule = |kind, release: &Release| format!("{kind} \"{}\" {{}}\n", release.address());
+        let rule =
+            |kind, release: &PackageVersion| format!("{kind} \"{}\" {{}}\n", release.address());
         blocks.extend(self.allowed.difference(&self.denied).map(|release| rule("allow", release)));
         blocks.extend(self.denied.iter().map(|release| rule("deny", release)));
 
@@ -204,17 +206,17 @@ impl<'a> Project<'a> {
         let dependencies = &self.dependencies[&root];
         let lock = ModuleLock::parse(&self.checkout.read(root, MODULE_LOCK).unwrap_or_default());
 
-        root_module(root, dependencies, lock.held_version(dependencies))
+        root_configuration(root, dependencies, lock.held_version(dependencies))
     }
 
     fn lock_command(&self, option: &str) -> String {
         let variable = self.variable_option(Variables::Given);
-        format!("lock {option} --platform={} {variable}", platforms().join(","))
+        format!("lock {option} --platform={} {variable}", release_platforms().join(","))
     }
 
     fn write_root_module(&self, root: Root) {
         let version = (root == ROOT_WITH_VARIABLE).then_some("${var.app_version}");
-        let text = root_module(root, &self.dependencies[&root], version);
+        let text = root_configuration(root, &self.dependencies[&root], version);
 
         self.checkout.write(root, "main.tf", &text);
     }

@@ -1,6 +1,7 @@
 //! The steps of a sequence.
 
-use crate::sequences::origins::HOST;
+use provender_test_support::fixtures::names::HOST;
+
 use crate::sequences::step::{Constraint, Dependency, Package, Root};
 
 /// The host name of the mirror's own releases.
@@ -9,7 +10,7 @@ const OWN_HOST: &str = "tf.example.test";
 /// Something that a user, a publisher or the mirror's operator does. Every step is possible in every
 /// state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Step {
+pub(super) enum MirrorStep {
     Mirror(Scope, MirrorOptions),
     MirrorAddress(Name, Versions),
     /// Another team runs the real tool's `providers mirror` for one provider, into the same directory.
@@ -21,26 +22,26 @@ pub(super) enum Step {
     Prune(Scope, Retention, Variables),
     PassDays(i64),
     /// Adds a `deny` block, and runs `mirror` to apply it. Publishes an own release first.
-    Deny(Release),
+    Deny(PackageVersion),
     /// Like `Deny`, with an `allow` block in place of the `deny` block. Then allows it at each copy.
-    Allow(Release),
+    Allow(PackageVersion),
     /// Adds a `provider` or `module` block to the project file, or replaces it.
     Require(Name, Constraint),
-    Publish(Release),
+    Publish(PackageVersion),
     /// Publishes the release first.
-    Delete(Release),
+    Delete(PackageVersion),
     Copy(Destination),
     /// Exports and imports everything.
     Export(Destination),
     /// Exports and imports what the replica lacks according to its receipt.
     ExportSinceReceipt,
     /// Exports what is new since the previous delta, for the site behind a one-way link.
-    SendDelta(Delivery),
+    SendDelta(DeltaDelivery),
     /// The site imports the oldest delta that was lost, if there is one.
     ImportLateDelta,
     /// Copies the replica back to the source, if it offers anything.
     Restore(Disk),
-    Edit(Root, Edit, Locks),
+    Edit(Root, ProjectEdit, Locks),
     /// Runs `lock --upgrade`.
     Upgrade(Root),
     DeleteLockFiles(Root),
@@ -116,7 +117,7 @@ pub(super) enum Destination {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Delivery {
+pub(super) enum DeltaDelivery {
     OnTime,
     Lost,
 }
@@ -129,7 +130,7 @@ pub(super) enum Disk {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Edit {
+pub(super) enum ProjectEdit {
     /// Also adds the dependency if it is missing.
     Constrain(Dependency, Constraint),
     Remove(Dependency),
@@ -154,7 +155,7 @@ pub(super) enum Name {
 
 /// A version of a package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Release(pub(super) Name, pub(super) &'static str);
+pub(super) struct PackageVersion(pub(super) Name, pub(super) &'static str);
 
 impl Scope {
     pub(super) fn roots(self) -> Vec<Root> {
@@ -193,7 +194,7 @@ impl Name {
     }
 }
 
-impl Release {
+impl PackageVersion {
     /// `ADDRESS@VERSION`.
     pub(super) fn address(self) -> String {
         format!("{}@{}", self.0.address(), self.1)

@@ -3,18 +3,18 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt::Write as _;
 
+use provender_test_support::archive::{release_entries, zh, zip};
+use provender_test_support::signing::Signer;
+use provender_test_support::tree::{self, remove_path};
 use serde_json::Value;
 
 use super::directory::{MirrorDir, Offer};
-use super::step::{Delivery, Destination, Disk, Name, Release};
-use crate::sequences::checkout::{Checkout, Transcript, remove};
-use crate::sequences::origins::platforms;
-use crate::support::archive::{release_entries, zh, zip};
-use crate::support::signing::Signer;
-use crate::support::tree;
+use super::step::{DeltaDelivery, Destination, Disk, Name, PackageVersion};
+use crate::sequences::checkout::{Checkout, Transcript};
+use crate::sequences::origins::release_platforms;
 
 /// The exit code for a version number that is taken, and for a missing signature.
-pub(super) const REFUSED: i32 = 10;
+pub(super) const REFUSAL_CODE: i32 = 10;
 
 pub(super) struct Storage {
     /// The mirror that the project fills.
@@ -36,8 +36,8 @@ pub(super) struct Storage {
 #[derive(Clone, Default)]
 pub(super) struct OwnReleases {
     /// Includes the deleted ones.
-    pub(super) published: BTreeSet<Release>,
-    pub(super) deleted: BTreeSet<Release>,
+    pub(super) published: BTreeSet<PackageVersion>,
+    pub(super) deleted: BTreeSet<PackageVersion>,
 }
 
 /// An exported file.
@@ -60,7 +60,7 @@ pub(super) enum Content {
 impl Storage {
     pub(super) fn new(operator: Checkout) -> Self {
         // In a repository, `publish` would take only the files that git tracks.
-        remove(&operator.context.work_dir().join(".git"));
+        remove_path(&operator.context.work_dir().join(".git"));
 
         Self {
             source: MirrorDir(operator.context.path("source")),
@@ -84,7 +84,7 @@ impl Storage {
     /// Replaces the previous backup by a plain copy of a mirror's files.
     pub(super) fn back_up(&self, mirror: &MirrorDir) {
         let backup = self.backup();
-        remove(&backup.0);
+        remove_path(&backup.0);
 
         if mirror.0.exists() {
             tree::copy(&mirror.0, &backup.0);
@@ -100,7 +100,7 @@ impl Storage {
         self.releases.published.is_empty() && self.source.offers().is_empty()
     }
 
-    pub(super) fn publish(&mut self, release: Release) -> Transcript {
+    pub(super) fn publish(&mut self, release: PackageVersion) -> Transcript {
         let transcript = self.publish_to(&self.source, release, Content::Original);
         if transcript.is_success() {
             self.releases.published.insert(release);
@@ -112,11 +112,11 @@ impl Storage {
     pub(super) fn publish_to(
         &self,
         mirror: &MirrorDir,
-        release: Release,
+        release: PackageVersion,
         content: Content,
     ) -> Transcript {
-        let Release(name, version) = release;
-        remove(&self.operator.context.work_dir().join("dist"));
+        let PackageVersion(name, version) = release;
+        remove_path(&self.operator.context.work_dir().join("dist"));
 
         let key = if name == Name::OwnProvider {
             self.write_provider(version, content);
@@ -136,7 +136,7 @@ impl Storage {
         let archive = zip(&release_entries("own", version, "5", size));
 
         let mut sums = String::new();
-        for platform in platforms() {
+        for platform in release_platforms() {
             let digest = zh(&archive).replace("zh:", "");
             writeln!(sums, "{digest}  {prefix}_{platform}.zip").unwrap();
             context.write(&format!("dist/{prefix}_{platform}.zip"), &archive);
@@ -148,7 +148,7 @@ impl Storage {
         context.write("key.asc", signer.armor());
     }
 
-    pub(super) fn delete(&mut self, release: Release) -> Transcript {
+    pub(super) fn delete(&mut self, release: PackageVersion) -> Transcript {
         let transcript = self.delete_from(&self.source, release);
         if transcript.is_success() {
             self.releases.deleted.insert(release);
@@ -157,7 +157,7 @@ impl Storage {
         transcript
     }
 
-    pub(super) fn delete_from(&self, mirror: &MirrorDir, release: Release) -> Transcript {
+    pub(super) fn delete_from(&self, mirror: &MirrorDir, release: PackageVersion) -> Transcript {
         self.run(&format!("mirror delete {} --mirror {mirror} --yes", release.address()))
     }
 
@@ -170,7 +170,7 @@ impl Storage {
     }
 
     /// Allows `release` at each copy that denies it, because no transfer lifts a denial.
-    pub(super) fn allow_at_copies(&self, release: Release) -> Transcript {
+    pub(super) fn allow_at_copies(&self, release: PackageVersion) -> Transcript {
         let address = release.address();
         self.operator.context.write("rules/allow.hcl", format!("allow \"{address}\" {{}}\n"));
 
@@ -215,7 +215,7 @@ impl Storage {
     }
 
     /// No receipt comes back over a one-way link, so the source writes its own after each export.
-    pub(super) fn send_delta(&mut self, delivery: Delivery) -> Transcript {
+    pub(super) fn send_delta(&mut self, delivery: DeltaDelivery) -> Transcript {
         self.arrived = None;
 
         let options = if self.delta_count == 0 { "" } else { "--since sent.json" };
@@ -225,8 +225,8 @@ impl Storage {
         self.delta_count += 1;
         transcript.append(self.run(&format!("mirror receipt sent.json --mirror {}", self.source)));
         match delivery {
-            Delivery::OnTime => transcript.append(self.deliver(delta)),
-            Delivery::Lost => self.lost.push_back(delta),
+            DeltaDelivery::OnTime => transcript.append(self.deliver(delta)),
+            DeltaDelivery::Lost => self.lost.push_back(delta),
         }
 
         transcript
@@ -256,7 +256,7 @@ impl Storage {
         }
 
         if disk == Disk::Erased {
-            remove(&self.source.0);
+            remove_path(&self.source.0);
             self.releases = self.replicated.clone();
         }
         self.back_up(&self.source);
@@ -291,7 +291,9 @@ impl Storage {
         let transcript = self.run(&command);
 
         // The tools' `providers mirror` adds unsigned versions, also of providers with a pinned key.
-        if transcript.last().code == REFUSED && transcript.stdout_contains("to get its signature") {
+        if transcript.last().code == REFUSAL_CODE
+            && transcript.stdout_contains("to get its signature")
+        {
             return self.run(&format!("{command} --accept-new-keys"));
         }
 
@@ -305,7 +307,7 @@ impl Storage {
     fn prepare(&mut self, destination: Destination) -> MirrorDir {
         let target = self.destination(destination);
         match destination {
-            Destination::New => remove(&target.0),
+            Destination::New => remove_path(&target.0),
             Destination::Replica => self.replicated = self.releases.clone(),
         }
 

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 
 use super::directory::{MirrorDir, Offer};
-use super::fixture::Fixture;
+use super::fixture::MirrorFixture;
 use super::laws::{current_roots, is_empty, lost_offers, still_installs};
-use super::step::{Destination, Name, Release, Scope, Step};
-use super::storage::{Content, REFUSED, release_address};
+use super::step::{Destination, MirrorStep, Name, PackageVersion, Scope};
+use super::storage::{Content, REFUSAL_CODE, release_address};
 use crate::sequences::checkout::Transcript;
 use crate::sequences::laws::succeeds;
 
 /// These destinations neither prune nor deny, and miss no update, so nothing may be left out.
 pub(super) fn transfer_is_complete(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     destination: Destination,
     transcript: &Transcript,
 ) -> Result<(), String> {
@@ -45,8 +45,8 @@ pub(super) fn transfer_is_complete(
 }
 
 pub(super) fn delta_hides_no_loss(
-    fixture: &Fixture<'_>,
-    step: Step,
+    fixture: &MirrorFixture<'_>,
+    step: MirrorStep,
     transcript: &Transcript,
 ) -> Result<(), String> {
     let storage = &fixture.storage;
@@ -66,14 +66,14 @@ pub(super) fn delta_hides_no_loss(
     repeats_denials(fixture, &delta.denials, &storage.site)?;
     is_empty("a delta has lifted denials", &lifted_denials(fixture, &storage.site))?;
 
-    if step == Step::ImportLateDelta {
+    if step == MirrorStep::ImportLateDelta {
         return Ok(());
     }
     installs_unless_named(fixture, &storage.source, &storage.site, transcript)
 }
 
 pub(super) fn restore_hides_no_loss(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     transcript: &Transcript,
 ) -> Result<(), String> {
     let storage = &fixture.storage;
@@ -107,7 +107,7 @@ fn offer_address(offer: &Offer) -> String {
 
 /// Own releases do not count, because `target` records no denial for one that it has deleted.
 fn repeats_denials(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     denials: &BTreeSet<String>,
     target: &MirrorDir,
 ) -> Result<(), String> {
@@ -121,7 +121,7 @@ fn repeats_denials(
 
 /// Also covers the git module, which no index file offers.
 fn installs_unless_named(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     source: &MirrorDir,
     target: &MirrorDir,
     transcript: &Transcript,
@@ -144,7 +144,7 @@ fn remainders(transcript: &Transcript) -> BTreeSet<String> {
 }
 
 /// What `target` denied before the step, and no longer does.
-fn lifted_denials(fixture: &Fixture<'_>, target: &MirrorDir) -> BTreeSet<String> {
+fn lifted_denials(fixture: &MirrorFixture<'_>, target: &MirrorDir) -> BTreeSet<String> {
     let storage = &fixture.storage;
 
     &storage.denials(&storage.backup()) - &storage.denials(target)
@@ -152,14 +152,14 @@ fn lifted_denials(fixture: &Fixture<'_>, target: &MirrorDir) -> BTreeSet<String>
 
 /// A transfer deletes no own release, but names the command that does. The operator then runs it.
 fn deletions_are_named(
-    fixture: &Fixture<'_>,
+    fixture: &MirrorFixture<'_>,
     target: &MirrorDir,
     transcript: &Transcript,
 ) -> Result<(), String> {
     let storage = &fixture.storage;
 
     for &release in &storage.releases.deleted {
-        let Release(name, version) = release;
+        let PackageVersion(name, version) = release;
         if !target.versions(name).iter().any(|offered| offered == version) {
             continue;
         }
@@ -173,12 +173,12 @@ fn deletions_are_named(
     Ok(())
 }
 
-fn refuses_the_same_numbers(fixture: &Fixture<'_>, target: &MirrorDir) -> Result<(), String> {
+fn refuses_the_same_numbers(fixture: &MirrorFixture<'_>, target: &MirrorDir) -> Result<(), String> {
     let storage = &fixture.storage;
 
     for &release in &storage.releases.published {
         let transcript = storage.publish_to(target, release, Content::Other);
-        if transcript.last().code != REFUSED {
+        if transcript.last().code != REFUSAL_CODE {
             return Err(format!("the destination does not refuse {release:?}\n{transcript}"));
         }
     }

@@ -5,11 +5,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::commands::module_fixture::ModuleFixture;
-use crate::commands::security::accepts_or_refuses;
-use crate::support::tree;
-
-const LOCK: &str = ".provender.lock.hcl";
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::MODULE_LOCK;
+use provender_test_support::fixtures::security::accepts_or_refuses;
+use provender_test_support::tree::{self, remove_path};
 
 /// The description of a change, and the function that applies it.
 type Change = (&'static str, fn(&ModuleFixture));
@@ -22,9 +21,9 @@ const CHANGES: [Change; 12] = [
         copy_value(fixture, "files");
     }),
     ("lock without its call", |fixture| {
-        fixture.fixture.cx.write(&format!("a/{LOCK}"), "");
+        fixture.base.cx.write(&format!("a/{MODULE_LOCK}"), "");
     }),
-    ("lock gone", |fixture| remove(&dir(fixture, "a").join(LOCK))),
+    ("lock gone", |fixture| remove_path(&dir(fixture, "a").join(MODULE_LOCK))),
     ("installed file replaced", |fixture| {
         write(&fixture.installed("a", "x"), "main.tf", "# evil\n");
     }),
@@ -41,7 +40,7 @@ const CHANGES: [Change; 12] = [
         _ = fs::write(record, text.replace(".terraform/modules/x", "evil"));
     }),
     ("installed modules gone", |fixture| {
-        remove(&dir(fixture, "a").join(".terraform"));
+        remove_path(&dir(fixture, "a").join(".terraform"));
     }),
     ("cached file replaced", |fixture| {
         for tree in cached(fixture) {
@@ -53,16 +52,16 @@ const CHANGES: [Change; 12] = [
             swap(other, one);
         }
     }),
-    ("cache gone", |fixture| remove(&fixture.fixture.cx.cache())),
+    ("cache gone", |fixture| remove_path(&fixture.base.cx.cache())),
 ];
 
 fn dir(fixture: &ModuleFixture, root: &str) -> PathBuf {
-    fixture.fixture.cx.work_dir().join(root)
+    fixture.base.cx.work_dir().join(root)
 }
 
 /// The trees in the cache of modules.
 fn cached(fixture: &ModuleFixture) -> Vec<PathBuf> {
-    let entries = fs::read_dir(fixture.fixture.cx.cache().join("v1/modules")).into_iter().flatten();
+    let entries = fs::read_dir(fixture.base.cx.cache().join("v1/modules")).into_iter().flatten();
     let mut trees: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
     trees.retain(|path| path.is_dir());
     trees.sort();
@@ -78,33 +77,25 @@ fn line(text: &str, argument: &str) -> Option<String> {
 
 /// Copies the value of `argument` from the module lock of `b` to the module lock of `a`.
 fn copy_value(fixture: &ModuleFixture, argument: &str) {
-    let read = |root| fs::read_to_string(dir(fixture, root).join(LOCK)).unwrap_or_default();
+    let read = |root| fs::read_to_string(dir(fixture, root).join(MODULE_LOCK)).unwrap_or_default();
     let own = read("a");
     let other = read("b");
     if let (Some(from), Some(to)) = (line(&own, argument), line(&other, argument)) {
-        write(&dir(fixture, "a"), LOCK, &own.replace(&from, &to));
+        write(&dir(fixture, "a"), MODULE_LOCK, &own.replace(&from, &to));
     }
 }
 
 fn write(dir: &Path, name: &str, text: &str) {
     let path = dir.join(name);
     fs::create_dir_all(path.parent().unwrap()).unwrap();
-    remove(&path);
+    remove_path(&path);
     fs::write(path, text).unwrap();
 }
 
 fn swap(from: &Path, to: &Path) {
-    remove(to);
+    remove_path(to);
     if from.is_dir() {
         tree::copy(from, to);
-    }
-}
-
-fn remove(path: &Path) {
-    if path.is_dir() {
-        fs::remove_dir_all(path).unwrap();
-    } else {
-        _ = fs::remove_file(path);
     }
 }
 
@@ -131,24 +122,24 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
     for (root, reference) in [("a", "?ref=v1"), ("b", "?ref=v2")] {
         fixture.root(root, [("x", &net.source(reference))]);
         let lock = ["lock", "--modules-only", "-C", root];
-        fixture.fixture.cx.run(lock).expect_code(0);
+        fixture.base.cx.run(lock).expect_code(0);
         fixture.install(root, []).expect_code(0);
     }
 
-    let cache = fixture.fixture.cx.cache();
+    let cache = fixture.base.cx.cache();
     let healthy = [
-        (dir(&fixture, "a"), fixture.fixture.cx.path("root")),
-        (cache, fixture.fixture.cx.path("old-cache")),
+        (dir(&fixture, "a"), fixture.base.cx.path("root")),
+        (cache, fixture.base.cx.path("old-cache")),
     ];
     for (path, copy) in &healthy {
         tree::copy(path, copy);
     }
-    let lock = fs::read_to_string(dir(&fixture, "a").join(LOCK)).unwrap();
+    let lock = fs::read_to_string(dir(&fixture, "a").join(MODULE_LOCK)).unwrap();
     let expected = module(&fixture);
 
     // A command that refuses everything would pass every pair.
-    fixture.fixture.cx.run(["verify", "-C", "a"]).expect_code(0);
-    fixture.fixture.cx.run(["lock", "--check", "--modules-only", "-C", "a"]).expect_code(0);
+    fixture.base.cx.run(["verify", "-C", "a"]).expect_code(0);
+    fixture.base.cx.run(["lock", "--check", "--modules-only", "-C", "a"]).expect_code(0);
     fixture.install("a", ["--locked"]).expect_code(0);
 
     let pairs = (0..CHANGES.len()).flat_map(|one| (0..=one).map(move |other| [other, one]));
@@ -169,15 +160,15 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
             }
         };
 
-        let locked = fs::read_to_string(dir(&fixture, "a").join(LOCK)).unwrap_or_default();
-        let verified = fixture.fixture.cx.run(["verify", "-C", "a"]);
+        let locked = fs::read_to_string(dir(&fixture, "a").join(MODULE_LOCK)).unwrap_or_default();
+        let verified = fixture.base.cx.run(["verify", "-C", "a"]);
         let installed = module(&fixture);
         let is_right =
             installed.is_empty() || installed == expected || !locked.contains("module \"x\"");
         check("verified", verified.code, is_right);
 
         let checked = ["lock", "--check", "--modules-only", "-C", "a"];
-        let checked = fixture.fixture.cx.run(checked);
+        let checked = fixture.base.cx.run(checked);
         check("lock checked", checked.code, locked == lock);
 
         let outcome = fixture.install("a", ["--locked"]);
@@ -189,6 +180,6 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
     }
 
     // The copies that each pair starts from are accepted, too.
-    fixture.fixture.cx.run(["verify", "-C", "a"]).expect_code(0);
+    fixture.base.cx.run(["verify", "-C", "a"]).expect_code(0);
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }

@@ -7,10 +7,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::archive::hash_directory;
-
-use crate::commands::fixture::{Fixture, LINUX};
-use crate::commands::security::accepts_or_refuses;
-use crate::support::tree;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::names::LINUX;
+use provender_test_support::fixtures::security::accepts_or_refuses;
+use provender_test_support::tree::{self, remove_path};
 
 const LOCK: &str = "a/.terraform.lock.hcl";
 
@@ -38,7 +38,7 @@ const CHANGES: [Change; 15] = [
         fixture.cx.write(LOCK, text.join("\n") + "\n");
     }),
     ("lock file gone", |fixture| {
-        remove(&fixture.cx.work_dir().join(LOCK));
+        remove_path(&fixture.cx.work_dir().join(LOCK));
     }),
     ("installed plugin replaced", |fixture| {
         replace_plugin(&installed(fixture, "a", "1.0.0"));
@@ -53,14 +53,14 @@ const CHANGES: [Change; 15] = [
         fs::write(package_dir.join("further"), "x").unwrap();
     }),
     ("package gone", |fixture| {
-        remove(&installed(fixture, "a", "1.0.0"));
+        remove_path(&installed(fixture, "a", "1.0.0"));
     }),
     ("cached archive of another version", |fixture| {
         let [one, other] = cached(fixture, "archives", ".zip");
         swap(&other, &one);
     }),
     ("cached archive gone", |fixture| {
-        remove(&cached(fixture, "archives", ".zip")[0]);
+        remove_path(&cached(fixture, "archives", ".zip")[0]);
     }),
     ("cached plugin replaced", |fixture| {
         replace_plugin(&cached(fixture, "unpacked", "")[0]);
@@ -74,9 +74,9 @@ const CHANGES: [Change; 15] = [
         swap(&other, &one);
     }),
     ("cached record gone", |fixture| {
-        remove(&cached(fixture, "records", ".json")[0]);
+        remove_path(&cached(fixture, "records", ".json")[0]);
     }),
-    ("cache gone", |fixture| remove(&fixture.cx.cache())),
+    ("cache gone", |fixture| remove_path(&fixture.cx.cache())),
 ];
 
 fn installed(fixture: &Fixture, root: &str, version: &str) -> PathBuf {
@@ -107,26 +107,18 @@ fn allow(fixture: &Fixture, hashes: &[String]) {
 fn replace_plugin(dir: &Path) {
     let plugin = dir.join("terraform-provider-net_v1.0.0_x5");
     if plugin.exists() {
-        remove(&plugin);
+        remove_path(&plugin);
         fs::write(plugin, "evil").unwrap();
     }
 }
 
 /// Replaces `to` with a copy of `from`.
 fn swap(from: &Path, to: &Path) {
-    remove(to);
+    remove_path(to);
     if from.is_dir() {
         tree::copy(from, to);
     } else if from.exists() && to.parent().is_some_and(Path::exists) {
         fs::copy(from, to).unwrap();
-    }
-}
-
-fn remove(path: &Path) {
-    if path.is_dir() {
-        fs::remove_dir_all(path).unwrap();
-    } else {
-        _ = fs::remove_file(path);
     }
 }
 
@@ -173,7 +165,7 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
                 faults.push(format!("{first}, {second}: verified"));
             }
         } else {
-            remove(&cache);
+            remove_path(&cache);
         }
 
         let outcome = fixture.install_in("a", ["--locked"]);
@@ -186,7 +178,7 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
         for (path, copy) in &healthy {
             swap(copy, path);
         }
-        remove(&fixture.cx.work_dir().join("evil"));
+        remove_path(&fixture.cx.work_dir().join("evil"));
     }
 
     // A command that refuses everything would pass every pair.

@@ -1,11 +1,10 @@
 //! Runs that work on the providers of one mirror at the same time.
 
-use crate::commands::fixture::{Fixture, LINUX, with_compromised_registry};
-use crate::commands::security::providers::write_unsigned_mirror;
-use crate::support::registry::paths;
-use crate::support::{Fault, Reply, TestServer};
-
-const NET: &str = "registry.example.test/acme/net";
+use provender_test_support::fixtures::basic::{Fixture, with_compromised_registry};
+use provender_test_support::fixtures::names::{LINUX, NET};
+use provender_test_support::fixtures::security::write_unsigned_mirror;
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, Reply, TestServer};
 
 /// The path of the archive of `acme/net` for Linux.
 fn archive(version: &str) -> String {

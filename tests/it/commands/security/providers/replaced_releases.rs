@@ -3,15 +3,11 @@
 
 use std::fs;
 
+use provender_test_support::fixtures::basic::{Fixture, mirror_digests};
+use provender_test_support::fixtures::names::{HOST, LINUX, MACOS, NET};
+use provender_test_support::signing::Signer;
+use provender_test_support::{Outcome, ProviderSpec, Signing, TestRegistry};
 use serde_json::json;
-
-use crate::commands::fixture::{Fixture, HOST, LINUX, digests};
-use crate::support::signing::Signer;
-use crate::support::{Outcome, ProviderSpec, Signing, TestRegistry};
-
-const NET: &str = "registry.example.test/acme/net";
-
-const OTHER: &str = "darwin_arm64";
 
 fn net() -> ProviderSpec {
     ProviderSpec::new("acme/net")
@@ -48,7 +44,7 @@ fn archive(fixture: &Fixture) -> std::path::PathBuf {
 
 /// Runs `mirror`, and checks that it refuses the release and writes nothing.
 fn assert_rejected<const N: usize>(fixture: &Fixture, arguments: [&str; N]) {
-    let before = digests(fixture);
+    let before = mirror_digests(fixture);
     let usual = ["--to", "mirror", "--platform", LINUX];
     let outcome = fixture.cx.run([&["mirror"][..], &arguments, &usual].concat()).expect_code(10);
 
@@ -56,13 +52,13 @@ fn assert_rejected<const N: usize>(fixture: &Fixture, arguments: [&str; N]) {
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert!(outcome.stderr.contains("`--replace`"), "{outcome}");
     assert!(!outcome.stderr.contains("--accept-new-keys"), "{outcome}");
-    assert_eq!(digests(fixture), before);
+    assert_eq!(mirror_digests(fixture), before);
 }
 
 #[test]
 fn another_platform_of_a_republished_release_is_refused() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished());
-    assert_rejected(&fixture, ["--platform", OTHER, NET]);
+    assert_rejected(&fixture, ["--platform", MACOS, NET]);
     verify(&fixture, &[]).expect_code(0);
 }
 
@@ -87,7 +83,7 @@ fn republished_with_untrusted_key() -> ProviderSpec {
 #[test]
 fn accepting_a_new_key_does_not_allow_a_republished_release() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished_with_untrusted_key());
-    assert_rejected(&fixture, ["--accept-new-keys", "--platform", OTHER, NET]);
+    assert_rejected(&fixture, ["--accept-new-keys", "--platform", MACOS, NET]);
     fs::remove_file(archive(&fixture)).unwrap();
     assert_rejected(&fixture, ["--accept-new-keys", NET]);
 }
@@ -98,10 +94,10 @@ fn republished_release_with_a_new_key_stays_refused_on_a_new_machine() {
         mirror_then_republish(net().version("1.0.0"), republished_with_untrusted_key());
     fixture.cx.another_machine();
 
-    let before = digests(&fixture);
+    let before = mirror_digests(&fixture);
     for _ in 0..2 {
-        fixture.mirror([NET, "--no-cache", "--platform", OTHER]).expect_code(10);
-        assert_eq!(digests(&fixture), before);
+        fixture.mirror([NET, "--no-cache", "--platform", MACOS]).expect_code(10);
+        assert_eq!(mirror_digests(&fixture), before);
     }
 }
 
@@ -112,14 +108,14 @@ fn file_listed_only_in_the_signed_document_is_pinned_too() {
     fixture.mirror([NET]).expect_code(0);
     let linux = fs::read(archive(&fixture)).unwrap();
     switch_registry(&mut fixture, republished().archive(LINUX, linux));
-    assert_rejected(&fixture, ["--platform", OTHER, NET]);
+    assert_rejected(&fixture, ["--platform", MACOS, NET]);
 }
 
 #[test]
 fn platforms_published_later_are_accepted() {
     let first = net().version("1.0.0").platforms([LINUX]);
     let fixture = mirror_then_republish(first, net().version("1.0.0"));
-    fixture.mirror(["--platform", OTHER, NET]).expect_code(0);
+    fixture.mirror(["--platform", MACOS, NET]).expect_code(0);
     verify(&fixture, &["--require-signature"]).expect_code(0);
 }
 
@@ -127,23 +123,23 @@ fn platforms_published_later_are_accepted() {
 fn document_with_fewer_packages_does_not_replace_one_with_more() {
     let mut fixture = Fixture::with_providers([net().version("1.0.0")]);
     fixture.mirror([NET]).expect_code(0);
-    switch_registry(&mut fixture, net().version("1.0.0").platforms([OTHER]));
-    fixture.mirror(["--platform", OTHER, NET]).expect_code(0);
+    switch_registry(&mut fixture, net().version("1.0.0").platforms([MACOS]));
+    fixture.mirror(["--platform", MACOS, NET]).expect_code(0);
     verify(&fixture, &["--require-signature"]).expect_code(0);
 
     let first = net().version("1.0.0").platforms([LINUX]);
-    let fixture = mirror_then_republish(first, net().version("1.0.0").platforms([OTHER]));
-    let before = digests(&fixture);
-    let outcome = fixture.mirror(["--platform", OTHER, NET]).expect_code(10);
+    let fixture = mirror_then_republish(first, net().version("1.0.0").platforms([MACOS]));
+    let before = mirror_digests(&fixture);
+    let outcome = fixture.mirror(["--platform", MACOS, NET]).expect_code(10);
     let words = "does not list its package for linux_amd64";
     assert!(outcome.stderr.contains(words), "{outcome}");
-    assert_eq!(digests(&fixture), before);
+    assert_eq!(mirror_digests(&fixture), before);
 }
 
 #[test]
 fn republished_release_is_accepted_with_replace() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished());
-    assert_rejected(&fixture, ["--platform", OTHER, NET]);
+    assert_rejected(&fixture, ["--platform", MACOS, NET]);
 
     fixture.mirror(["--replace", NET]).expect_code(0);
     let published = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
@@ -154,7 +150,7 @@ fn republished_release_is_accepted_with_replace() {
 #[test]
 fn replace_removes_the_other_platforms_of_the_earlier_release() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished());
-    fixture.run(["mirror", "--to", "mirror", "--platform", OTHER, "--replace", NET]).expect_code(0);
+    fixture.run(["mirror", "--to", "mirror", "--platform", MACOS, "--replace", NET]).expect_code(0);
     assert!(!archive(&fixture).exists());
     verify(&fixture, &["--require-signature"]).expect_code(0);
 }
@@ -162,25 +158,25 @@ fn replace_removes_the_other_platforms_of_the_earlier_release() {
 #[test]
 fn replace_does_not_accept_a_new_key() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished_with_untrusted_key());
-    let before = digests(&fixture);
+    let before = mirror_digests(&fixture);
     let outcome = fixture.mirror(["--replace", NET]).expect_code(10);
     assert!(outcome.stderr.contains("`--accept-new-keys`"), "{outcome}");
-    assert_eq!(digests(&fixture), before);
+    assert_eq!(mirror_digests(&fixture), before);
 }
 
 #[test]
 fn republished_release_in_another_mirror_is_refused() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished());
-    fixture.run(["mirror", "--to", "other", "--platform", OTHER, NET]).expect_code(0);
-    assert_rejected(&fixture, ["copy", "--from", "other", "--platform", OTHER]);
-    assert_rejected(&fixture, ["--from", "other", "--platform", OTHER, NET]);
+    fixture.run(["mirror", "--to", "other", "--platform", MACOS, NET]).expect_code(0);
+    assert_rejected(&fixture, ["copy", "--from", "other", "--platform", MACOS]);
+    assert_rejected(&fixture, ["--from", "other", "--platform", MACOS, NET]);
 }
 
 #[test]
 fn republished_release_fails_a_new_mirror_if_all_platforms_are_locked() {
-    let mut fixture = Fixture::with_providers([net().version("1.0.0").platforms([LINUX, OTHER])]);
+    let mut fixture = Fixture::with_providers([net().version("1.0.0").platforms([LINUX, MACOS])]);
     fixture.root([("acme/net", "1.0.0")]);
-    fixture.run(["lock", "--platform", LINUX, "--platform", OTHER]).expect_code(0);
+    fixture.run(["lock", "--platform", LINUX, "--platform", MACOS]).expect_code(0);
     switch_registry(&mut fixture, republished());
 
     for _ in 0..2 {

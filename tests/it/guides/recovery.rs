@@ -1,0 +1,64 @@
+//! Checks that the CI recipes recover from stale lock files.
+
+use provender_test_support::terraform::RealTool;
+
+use super::example::{self, PROD, apply_prod, default_tool, drop_provider};
+use super::job::{CiJob, TOP};
+use super::machine::Machine;
+use super::network::Network;
+use super::page::Page;
+
+/// The sections whose recipes update the lock files themselves.
+const BOTS: [&str; 2] = ["Open a pull request with upgrades", "Renovate and Dependabot"];
+
+/// Commits a `change` after which the lock files in `dir` are stale, and runs each recipe for `dir`.
+pub(super) fn assert_ci_recovers(ci: &Page, dir: &str, change: impl Fn(&Machine<'_>)) {
+    let Some(tool) = default_tool() else { return };
+    let network = Network::start();
+    let laptop = example::adopted(&network, &tool);
+    change(&laptop);
+    laptop.commit();
+
+    for job in CiJob::deployments(ci).into_iter().chain(CiJob::checks(ci)) {
+        if [TOP, dir].contains(&job.dir) {
+            job.assert_hint_repairs(&laptop);
+        }
+    }
+    CiJob::new(ci, "Look for new versions", TOP).assert_hint_repairs(&laptop);
+
+    for section in BOTS {
+        let bot = laptop.fresh_clone();
+        bot.follow(&ci.main_recipe(section));
+        bot.commit();
+        CiJob::new(ci, "Check pull requests", TOP).assert_passes(&bot);
+    }
+}
+
+/// Drops a provider whose resource is in the backend's state, and runs the jobs before and after
+/// the apply that destroys the resource.
+pub(super) fn assert_ci_survives_the_apply(ci: &Page, tool: &RealTool) {
+    let network = Network::start();
+    let laptop = example::adopted(&network, tool);
+    let deployments = CiJob::deployments(ci);
+    apply_prod(&deployments[0].assert_passes(&laptop), "1 added");
+
+    drop_provider(&laptop, PROD);
+    laptop.run("provender lock");
+    laptop.commit();
+
+    let runners: Vec<_> = deployments.iter().map(|job| job.assert_passes(&laptop)).collect();
+    for runner in &runners {
+        // No constraint excludes 3.3.0 any more.
+        runner.assert_installed(PROD, "null", "3.2.0");
+    }
+    apply_prod(&runners[0], "1 destroyed");
+
+    // The checks do not read the state, so they run once.
+    for job in deployments.into_iter().chain(CiJob::checks(ci)) {
+        job.assert_passes(&laptop);
+    }
+}
+
+pub(super) fn edit_module_version(laptop: &Machine<'_>) {
+    laptop.edit("envs/prod/main.tf", "6.0.1", "6.1.0");
+}
