@@ -282,7 +282,7 @@ pub(super) fn check_consistency<'e>(
         let result = verify_release(catalog, release, &policy);
         if let Some(error) = result.err().filter(TrustError::is_contradiction) {
             let name = catalog.entry_name(entry);
-            return Err(Diagnostic::from(error).context(format!("cannot publish {name}")));
+            return Err(Diagnostic::from(error).context(format!("cannot add {name} to the index")));
         }
     }
 

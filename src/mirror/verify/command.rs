@@ -42,7 +42,7 @@ pub enum VerifyScope<'a> {
     /// All files, against the catalogs and the signatures.
     Everything { signatures: SignaturePolicy, keys_file: Option<&'a Path> },
     /// Only the packages that `provender mirror` would store for these targets.
-    Wanted(MirrorTargets<'a>),
+    Required(MirrorTargets<'a>),
 }
 
 /// Verifies a mirror, and repairs it if the request says so. Problems with packages are in the
@@ -72,7 +72,7 @@ pub async fn verify(
             let verifier = Verifier::new(context, keys_file, request.fix)?;
             Box::pin(verifier.verify_everything(mirror, signatures)).await
         }
-        VerifyScope::Wanted(targets) => {
+        VerifyScope::Required(targets) => {
             targets.note_omitted_modules(context, "checks");
 
             let verifier = Verifier::new(context, None, request.fix)?;

@@ -126,7 +126,7 @@ impl<'a> FetchRules<'a> {
     pub const MIRROR: Self = Self {
         sources: SourceChoice::ExplicitMirrorOrRegistries(AcceptedLayouts::Archives),
         credentials: SentCredentials::All,
-        download_purpose: DownloadPurpose::Publish,
+        download_purpose: DownloadPurpose::Mirror,
         ignored_settings: IgnoredSettings::None,
         obeys_direct: false,
         works_from_cache: false,
@@ -137,7 +137,7 @@ impl<'a> FetchRules<'a> {
     /// server.
     pub const MIRROR_ON_REQUEST: Self = Self {
         sources: SourceChoice::Registries,
-        download_purpose: DownloadPurpose::PublishOnRequest,
+        download_purpose: DownloadPurpose::MirrorOnRequest,
         ignored_settings: IgnoredSettings::FromServers,
         ..Self::MIRROR
     };

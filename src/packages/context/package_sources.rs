@@ -196,8 +196,8 @@ impl PackageSources {
 
         let option = match self.http.access_rules().purpose() {
             DownloadPurpose::LocalUse => "--mirror",
-            DownloadPurpose::Publish => "--from",
-            DownloadPurpose::PublishOnRequest => return None,
+            DownloadPurpose::Mirror => "--from",
+            DownloadPurpose::MirrorOnRequest => return None,
         };
         self.installation()?.methods.iter().find_map(|method| {
             let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind else {

@@ -50,7 +50,7 @@ impl LockUpdate {
     /// The locked versions that a resolution has to keep.
     pub(super) fn overrides(self, lock_mode: LockMode) -> VersionOverrides {
         match (lock_mode, self) {
-            (LockMode::Upgrade, _) => VersionOverrides::none(),
+            (LockMode::Upgrade, _) => VersionOverrides::unlock_all(),
             (_, Self::LikeInit) => VersionOverrides::default(),
             (_, Self::LikeLock) => VersionOverrides {
                 rejected_versions: RejectedVersions::Raise,

@@ -70,7 +70,7 @@ impl LockRequest<'_> {
 
         match (self.is_upgrade, self.has_names()) {
             (false, _) => kept,
-            (true, false) => VersionOverrides::none(),
+            (true, false) => VersionOverrides::unlock_all(),
             (true, true) => VersionOverrides {
                 unpinned_providers: UnlockedDependencies::Only(
                     self.only_providers.iter().cloned().collect(),

@@ -61,7 +61,7 @@ impl BatchDriver<'_> {
         match self.purpose {
             ParsePurpose::Install | ParsePurpose::Resolve => BATCH_LEN,
             // A mirror compares a package with the locks of all root modules before it stores it.
-            ParsePurpose::Needs => usize::MAX,
+            ParsePurpose::Mirror => usize::MAX,
         }
     }
 

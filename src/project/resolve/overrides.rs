@@ -55,7 +55,7 @@ impl<T> UnlockedDependencies<T> {
 
 impl VersionOverrides {
     /// Lets every dependency move, as `--upgrade` does.
-    pub(crate) fn none() -> Self {
+    pub(crate) fn unlock_all() -> Self {
         Self {
             unpinned_providers: UnlockedDependencies::All,
             unpinned_modules: UnlockedDependencies::All,

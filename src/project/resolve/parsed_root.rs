@@ -27,7 +27,7 @@ pub(crate) enum ParsePurpose {
     Resolve,
     /// For finding the packages that a mirror needs. Accepts a root module without configuration
     /// files, which may be generated later, if it has a dependency lock file.
-    Needs,
+    Mirror,
 }
 
 impl ParsedRoot {
@@ -60,7 +60,7 @@ impl ParsedRoot {
         let mut files = Self { walk: None, locks };
 
         if scope != DependencyScope::Providers {
-            let walk = if purpose == ParsePurpose::Needs && root.lock_files.providers.exists() {
+            let walk = if purpose == ParsePurpose::Mirror && root.lock_files.providers.exists() {
                 ModuleWalk::start(root, &root.inputs())?
             } else {
                 start_walk(root)?
@@ -73,7 +73,7 @@ impl ParsedRoot {
         if scope != DependencyScope::Modules {
             let constraints = match purpose {
                 ParsePurpose::Install => NonCanonicalConstraints::Reject,
-                ParsePurpose::Resolve | ParsePurpose::Needs => NonCanonicalConstraints::Accept,
+                ParsePurpose::Resolve | ParsePurpose::Mirror => NonCanonicalConstraints::Accept,
             };
             files.locks.on_disk = read_locks_with(root, constraints)?;
         }

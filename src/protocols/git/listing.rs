@@ -82,7 +82,7 @@ impl GitClient {
         // `serve` bypasses this cache: it runs for weeks, and has its own rules for refreshing
         // refs.
         let purpose = self.http.as_ref().map(|http| http.access_rules().purpose());
-        if purpose == Some(DownloadPurpose::PublishOnRequest) {
+        if purpose == Some(DownloadPurpose::MirrorOnRequest) {
             return list().await;
         }
 

@@ -68,10 +68,10 @@ pub enum DownloadPurpose {
     #[default]
     LocalUse,
     /// The files go into a mirror (`mirror`).
-    Publish,
+    Mirror,
     /// The files go into a mirror, and their URLs are untrusted: they come from the mirror itself
     /// (`verify --fix`) or from its clients (`serve`).
-    PublishOnRequest,
+    MirrorOnRequest,
 }
 
 /// A value of `--allow-host`: `HOST[:PORT][/PATH]`.
@@ -231,20 +231,20 @@ impl AccessRules {
     pub(crate) fn access(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
         match (specified_by, self.purpose) {
             (_, _) if self.allowed.contains(url) => AccessLevel::Full,
-            (_, DownloadPurpose::LocalUse | DownloadPurpose::Publish) if self.has_token(url) => {
+            (_, DownloadPurpose::LocalUse | DownloadPurpose::Mirror) if self.has_token(url) => {
                 AccessLevel::Full
             }
-            (SpecifiedBy::User, DownloadPurpose::LocalUse | DownloadPurpose::Publish) => {
+            (SpecifiedBy::User, DownloadPurpose::LocalUse | DownloadPurpose::Mirror) => {
                 AccessLevel::Full
             }
             (_, DownloadPurpose::LocalUse) if self.is_user_origin(url) => AccessLevel::Full,
             (_, DownloadPurpose::LocalUse) => AccessLevel::HostCredentials,
-            (_, DownloadPurpose::Publish | DownloadPurpose::PublishOnRequest)
+            (_, DownloadPurpose::Mirror | DownloadPurpose::MirrorOnRequest)
                 if self.is_user_origin(url) =>
             {
                 AccessLevel::PrivateNetwork
             }
-            (_, DownloadPurpose::Publish | DownloadPurpose::PublishOnRequest) => {
+            (_, DownloadPurpose::Mirror | DownloadPurpose::MirrorOnRequest) => {
                 AccessLevel::PublicNetwork
             }
         }
@@ -255,10 +255,10 @@ impl AccessRules {
     pub(crate) fn allows_git_credentials(&self, specified_by: SpecifiedBy, url: &Url) -> bool {
         match self.purpose {
             DownloadPurpose::LocalUse => true,
-            DownloadPurpose::Publish => {
+            DownloadPurpose::Mirror => {
                 specified_by == SpecifiedBy::User || self.allowed.contains(url)
             }
-            DownloadPurpose::PublishOnRequest => self.allowed.contains(url),
+            DownloadPurpose::MirrorOnRequest => self.allowed.contains(url),
         }
     }
 
@@ -270,7 +270,7 @@ impl AccessRules {
                 AccessLevel::Full
             }
             DownloadPurpose::LocalUse => AccessLevel::HostCredentials,
-            DownloadPurpose::Publish | DownloadPurpose::PublishOnRequest => {
+            DownloadPurpose::Mirror | DownloadPurpose::MirrorOnRequest => {
                 AccessLevel::PrivateNetwork
             }
         };
@@ -293,7 +293,7 @@ impl AccessRules {
 
     /// Whether to send the registry at `url` its token.
     pub(crate) fn allows_token(&self, url: &Url) -> bool {
-        self.purpose != DownloadPurpose::PublishOnRequest || self.allowed.contains(url)
+        self.purpose != DownloadPurpose::MirrorOnRequest || self.allowed.contains(url)
     }
 
     fn has_token(&self, url: &Url) -> bool {
@@ -384,7 +384,7 @@ mod tests {
             (SpecifiedBy::ThirdParty, "http://web.corp/", HostCredentials, PublicNetwork),
         ] {
             for (purpose, expected) in
-                [(DownloadPurpose::LocalUse, own), (DownloadPurpose::Publish, published)]
+                [(DownloadPurpose::LocalUse, own), (DownloadPurpose::Mirror, published)]
             {
                 let allowed = ["git.corp", "forge.corp:8443", "web.corp:443"].map(allowed);
                 let rules = AccessRules::new(purpose, allowed.into_iter().collect());
@@ -420,7 +420,7 @@ mod tests {
     #[test]
     fn urls_in_a_mirror_never_count_as_user_specified() {
         let rules = AccessRules::new(
-            DownloadPurpose::PublishOnRequest,
+            DownloadPurpose::MirrorOnRequest,
             AllowedHosts::from_iter([allowed("git.corp")]),
         );
         rules.add_user_origin(&"https://own.corp/".parse().unwrap());
@@ -452,18 +452,18 @@ mod tests {
         ] {
             let url = url.parse().unwrap();
             assert_eq!(
-                rules(DownloadPurpose::Publish).access(SpecifiedBy::ThirdParty, &url),
+                rules(DownloadPurpose::Mirror).access(SpecifiedBy::ThirdParty, &url),
                 access,
                 "{url}"
             );
             assert_eq!(
-                rules(DownloadPurpose::PublishOnRequest).access(SpecifiedBy::ThirdParty, &url),
+                rules(DownloadPurpose::MirrorOnRequest).access(SpecifiedBy::ThirdParty, &url),
                 AccessLevel::PublicNetwork
             );
         }
 
         let access =
-            rules(DownloadPurpose::Publish).access_to_bucket(SpecifiedBy::ThirdParty, &server);
+            rules(DownloadPurpose::Mirror).access_to_bucket(SpecifiedBy::ThirdParty, &server);
         assert_eq!(access, AccessLevel::PrivateNetwork);
     }
 

@@ -71,7 +71,7 @@ impl VerifyArgs {
                 keys_file: self.keys.as_deref(),
             }
         } else {
-            VerifyScope::Wanted(targets)
+            VerifyScope::Required(targets)
         };
 
         let request = VerifyRequest { mirror: self.mirror.location(), scope, fix: self.fix };

@@ -114,7 +114,7 @@ async fn resolve(
         resolve_trees(trees.collect(), scope, reading.jobs).await
     };
 
-    let driver = BatchDriver { scope, purpose: ParsePurpose::Needs, reporter: &SilentReporter };
+    let driver = BatchDriver { scope, purpose: ParsePurpose::Mirror, reporter: &SilentReporter };
     driver.run(roots, |root| &root.module, follow_calls).await
 }
 

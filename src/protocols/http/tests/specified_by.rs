@@ -12,7 +12,7 @@ use crate::http::tests::server::{ScriptedResponse, Server};
 
 fn options() -> ClientOptions {
     let access = Arc::new(AccessRules::new(
-        DownloadPurpose::Publish,
+        DownloadPurpose::Mirror,
         crate::http::access::AllowedHosts::default(),
     ));
     ClientOptions { access, ..ClientOptions::default() }
