@@ -510,7 +510,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "verify, mirror verify",
         "`packages`, `summary` and `findings`, a list of objects with `kind`, `address`, \
          `version`, `platform`, `path`, `got`, `expected`, `explanation` (strings or null), `key` \
-         (for modules, whose source is the `address`), `exit_code`, `fixed` (whether `--fix` has \
+         (for modules, whose source is the `address`), `fixed` (whether `--fix` has \
          repaired it) and, with several lock files, `root`.",
     ),
     (
@@ -658,7 +658,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          `platform`, `action` (`installed`, `mirrored`, `locked`, `would_lock`, `kept`, \
          `would_fetch`, `would_install`, `skipped`, `removed`, `would_remove`, `verified` or `failed`), `verdict` \
          (`signed`, `checksum`, `unauthenticated` or null), `signed_by` (a key id or null), \
-         `size` (bytes or null) and, if it failed, `error` (with `kind`, `exit_code` and \
+         `size` (bytes or null) and, if it failed, `error` (with `kind` and \
          `message`). With `--recursive`, also `root`, the path of the root module relative to the \
          directory. A module has its source as `address`, the `key` of its call in \
          `modules.json`, a `version` only if it comes from a registry, and no `platform`.",

@@ -160,17 +160,13 @@ impl PackageRow {
 #[derive(Debug, Serialize)]
 pub struct ErrorRow {
     kind: &'static str,
-    /// The name of the error kind, which `cli` replaces with its exit code.
-    #[serde(rename = "exit_code")]
-    error_kind: &'static str,
     message: String,
 }
 
 impl ErrorRow {
     /// Takes the message and the error kind of `error`, without its causes and hints.
     pub fn new(error: &Diagnostic) -> Self {
-        let kind = error.kind().name();
-        Self { kind, error_kind: kind, message: error.to_string() }
+        Self { kind: error.kind().name(), message: error.to_string() }
     }
 }
 
@@ -215,9 +211,6 @@ struct FindingRow<'f> {
     got: Option<&'f str>,
     expected: Option<&'f str>,
     explanation: Option<&'f str>,
-    /// The name of the error kind, which `cli` replaces with its exit code.
-    #[serde(rename = "exit_code")]
-    error_kind: &'static str,
     fixed: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     root: Option<String>,
@@ -235,7 +228,6 @@ impl Serialize for Finding {
             got: self.actual.as_deref(),
             expected: self.expected.as_deref(),
             explanation: self.explanation.as_deref(),
-            error_kind: self.kind.error_kind().name(),
             fixed: self.fixed,
             root: self.lock_name.clone(),
         };

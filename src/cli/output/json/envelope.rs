@@ -6,14 +6,12 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::exit_codes::exit_code;
 use crate::output::error_report::ErrorReport;
-use crate::output::json::exit_codes::with_exit_codes;
 
 /// The top-level object of the JSON output. Later versions may add fields, but do not remove any.
 #[derive(Serialize)]
 pub(crate) struct Envelope<'a, R: Serialize> {
     format_version: &'static str,
     command: &'a str,
-    #[serde(serialize_with = "with_exit_codes")]
     result: &'a R,
     warnings: Vec<String>,
     errors: Vec<ErrorRow>,

@@ -3,7 +3,6 @@
 
 mod cyclonedx;
 mod envelope;
-mod exit_codes;
 
 pub(crate) use cyclonedx::SbomReport;
 pub(super) use envelope::Envelope;

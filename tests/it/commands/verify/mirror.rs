@@ -109,7 +109,7 @@ fn json_findings_have_the_documented_fields() {
     let finding = serde_json::json!({
         "kind": "missing", "address": NET, "version": "1.0.0", "platform": LINUX,
         "path": format!("[TEMP]/place/mirror/{HOST}/acme/net/{}", archive("1.0.0", LINUX)),
-        "got": null, "expected": null, "explanation": "the catalog lists it", "exit_code": 11, "fixed": false,
+        "got": null, "expected": null, "explanation": "the catalog lists it", "fixed": false,
     });
     assert_eq!(document["findings"], serde_json::json!([finding]));
     assert_eq!(document["summary"]["verified"], 3);
