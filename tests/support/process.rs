@@ -28,10 +28,19 @@ pub struct Outcome {
 
 impl Outcome {
     /// Asserts the exit code, and prints all output if it differs.
-    #[expect(clippy::return_self_not_must_use, reason = "the check may be all that is wanted")]
+    #[track_caller]
     pub fn expect_code(self, code: i32) -> Self {
         assert_eq!(self.code, code, "unexpected exit code\n{self}");
         self
+    }
+
+    /// Asserts the exit code of a failure, and that either output stream contains its `reason`. The
+    /// code alone would also match any earlier error of the same kind.
+    #[track_caller]
+    pub fn expect_failure(self, code: i32, reason: &str) -> Self {
+        let has_reason = self.stderr.contains(reason) || self.stdout.contains(reason);
+        assert!(has_reason, "the output lacks `{reason}`\n{self}");
+        self.expect_code(code)
     }
 
     /// Standard output as JSON.
