@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path as Key;
 use object_store::{
@@ -217,6 +217,7 @@ impl BucketStore {
     }
 }
 
+#[async_trait]
 impl FileStore for BucketStore {
     fn location(&self) -> String {
         self.location.to_string()
@@ -226,252 +227,202 @@ impl FileStore for BucketStore {
         None
     }
 
-    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let listed = self.store.list_with_delimiter(Some(&self.location.prefix)).await;
-            let url = PathBuf::from(self.location());
-            listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
-            Ok(())
-        })
+    async fn check(&self) -> Result<(), Diagnostic> {
+        let listed = self.store.list_with_delimiter(Some(&self.location.prefix)).await;
+        let url = PathBuf::from(self.location());
+        listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
+        Ok(())
     }
 
-    fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>> {
-        Box::pin(async move {
-            let mut objects = self.store.list(Some(&self.key(dir)?));
-            let mut listing = Listing::new();
-            while let Some(object) =
-                objects.try_next().await.map_err(|error| self.error("list", dir, error))?
-            {
-                let file = ListedFile {
-                    size: object.size,
-                    md5: object.e_tag.as_deref().and_then(parse_md5),
-                };
-                listing.extend(self.path(&object.location).map(|path| (path, file)));
-            }
+    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
+        let mut objects = self.store.list(Some(&self.key(dir)?));
+        let mut listing = Listing::new();
+        while let Some(object) =
+            objects.try_next().await.map_err(|error| self.error("list", dir, error))?
+        {
+            let file =
+                ListedFile { size: object.size, md5: object.e_tag.as_deref().and_then(parse_md5) };
+            listing.extend(self.path(&object.location).map(|path| (path, file)));
+        }
 
-            // The tools download the alias, so list it in place of its object.
-            let aliased = listing.keys().filter_map(|path| Some((path.clone(), self.alias(path)?)));
-            for (path, alias) in aliased.collect::<Vec<_>>() {
-                match listing.remove(&alias) {
-                    Some(served) => listing.insert(path, served),
-                    None => listing.remove(&path),
-                };
-            }
+        // The tools download the alias, so list it in place of its object.
+        let aliased = listing.keys().filter_map(|path| Some((path.clone(), self.alias(path)?)));
+        for (path, alias) in aliased.collect::<Vec<_>>() {
+            match listing.remove(&alias) {
+                Some(served) => listing.insert(path, served),
+                None => listing.remove(&path),
+            };
+        }
 
-            Ok(listing)
-        })
+        Ok(listing)
     }
 
-    fn list_dir<'a>(
-        &'a self,
-        dir: Option<&'a MirrorPath>,
-    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
-        Box::pin(async move {
-            let prefix =
-                dir.map_or_else(|| Ok(self.location.prefix.clone()), |dir| self.key(dir))?;
-            let listed = self.store.list_with_delimiter(Some(&prefix)).await.map_err(|error| {
-                let url = PathBuf::from(self.location()).join(dir.map_or("", MirrorPath::as_str));
-                store_error(self.location.kind, "list", &url, &error)
-            })?;
+    async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
+        let prefix = dir.map_or_else(|| Ok(self.location.prefix.clone()), |dir| self.key(dir))?;
+        let listed = self.store.list_with_delimiter(Some(&prefix)).await.map_err(|error| {
+            let url = PathBuf::from(self.location()).join(dir.map_or("", MirrorPath::as_str));
+            store_error(self.location.kind, "list", &url, &error)
+        })?;
 
-            let name = |key: &Key| key.filename().unwrap_or_default().to_owned();
-            let dirs = listed.common_prefixes.iter().map(name).collect();
-            let mut listing = DirListing { dirs, ..DirListing::default() };
+        let name = |key: &Key| key.filename().unwrap_or_default().to_owned();
+        let dirs = listed.common_prefixes.iter().map(name).collect();
+        let mut listing = DirListing { dirs, ..DirListing::default() };
 
-            for object in &listed.objects {
-                let name = name(&object.location);
-                if DirListing::is_document(&name) {
-                    listing.documents.insert(name, object.size);
-                } else {
-                    listing.others.push(name);
-                }
+        for object in &listed.objects {
+            let name = name(&object.location);
+            if DirListing::is_document(&name) {
+                listing.documents.insert(name, object.size);
+            } else {
+                listing.others.push(name);
             }
+        }
 
-            Ok(listing)
-        })
+        Ok(listing)
     }
 
-    fn digests(
+    async fn digests(
         &self,
         paths: Vec<MirrorPath>,
-    ) -> BoxFuture<'_, Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>> {
-        Box::pin(async move {
-            let digest = |path: MirrorPath| async move {
-                let found = self.read(&path).await?;
-                Ok::<_, Diagnostic>(found.map(|(bytes, _)| (path, Sha256Digest::compute(&bytes))))
-            };
+    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic> {
+        let digest = |path: MirrorPath| async move {
+            let found = self.read(&path).await?;
+            Ok::<_, Diagnostic>(found.map(|(bytes, _)| (path, Sha256Digest::compute(&bytes))))
+        };
 
-            let digests = stream::iter(paths).map(digest).buffer_unordered(MAX_CONCURRENT_REQUESTS);
-            Ok(digests.try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
-        })
+        let digests = stream::iter(paths).map(digest).buffer_unordered(MAX_CONCURRENT_REQUESTS);
+        Ok(digests.try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
     }
 
-    fn read<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
-        Box::pin(async move {
-            let mut bytes = Vec::new();
-            let result = self.download(path, MAX_CATALOG_LEN, &mut bytes).await?;
+    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        let mut bytes = Vec::new();
+        let result = self.download(path, MAX_CATALOG_LEN, &mut bytes).await?;
 
-            let object = self.unless_missing("read", path, result)?;
-            Ok(object.map(|meta| (bytes, self.to_revision(meta.e_tag, meta.version))))
-        })
+        let object = self.unless_missing("read", path, result)?;
+        Ok(object.map(|meta| (bytes, self.to_revision(meta.e_tag, meta.version))))
     }
 
-    fn revision<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move {
-            Ok(self.head(path).await?.map(|meta| self.to_revision(meta.e_tag, meta.version)))
-        })
+    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
+        Ok(self.head(path).await?.map(|meta| self.to_revision(meta.e_tag, meta.version)))
     }
 
-    fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
-        Box::pin(async move { self.has_conditional_puts().await })
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        self.has_conditional_puts().await
     }
 
-    fn compare_and_swap<'a>(
-        &'a self,
-        path: &'a MirrorPath,
+    async fn compare_and_swap(
+        &self,
+        path: &MirrorPath,
         bytes: Vec<u8>,
-        expected: Option<&'a Revision>,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move {
-            let is_conditional = self.has_conditional_puts().await?;
-            let _guard = if is_conditional { None } else { Some(self.swap_guard.lock().await) };
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic> {
+        let is_conditional = self.has_conditional_puts().await?;
+        let _guard = if is_conditional { None } else { Some(self.swap_guard.lock().await) };
 
-            if !is_conditional && self.revision(path).await?.as_ref() != expected {
-                return Ok(None);
-            }
+        if !is_conditional && self.revision(path).await?.as_ref() != expected {
+            return Ok(None);
+        }
 
-            let mode = if !is_conditional {
-                PutMode::Overwrite
-            } else if let Some(Revision(revision)) = expected {
-                PutMode::Update(UpdateVersion {
-                    e_tag: Some(revision.clone()),
-                    version: Some(revision.clone()),
-                })
-            } else {
-                PutMode::Create
-            };
+        let mode = if !is_conditional {
+            PutMode::Overwrite
+        } else if let Some(Revision(revision)) = expected {
+            PutMode::Update(UpdateVersion {
+                e_tag: Some(revision.clone()),
+                version: Some(revision.clone()),
+            })
+        } else {
+            PutMode::Create
+        };
 
-            match self.put_bytes(&self.key(path)?, bytes, mode, CACHE_CATALOG).await {
-                Ok(written) => Ok(Some(self.to_revision(written.e_tag, written.version))),
-                Err(error) if is_conflict(&error) => Ok(None),
-                Err(error) => Err(self.error("write", path, error)),
-            }
-        })
+        match self.put_bytes(&self.key(path)?, bytes, mode, CACHE_CATALOG).await {
+            Ok(written) => Ok(Some(self.to_revision(written.e_tag, written.version))),
+            Err(error) if is_conflict(&error) => Ok(None),
+            Err(error) => Err(self.error("write", path, error)),
+        }
     }
 
-    fn write(&self, files: Vec<IndexFile>) -> BoxFuture<'_, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let writes = stream::iter(files).map(|file| self.write_index_file(file));
-            writes.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
-        })
+    async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
+        let writes = stream::iter(files).map(|file| self.write_index_file(file));
+        writes.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
     }
 
-    fn rename<'a>(
-        &'a self,
-        from: &'a MirrorPath,
-        to: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let copied = self.store.copy(&self.key(from)?, &self.key(to)?).await;
-            if self.unless_missing("move", from, copied)?.is_none() {
-                return Ok(());
-            }
+    async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic> {
+        let copied = self.store.copy(&self.key(from)?, &self.key(to)?).await;
+        if self.unless_missing("move", from, copied)?.is_none() {
+            return Ok(());
+        }
 
-            self.write_alias(to).await?;
-            self.remove(std::slice::from_ref(from)).await
-        })
+        self.write_alias(to).await?;
+        self.remove(std::slice::from_ref(from)).await
     }
 
-    fn remove<'a>(&'a self, paths: &'a [MirrorPath]) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let Some(first) = paths.first() else { return Ok(()) };
+    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        let Some(first) = paths.first() else { return Ok(()) };
 
-            let aliases: Vec<_> = paths.iter().filter_map(|path| self.alias(path)).collect();
-            let keys = aliases.iter().chain(paths).map(|path| self.key(path));
-            let keys = keys.collect::<Result<Vec<_>, _>>()?;
+        let aliases: Vec<_> = paths.iter().filter_map(|path| self.alias(path)).collect();
+        let keys = aliases.iter().chain(paths).map(|path| self.key(path));
+        let keys = keys.collect::<Result<Vec<_>, _>>()?;
 
-            let mut results = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
-            while let Some(result) = results.next().await {
-                self.unless_missing("remove", first, result)?;
-            }
+        let mut results = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
+        while let Some(result) = results.next().await {
+            self.unless_missing("remove", first, result)?;
+        }
 
-            Ok(())
-        })
+        Ok(())
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.scratch.staging_path(path)
     }
 
-    fn put<'a>(
-        &'a self,
-        path: &'a MirrorPath,
+    async fn put(
+        &self,
+        path: &MirrorPath,
         content: TempFile,
         overwrite: Overwrite,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
-        Box::pin(async move {
-            let key = self.key(path)?;
-            let attributes = attributes(&key, CACHE_PACKAGE);
-            let is_conditional =
-                overwrite == Overwrite::Refuse && self.has_conditional_puts().await?;
-            let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
+    ) -> Result<bool, Diagnostic> {
+        let key = self.key(path)?;
+        let attributes = attributes(&key, CACHE_PACKAGE);
+        let is_conditional = overwrite == Overwrite::Refuse && self.has_conditional_puts().await?;
+        let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
 
-            let uploaded =
-                self.uploader.upload(&*self.store, &key, content.file(), attributes, mode);
-            let is_stored = match uploaded.await {
-                Ok(_) => true,
-                Err(TransferError::Store(error)) if is_conflict(&error) => false,
-                Err(error) => return Err(self.error("write", path, error)),
-            };
+        let uploaded = self.uploader.upload(&*self.store, &key, content.file(), attributes, mode);
+        let is_stored = match uploaded.await {
+            Ok(_) => true,
+            Err(TransferError::Store(error)) if is_conflict(&error) => false,
+            Err(error) => return Err(self.error("write", path, error)),
+        };
 
-            content.discard();
+        content.discard();
 
-            // The writer that came first may have been killed before it wrote the alias.
-            self.write_alias(path).await?;
-            Ok(is_stored)
-        })
+        // The writer that came first may have been killed before it wrote the alias.
+        self.write_alias(path).await?;
+        Ok(is_stored)
     }
 
-    fn size<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        Box::pin(async move {
-            Ok(self.head(self.alias(path).as_ref().unwrap_or(path)).await?.map(|meta| meta.size))
-        })
+    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
+        Ok(self.head(self.alias(path).as_ref().unwrap_or(path)).await?.map(|meta| meta.size))
     }
 
-    fn fetch<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        Box::pin(async move {
-            let mut download = self.scratch.new_download()?;
-            let result = self.download(path, MAX_PACKAGE_LEN, &mut download.file).await?;
-            result.map_err(|error| self.error("read", path, error))?;
+    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
+        let mut download = self.scratch.new_download()?;
+        let result = self.download(path, MAX_PACKAGE_LEN, &mut download.file).await?;
+        result.map_err(|error| self.error("read", path, error))?;
 
-            Ok(download.finish()?)
-        })
+        Ok(download.finish()?)
     }
 
-    fn open<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-        range: Range<u64>,
-    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
-        Box::pin(async move {
-            if range.is_empty() {
-                return Ok(stream::empty().boxed());
-            }
+    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        if range.is_empty() {
+            return Ok(stream::empty().boxed());
+        }
 
-            let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
-            let object = self.store.get_opts(&self.served_key(path)?, options).await;
-            let chunks = object.map_err(|error| self.error("read", path, error))?.into_stream();
+        let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
+        let object = self.store.get_opts(&self.served_key(path)?, options).await;
+        let chunks = object.map_err(|error| self.error("read", path, error))?.into_stream();
 
-            let kind = self.location.kind;
-            let url = PathBuf::from(format!("{}/{path}", self.location));
-            Ok(chunks.map_err(move |error| store_error(kind, "read", &url, &error).into()).boxed())
-        })
+        let kind = self.location.kind;
+        let url = PathBuf::from(format!("{}/{path}", self.location));
+        Ok(chunks.map_err(move |error| store_error(kind, "read", &url, &error).into()).boxed())
     }
 }
 

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use futures_util::future::join_all;
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
@@ -88,6 +88,7 @@ impl DirectoryStore {
     }
 }
 
+#[async_trait]
 impl FileStore for DirectoryStore {
     fn location(&self) -> String {
         self.root.user_display().to_string()
@@ -97,262 +98,212 @@ impl FileStore for DirectoryStore {
         Some(&self.root)
     }
 
-    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            unless_missing(fs::file_names(self.root.root()))?;
-            Ok(())
-        })
+    async fn check(&self) -> Result<(), Diagnostic> {
+        unless_missing(fs::file_names(self.root.root()))?;
+        Ok(())
     }
 
-    fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>> {
-        Box::pin(async move {
-            let start = |dir: &ConfinedPath| {
-                let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
-                Ok(dir.checked_exists()?.then(walk))
-            };
-            let mut listing = Listing::new();
-            let mut rest = self.with_file(dir, start).await?;
+    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
+        let start = |dir: &ConfinedPath| {
+            let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
+            Ok(dir.checked_exists()?.then(walk))
+        };
+        let mut listing = Listing::new();
+        let mut rest = self.with_file(dir, start).await?;
 
-            while let Some(mut walk) = rest {
-                let next = |dir: &ConfinedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
-                let (Page { paths, sizes }, walk) = self.with_file(dir, next).await?;
+        while let Some(mut walk) = rest {
+            let next = |dir: &ConfinedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
+            let (Page { paths, sizes }, walk) = self.with_file(dir, next).await?;
 
-                rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
-                listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
-                    Some((MirrorPath::new(path)?, ListedFile { size, md5: None }))
-                }));
+            rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
+            listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
+                Some((MirrorPath::new(path)?, ListedFile { size, md5: None }))
+            }));
+        }
+
+        Ok(listing)
+    }
+
+    async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
+        let Some(dir) = dir else {
+            // Skip the symlink check, because the mirror's root directory itself may be a
+            // symlink.
+            let root = self.root.root().to_owned();
+            return Ok(run_blocking(move || list_dir(&root)).await?);
+        };
+
+        self.with_file(dir, |dir| {
+            if dir.checked_exists()? {
+                list_dir(dir.unchecked())
+            } else {
+                Ok(DirListing::default())
             }
-
-            Ok(listing)
         })
+        .await
     }
 
-    fn list_dir<'a>(
-        &'a self,
-        dir: Option<&'a MirrorPath>,
-    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
-        Box::pin(async move {
-            let Some(dir) = dir else {
-                // Skip the symlink check, because the mirror's root directory itself may be a
-                // symlink.
-                let root = self.root.root().to_owned();
-                return Ok(run_blocking(move || list_dir(&root)).await?);
-            };
-
-            self.with_file(dir, |dir| {
-                if dir.checked_exists()? {
-                    list_dir(dir.unchecked())
-                } else {
-                    Ok(DirListing::default())
-                }
-            })
-            .await
-        })
-    }
-
-    fn digests(
+    async fn digests(
         &self,
         paths: Vec<MirrorPath>,
-    ) -> BoxFuture<'_, Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>> {
-        Box::pin(async move {
-            let root = self.root.clone();
-            let digest = move |path: MirrorPath| {
-                let digest = unless_missing(fs::sha256_file(root.join(&path).unchecked()));
-                digest.map(|digest| Some((path, digest?))).transpose()
-            };
+    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic> {
+        let root = self.root.clone();
+        let digest = move |path: MirrorPath| {
+            let digest = unless_missing(fs::sha256_file(root.join(&path).unchecked()));
+            digest.map(|digest| Some((path, digest?))).transpose()
+        };
 
-            Ok(run_blocking(|| paths.into_iter().filter_map(digest).collect::<Result<_, _>>())
-                .await?)
-        })
+        Ok(run_blocking(|| paths.into_iter().filter_map(digest).collect::<Result<_, _>>()).await?)
     }
 
-    fn read<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
-        Box::pin(async move {
-            self.with_file(path, |path| {
-                let Some(revision) = revision(path)? else { return Ok(None) };
-                Ok(Some((fs::read_capped(path.unchecked(), MAX_CATALOG_LEN)?, revision)))
-            })
-            .await
+    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        self.with_file(path, |path| {
+            let Some(revision) = revision(path)? else { return Ok(None) };
+            Ok(Some((fs::read_capped(path.unchecked(), MAX_CATALOG_LEN)?, revision)))
         })
+        .await
     }
 
     /// A server calls this for every request. One `lstat` costs less than a switch to the blocking
     /// pool; the parents are checked for symlinks when the file is read.
-    fn revision<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move {
-            let path = self.root.join(path);
-            match FileFingerprint::read(path.unchecked()) {
-                Ok(fingerprint) => Ok(Some(to_revision(&fingerprint))),
-                Err(_) => Ok(run_blocking(move || revision(&path)).await?),
-            }
-        })
+    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
+        let path = self.root.join(path);
+        match FileFingerprint::read(path.unchecked()) {
+            Ok(fingerprint) => Ok(Some(to_revision(&fingerprint))),
+            Err(_) => Ok(run_blocking(move || revision(&path)).await?),
+        }
     }
 
-    fn compare_and_swap<'a>(
-        &'a self,
-        path: &'a MirrorPath,
+    async fn compare_and_swap(
+        &self,
+        path: &MirrorPath,
         bytes: Vec<u8>,
-        expected: Option<&'a Revision>,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move {
-            let successor = self.with_file(path, move |path| write_successor(path, &bytes)).await?;
-            let lock = self.root.join(CATALOGS_DIR).join(LOCK_FILE);
-            let expected = expected.cloned();
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic> {
+        let successor = self.with_file(path, move |path| write_successor(path, &bytes)).await?;
+        let lock = self.root.join(CATALOGS_DIR).join(LOCK_FILE);
+        let expected = expected.cloned();
 
-            let _guard = self.swap_guard.lock().await;
-            self.with_file(path, move |path| {
-                let _lock = FileLock::exclusive(&lock, || announce_wait(&lock))?;
-                if revision(path)? != expected {
-                    return Ok(None);
-                }
-
-                successor.persist(path, Durability::Synced)?;
-                revision(path)
-            })
-            .await
-        })
-    }
-
-    fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
-        Box::pin(async move {
-            let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
-            let lock = move || {
-                path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
-                FileLock::shared(&path, || announce_wait(&path))
-            };
-
-            Ok(Some(run_blocking(lock).await?))
-        })
-    }
-
-    fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
-        Box::pin(async move {
-            let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
-            let lock = move || FileLock::exclusive_read_only(&path, || announce_wait(&path));
-            // Continue without the lock on failure: NFS refuses an exclusive lock on a file that is
-            // only open for reading.
-            run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
-        })
-    }
-
-    fn write(&self, files: Vec<IndexFile>) -> BoxFuture<'_, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let mut files = files.into_iter();
-            let mut writes = Vec::new();
-
-            while files.len() > 0 {
-                let chunk: Vec<_> = files.by_ref().take(FILES_PER_THREAD).collect();
-                let root = self.root.clone();
-                writes.push(run_blocking(move || {
-                    let files: Vec<_> =
-                        chunk.iter().map(|file| (root.join(&file.path), &file.bytes[..])).collect();
-                    fs::write_all_atomically(&files)
-                }));
+        let _guard = self.swap_guard.lock().await;
+        self.with_file(path, move |path| {
+            let _lock = FileLock::exclusive(&lock, || announce_wait(&lock))?;
+            if revision(path)? != expected {
+                return Ok(None);
             }
 
-            Ok(join_all(writes).await.into_iter().collect::<Result<(), _>>()?)
+            successor.persist(path, Durability::Synced)?;
+            revision(path)
         })
+        .await
     }
 
-    fn rename<'a>(
-        &'a self,
-        from: &'a MirrorPath,
-        to: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let to = self.root.join(to);
-            self.with_file(from, move |from| {
-                unless_missing(fs::move_into_place(from, &to, Durability::Synced))?;
-                remove_empty_parents(from);
-                Ok(())
-            })
-            .await
-        })
+    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
+        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+        let lock = move || {
+            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+            FileLock::shared(&path, || announce_wait(&path))
+        };
+
+        Ok(Some(run_blocking(lock).await?))
     }
 
-    fn remove<'a>(&'a self, paths: &'a [MirrorPath]) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let paths: Vec<_> = paths.iter().map(|path| self.root.join(path)).collect();
-            Ok(run_blocking(move || paths.iter().try_for_each(remove)).await?)
-        })
+    async fn exclude_writers(&self) -> Option<FileLock> {
+        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+        let lock = move || FileLock::exclusive_read_only(&path, || announce_wait(&path));
+        // Continue without the lock on failure: NFS refuses an exclusive lock on a file that is
+        // only open for reading.
+        run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
     }
 
-    fn remove_leftovers<'a>(&'a self, id: &'a CatalogId) -> BoxFuture<'a, ()> {
-        Box::pin(async move {
-            let dirs = id.dirs().into_iter().map(|dir| (self.root.join(dir), MAX_TEMP_DEPTH));
-            let catalog_dir = self.root.join(id.path()).parent_dir();
-            let mut dirs: Vec<_> = dirs.chain(catalog_dir.map(|dir| (dir, 1))).collect();
-            dirs.retain(|(dir, _)| self.cleaned.lock().insert(dir.unchecked().to_owned()));
-            if dirs.is_empty() {
-                return;
-            }
+    async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
+        let mut files = files.into_iter();
+        let mut writes = Vec::new();
 
-            let remove =
-                |(dir, depth): &(ConfinedPath, usize)| fs::remove_stale_temps_below(dir, *depth);
-            if let Err(error) = run_blocking(move || dirs.iter().try_for_each(remove)).await {
-                tracing::info!("{error}");
-            }
+        while files.len() > 0 {
+            let chunk: Vec<_> = files.by_ref().take(FILES_PER_THREAD).collect();
+            let root = self.root.clone();
+            writes.push(run_blocking(move || {
+                let files: Vec<_> =
+                    chunk.iter().map(|file| (root.join(&file.path), &file.bytes[..])).collect();
+                fs::write_all_atomically(&files)
+            }));
+        }
+
+        Ok(join_all(writes).await.into_iter().collect::<Result<(), _>>()?)
+    }
+
+    async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic> {
+        let to = self.root.join(to);
+        self.with_file(from, move |from| {
+            unless_missing(fs::move_into_place(from, &to, Durability::Synced))?;
+            remove_empty_parents(from);
+            Ok(())
         })
+        .await
+    }
+
+    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        let paths: Vec<_> = paths.iter().map(|path| self.root.join(path)).collect();
+        Ok(run_blocking(move || paths.iter().try_for_each(remove)).await?)
+    }
+
+    async fn remove_leftovers(&self, id: &CatalogId) {
+        let dirs = id.dirs().into_iter().map(|dir| (self.root.join(dir), MAX_TEMP_DEPTH));
+        let catalog_dir = self.root.join(id.path()).parent_dir();
+        let mut dirs: Vec<_> = dirs.chain(catalog_dir.map(|dir| (dir, 1))).collect();
+        dirs.retain(|(dir, _)| self.cleaned.lock().insert(dir.unchecked().to_owned()));
+        if dirs.is_empty() {
+            return;
+        }
+
+        let remove =
+            |(dir, depth): &(ConfinedPath, usize)| fs::remove_stale_temps_below(dir, *depth);
+        if let Err(error) = run_blocking(move || dirs.iter().try_for_each(remove)).await {
+            tracing::info!("{error}");
+        }
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.root.join(path)
     }
 
-    fn put<'a>(
-        &'a self,
-        path: &'a MirrorPath,
+    async fn put(
+        &self,
+        path: &MirrorPath,
         content: TempFile,
         overwrite: Overwrite,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
-        Box::pin(async move {
-            self.with_file(path, move |path| {
-                path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
-                path.pass_access_to(content.path());
+    ) -> Result<bool, Diagnostic> {
+        self.with_file(path, move |path| {
+            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+            path.pass_access_to(content.path());
 
-                match overwrite {
-                    Overwrite::Refuse => content.persist_new(path),
-                    Overwrite::Replace => content.persist(path, Durability::Synced).map(|()| true),
-                }
-            })
-            .await
+            match overwrite {
+                Overwrite::Refuse => content.persist_new(path),
+                Overwrite::Replace => content.persist(path, Durability::Synced).map(|()| true),
+            }
         })
+        .await
     }
 
-    fn size<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        Box::pin(async move {
-            self.with_file(path, |path| {
-                path.check_no_symlink_parents()?;
-                Ok(metadata(path.unchecked())?
-                    .filter(std::fs::Metadata::is_file)
-                    .map(|metadata| metadata.len()))
-            })
-            .await
+    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
+        self.with_file(path, |path| {
+            path.check_no_symlink_parents()?;
+            Ok(metadata(path.unchecked())?
+                .filter(std::fs::Metadata::is_file)
+                .map(|metadata| metadata.len()))
         })
+        .await
     }
 
-    fn fetch<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        Box::pin(async move {
-            self.with_file(path, |path| {
-                FileFingerprint::read(path.checked()?)?;
-                Ok(LocalCopy::from_original(path.unchecked()))
-            })
-            .await
+    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
+        self.with_file(path, |path| {
+            FileFingerprint::read(path.checked()?)?;
+            Ok(LocalCopy::from_original(path.unchecked()))
         })
+        .await
     }
 
-    fn open<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-        range: Range<u64>,
-    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
-        Box::pin(async move { stream_file(self.fetch(path).await?, range).await })
+    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        stream_file(self.fetch(path).await?, range).await
     }
 }
 

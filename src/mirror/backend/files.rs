@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
@@ -44,6 +44,7 @@ pub(super) type Listing = BTreeMap<MirrorPath, ListedFile>;
 /// [`FileBackend`] builds a mirror on top of this trait, so an implementation only moves bytes.
 /// Every write is atomic: readers see a file completely or not at all. The methods without a
 /// comment are documented in [`MirrorRead`] and [`MirrorWrite`].
+#[async_trait]
 pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn location(&self) -> String;
 
@@ -51,91 +52,72 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn root(&self) -> Option<&ConfinedPath>;
 
     /// Fails if the top directory exists and cannot be listed.
-    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
+    async fn check(&self) -> Result<(), Diagnostic>;
 
     /// All files below `dir`, except temporary ones.
-    fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>>;
+    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic>;
 
-    fn list_dir<'a>(
-        &'a self,
-        dir: Option<&'a MirrorPath>,
-    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>>;
+    async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic>;
 
     /// The digests of small files. Leaves out files that no longer exist.
-    fn digests(
+    async fn digests(
         &self,
         paths: Vec<MirrorPath>,
-    ) -> BoxFuture<'_, Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>>;
+    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>;
 
     /// Reads a catalog or index file, if it exists. The returned revision is never newer than the
     /// bytes.
-    fn read<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>>;
+    async fn read(&self, path: &MirrorPath) -> Result<Option<StoredFile>, Diagnostic>;
 
-    fn revision<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
+    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic>;
 
     /// Replaces the file if it has the `expected` revision; see [`MirrorWrite::write_catalog`].
-    fn compare_and_swap<'a>(
-        &'a self,
-        path: &'a MirrorPath,
+    async fn compare_and_swap(
+        &self,
+        path: &MirrorPath,
         bytes: Vec<u8>,
-        expected: Option<&'a Revision>,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic>;
 
-    fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
-        Box::pin(async move { Ok(None) })
+    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
+        Ok(None)
     }
 
-    fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
-        Box::pin(async move { None })
+    async fn exclude_writers(&self) -> Option<FileLock> {
+        None
     }
 
-    fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
-        Box::pin(async move { Ok(true) })
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        Ok(true)
     }
 
     /// Writes small files, in any order.
-    fn write(&self, files: Vec<IndexFile>) -> BoxFuture<'_, Result<(), Diagnostic>>;
+    async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic>;
 
     /// Moves a package, unless another writer has moved it.
-    fn rename<'a>(
-        &'a self,
-        from: &'a MirrorPath,
-        to: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<(), Diagnostic>>;
+    async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic>;
 
     /// Deletes the files that exist, in any order.
-    fn remove<'a>(&'a self, paths: &'a [MirrorPath]) -> BoxFuture<'a, Result<(), Diagnostic>>;
+    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic>;
 
     /// Deletes the temporary files that killed processes left in the directories of a catalog.
-    fn remove_leftovers<'a>(&'a self, _id: &'a CatalogId) -> BoxFuture<'a, ()> {
-        Box::pin(async move {})
-    }
+    async fn remove_leftovers(&self, _id: &CatalogId) {}
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
 
     /// Stores `content` at `path`. Returns `false` if the file exists and may not be replaced.
-    fn put<'a>(
-        &'a self,
-        path: &'a MirrorPath,
+    async fn put(
+        &self,
+        path: &MirrorPath,
         content: TempFile,
         overwrite: Overwrite,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>>;
+    ) -> Result<bool, Diagnostic>;
 
-    fn size<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>>;
+    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic>;
 
-    fn fetch<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
+    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic>;
 
-    fn open<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-        range: Range<u64>,
-    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>>;
+    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic>;
 }
 
 /// Implements a mirror's storage on the files of a [`FileStore`].
@@ -201,6 +183,7 @@ impl<S: FileStore> FileBackend<S> {
     }
 }
 
+#[async_trait]
 impl<S: FileStore> MirrorRead for FileBackend<S> {
     fn location(&self) -> String {
         self.store.location()
@@ -210,225 +193,178 @@ impl<S: FileStore> MirrorRead for FileBackend<S> {
         format!("{}/{path}", self.location().trim_end_matches('/'))
     }
 
-    fn read_catalog<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>> {
-        Box::pin(async move { self.store.read(&id.path()).await })
+    async fn read_catalog(&self, id: &CatalogId) -> Result<Option<StoredFile>, Diagnostic> {
+        self.store.read(&id.path()).await
     }
 
-    fn revision<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move { self.store.revision(&id.path()).await })
+    async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic> {
+        self.store.revision(&id.path()).await
     }
 
-    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        self.store.size(&file.path)
+    async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
+        self.store.size(&file.path).await
     }
 
-    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        self.store.fetch(&file.path)
+    async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
+        self.store.fetch(&file.path).await
     }
 }
 
+#[async_trait]
 impl<S: FileStore> MirrorWrite for FileBackend<S> {
     fn local_dir(&self) -> Option<&Path> {
         self.store.root().map(ConfinedPath::root)
     }
 
-    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
-        self.store.check()
+    async fn check(&self) -> Result<(), Diagnostic> {
+        self.store.check().await
     }
 
-    fn catalog_paths(&self) -> BoxFuture<'_, Result<BTreeSet<MirrorPath>, Diagnostic>> {
-        Box::pin(async move {
-            let dir = MirrorPath::new(CATALOGS_DIR).expect("a plain name");
-            Ok(self.store.list(&dir).await?.into_keys().collect())
-        })
+    async fn catalog_paths(&self) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
+        let dir = MirrorPath::new(CATALOGS_DIR).expect("a plain name");
+        Ok(self.store.list(&dir).await?.into_keys().collect())
     }
 
     /// Lists only the directories that lead to `path`.
-    fn catalog_spellings<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<BTreeSet<MirrorPath>, Diagnostic>> {
-        Box::pin(async move {
-            let mut found = BTreeSet::from([MirrorPath::new(CATALOGS_DIR).expect("a plain name")]);
+    async fn catalog_spellings(
+        &self,
+        path: &MirrorPath,
+    ) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
+        let mut found = BTreeSet::from([MirrorPath::new(CATALOGS_DIR).expect("a plain name")]);
 
-            for part in path.as_str().split('/').skip(1) {
-                for dir in std::mem::take(&mut found) {
-                    let listing = self.store.list_dir(Some(&dir)).await?;
-                    let names = listing.dirs.iter().chain(listing.documents.keys());
-                    let spellings = names.filter(|name| name.eq_ignore_ascii_case(part));
-                    found.extend(spellings.map(|name| dir.join(name)));
-                }
+        for part in path.as_str().split('/').skip(1) {
+            for dir in std::mem::take(&mut found) {
+                let listing = self.store.list_dir(Some(&dir)).await?;
+                let names = listing.dirs.iter().chain(listing.documents.keys());
+                let spellings = names.filter(|name| name.eq_ignore_ascii_case(part));
+                found.extend(spellings.map(|name| dir.join(name)));
             }
+        }
 
-            Ok(found)
+        Ok(found)
+    }
+
+    async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
+        self.store.list_dir(dir).await
+    }
+
+    async fn list_files(&self, dir: &MirrorPath) -> Result<BTreeMap<MirrorPath, u64>, Diagnostic> {
+        let listing = self.store.list(dir).await?;
+        Ok(listing.into_iter().map(|(path, file)| (path, file.size)).collect())
+    }
+
+    async fn read_file(&self, path: &MirrorPath) -> Result<Option<Vec<u8>>, Diagnostic> {
+        Ok(self.store.read(path).await?.map(|(bytes, _)| bytes))
+    }
+
+    async fn write_catalog(
+        &self,
+        catalog: &Arc<Catalog>,
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic> {
+        self.store.remove_leftovers(&catalog.id).await;
+
+        let bytes = catalog.render_checked()?;
+        self.store.compare_and_swap(&catalog.id.path(), bytes, expected).await
+    }
+
+    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
+        self.store.lock_for_writing().await
+    }
+
+    async fn exclude_writers(&self) -> Option<FileLock> {
+        self.store.exclude_writers().await
+    }
+
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        self.store.allows_concurrent_writers().await
+    }
+
+    async fn plan(
+        &self,
+        catalog: &Arc<Catalog>,
+        check: &IndexCheck,
+    ) -> Result<MirrorPlan, Diagnostic> {
+        let mut listing = Listing::new();
+        for dir in catalog.id.dirs() {
+            listing.append(&mut self.store.list(&dir).await?);
+        }
+
+        let digests = self.store.digests(paths_to_read(catalog, check, &listing)).await?;
+        let observe = move |(path, ListedFile { size, .. })| {
+            let sha256 = digests.get(&path).copied();
+            (path, ObservedFile { size, sha256 })
+        };
+        // Unlike `collect`, this reuses the memory of the listing.
+        let mut observed = ObservedFiles::new();
+        observed.extend(listing.into_iter().map(observe));
+
+        // Plan on this thread, not on the blocking pool, because the allocator keeps freed
+        // memory for each thread.
+        let mut plan = MirrorPlan::new(catalog, observed);
+        let Some(root) = self.store.root().cloned() else { return Ok(plan) };
+
+        let catalog = Arc::clone(catalog);
+        let check = check.clone();
+        Ok(run_blocking(move || {
+            unpacked::extend_plan(&root, &catalog, &check, &mut plan);
+            plan
         })
+        .await)
     }
 
-    fn list_dir<'a>(
-        &'a self,
-        dir: Option<&'a MirrorPath>,
-    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
-        self.store.list_dir(dir)
-    }
+    async fn write_index(
+        &self,
+        catalog: &Arc<Catalog>,
+        plan: &MirrorPlan,
+    ) -> Result<(), Diagnostic> {
+        let paths: BTreeSet<&MirrorPath> = plan.writes.iter().map(|change| &change.path).collect();
 
-    fn list_files<'a>(
-        &'a self,
-        dir: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<BTreeMap<MirrorPath, u64>, Diagnostic>> {
-        Box::pin(async move {
-            let listing = self.store.list(dir).await?;
-            Ok(listing.into_iter().map(|(path, file)| (path, file.size)).collect())
-        })
-    }
+        // Write packages and their index files before the version lists that refer to them.
+        self.store.remove_leftovers(&catalog.id).await;
+        self.move_packages(catalog, plan, true).await?;
+        if let Some(root) = self.store.root() {
+            unpacked::write(root, catalog, &paths).await?;
+        }
+        self.write_entry_files(catalog, plan, &paths).await?;
 
-    fn read_file<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<Vec<u8>>, Diagnostic>> {
-        Box::pin(async move { Ok(self.store.read(path).await?.map(|(bytes, _)| bytes)) })
-    }
+        let mut lists = list_files(catalog);
+        lists.retain(|file| paths.contains(&file.path));
+        self.store.write(lists).await?;
 
-    fn write_catalog<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        expected: Option<&'a Revision>,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move {
-            self.store.remove_leftovers(&catalog.id).await;
+        // Remove version lists before the files that they refer to, so that clients never
+        // follow a dead link.
+        let list_paths = list_paths(&catalog.id);
+        let (lists, others): (Vec<_>, Vec<_>) =
+            plan.deletes.iter().cloned().partition(|path| list_paths.contains(path));
+        self.store.remove(&lists).await?;
+        self.store.remove(&others).await?;
 
-            let bytes = catalog.render_checked()?;
-            self.store.compare_and_swap(&catalog.id.path(), bytes, expected).await
-        })
-    }
-
-    fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
-        self.store.lock_for_writing()
-    }
-
-    fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
-        self.store.exclude_writers()
-    }
-
-    fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
-        self.store.allows_concurrent_writers()
-    }
-
-    fn plan<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        check: &'a IndexCheck,
-    ) -> BoxFuture<'a, Result<MirrorPlan, Diagnostic>> {
-        Box::pin(async move {
-            let mut listing = Listing::new();
-            for dir in catalog.id.dirs() {
-                listing.append(&mut self.store.list(&dir).await?);
-            }
-
-            let digests = self.store.digests(paths_to_read(catalog, check, &listing)).await?;
-            let observe = move |(path, ListedFile { size, .. })| {
-                let sha256 = digests.get(&path).copied();
-                (path, ObservedFile { size, sha256 })
-            };
-            // Unlike `collect`, this reuses the memory of the listing.
-            let mut observed = ObservedFiles::new();
-            observed.extend(listing.into_iter().map(observe));
-
-            // Plan on this thread, not on the blocking pool, because the allocator keeps freed
-            // memory for each thread.
-            let mut plan = MirrorPlan::new(catalog, observed);
-            let Some(root) = self.store.root().cloned() else { return Ok(plan) };
-
-            let catalog = Arc::clone(catalog);
-            let check = check.clone();
-            Ok(run_blocking(move || {
-                unpacked::extend_plan(&root, &catalog, &check, &mut plan);
-                plan
-            })
-            .await)
-        })
-    }
-
-    fn write_index<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        plan: &'a MirrorPlan,
-    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let paths: BTreeSet<&MirrorPath> =
-                plan.writes.iter().map(|change| &change.path).collect();
-
-            // Write packages and their index files before the version lists that refer to them.
-            self.store.remove_leftovers(&catalog.id).await;
-            self.move_packages(catalog, plan, true).await?;
-            if let Some(root) = self.store.root() {
-                unpacked::write(root, catalog, &paths).await?;
-            }
-            self.write_entry_files(catalog, plan, &paths).await?;
-
-            let mut lists = list_files(catalog);
-            lists.retain(|file| paths.contains(&file.path));
-            self.store.write(lists).await?;
-
-            // Remove version lists before the files that they refer to, so that clients never
-            // follow a dead link.
-            let list_paths = list_paths(&catalog.id);
-            let (lists, others): (Vec<_>, Vec<_>) =
-                plan.deletes.iter().cloned().partition(|path| list_paths.contains(path));
-            self.store.remove(&lists).await?;
-            self.store.remove(&others).await?;
-
-            self.move_packages(catalog, plan, false).await
-        })
+        self.move_packages(catalog, plan, false).await
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.store.staging_path(path)
     }
 
-    fn put<'a>(
-        &'a self,
-        file: &'a PackageFile,
-        content: TempFile,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
-        Box::pin(async move { self.put_package(file, content, Overwrite::Refuse).await })
+    async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
+        self.put_package(file, content, Overwrite::Refuse).await
     }
 
     /// Overwrites the package, and deletes the file at its other path, which `write_index` would
     /// otherwise move over the new file.
-    fn replace<'a>(
-        &'a self,
-        file: &'a PackageFile,
-        content: TempFile,
-    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            self.put_package(file, content, Overwrite::Replace).await?;
-            self.delete(&file.catalog, &[file.other_path()]).await
-        })
+    async fn replace(&self, file: &PackageFile, content: TempFile) -> Result<(), Diagnostic> {
+        self.put_package(file, content, Overwrite::Replace).await?;
+        self.delete(&file.catalog, &[file.other_path()]).await
     }
 
-    fn open<'a>(
-        &'a self,
-        file: &'a PackageFile,
-        range: Range<u64>,
-    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
-        self.store.open(&file.path, range)
+    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        self.store.open(&file.path, range).await
     }
 
-    fn delete<'a>(
-        &'a self,
-        id: &'a CatalogId,
-        paths: &'a [MirrorPath],
-    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            self.store.remove_leftovers(id).await;
-            self.store.remove(paths).await
-        })
+    async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        self.store.remove_leftovers(id).await;
+        self.store.remove(paths).await
     }
 }
 

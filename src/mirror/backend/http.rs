@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use parking_lot::Mutex;
 use url::Url;
 
@@ -100,6 +100,7 @@ fn is_no_catalog(response: &Response) -> bool {
     }
 }
 
+#[async_trait]
 impl MirrorRead for HttpBackend {
     fn location(&self) -> String {
         RedactedUrl::new(&self.base).to_string()
@@ -109,58 +110,46 @@ impl MirrorRead for HttpBackend {
         RedactedUrl::new(&self.url(path)).to_string()
     }
 
-    fn read_catalog<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
-        Box::pin(async move {
-            let response = self.get(self.url(&id.public_path())).await?;
-            let has_header = response.header(PULL_THROUGH_HEADER).is_some();
-            *self.pulls_through.lock().get_or_insert(false) |= has_header;
+    async fn read_catalog(
+        &self,
+        id: &CatalogId,
+    ) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        let response = self.get(self.url(&id.public_path())).await?;
+        let has_header = response.header(PULL_THROUGH_HEADER).is_some();
+        *self.pulls_through.lock().get_or_insert(false) |= has_header;
 
-            if is_no_catalog(&response) {
-                return Ok(None);
-            }
-            require_mirror_success(&response, "a catalog", &self.credentials)?;
+        if is_no_catalog(&response) {
+            return Ok(None);
+        }
+        require_mirror_success(&response, "a catalog", &self.credentials)?;
 
-            let revision = Revision(Sha256Digest::compute(&response.body).to_string());
-            Ok(Some((response.body, revision)))
-        })
+        let revision = Revision(Sha256Digest::compute(&response.body).to_string());
+        Ok(Some((response.body, revision)))
     }
 
-    fn revision<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move { Ok(self.read_catalog(id).await?.map(|(_, revision)| revision)) })
+    async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic> {
+        Ok(self.read_catalog(id).await?.map(|(_, revision)| revision))
     }
 
-    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        Box::pin(async move {
-            let token = self.token().await;
-            Ok(self
-                .http
-                .content_length(&self.url(&file.path), token.as_ref(), MAX_REDIRECTS)
-                .await?)
-        })
+    async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
+        let token = self.token().await;
+        Ok(self.http.content_length(&self.url(&file.path), token.as_ref(), MAX_REDIRECTS).await?)
     }
 
-    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        Box::pin(async move {
-            let request = DownloadRequest {
-                url: self.url(&file.path),
-                renewal: None,
-                digest: None,
-                expected_size: None,
-                bearer: self.token().await,
-                max_size: file.size.min(MAX_PACKAGE_LEN),
-                max_redirects: MAX_REDIRECTS,
-                retry: self.retry,
-            };
+    async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
+        let request = DownloadRequest {
+            url: self.url(&file.path),
+            renewal: None,
+            digest: None,
+            expected_size: None,
+            bearer: self.token().await,
+            max_size: file.size.min(MAX_PACKAGE_LEN),
+            max_redirects: MAX_REDIRECTS,
+            retry: self.retry,
+        };
 
-            let download = self.scratch.new_download()?;
-            self.http.download(&request, &download.file, &NoProgress).await?;
-            Ok(download.finish()?)
-        })
+        let download = self.scratch.new_download()?;
+        self.http.download(&request, &download.file, &NoProgress).await?;
+        Ok(download.finish()?)
     }
 }

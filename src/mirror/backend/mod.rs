@@ -24,8 +24,8 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use bytes::Bytes;
-use futures_util::future::BoxFuture;
 use futures_util::stream::BoxStream;
 
 pub(crate) use bucket::BucketStore;
@@ -80,6 +80,7 @@ pub struct DirListing {
 /// Every kind of storage implements this trait, including a web server, so it cannot list anything.
 /// Implementations return bytes unverified. Commands use them through [`crate::ReadOnlyMirror`],
 /// which parses catalogs and can verify digests.
+#[async_trait]
 pub trait MirrorRead: fmt::Debug + Send + Sync {
     /// The directory or URL, for messages. Has no secrets.
     fn location(&self) -> String;
@@ -90,28 +91,22 @@ pub trait MirrorRead: fmt::Debug + Send + Sync {
     /// The stored bytes of a catalog, if it exists.
     ///
     /// Fails if the storage cannot be read.
-    fn read_catalog<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>>;
+    async fn read_catalog(&self, id: &CatalogId) -> Result<Option<StoredFile>, Diagnostic>;
 
     /// The revision of a catalog, if it exists. Cheaper than reading it.
     ///
     /// Fails if the storage cannot be read.
-    fn revision<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
+    async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic>;
 
     /// The size of the stored file in bytes, if it exists.
     ///
     /// Fails if the storage cannot be read.
-    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>>;
+    async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic>;
 
     /// The file on this machine's disk, unverified. In a directory, that is the file itself.
     ///
     /// Fails if the file does not exist, or cannot be read or downloaded.
-    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
+    async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic>;
 }
 
 impl DirListing {
@@ -125,6 +120,7 @@ impl DirListing {
 /// Directories, buckets and OCI registries implement this trait, and [`crate::open_mirror`] picks
 /// the implementation. Each method is a single step. [`crate::Mirror`] combines the steps so that
 /// catalogs and index files stay consistent.
+#[async_trait]
 pub trait MirrorWrite: MirrorRead {
     /// The directory, if the mirror is on this machine.
     fn local_dir(&self) -> Option<&Path> {
@@ -134,119 +130,106 @@ pub trait MirrorWrite: MirrorRead {
     /// Tests access to the storage.
     ///
     /// Fails if the storage is unreachable or refuses access.
-    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
+    async fn check(&self) -> Result<(), Diagnostic>;
 
     /// The paths of all files that may be catalogs, also of kinds that this version does not know.
     ///
     /// Fails if the storage cannot be listed.
-    fn catalog_paths(&self) -> BoxFuture<'_, Result<BTreeSet<MirrorPath>, Diagnostic>>;
+    async fn catalog_paths(&self) -> Result<BTreeSet<MirrorPath>, Diagnostic>;
 
     /// The ids of all catalogs, sorted.
     ///
     /// Fails if the storage cannot be listed.
-    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {
-        Box::pin(async move {
-            let paths = self.catalog_paths().await?;
-            let mut ids: Vec<_> = paths.iter().filter_map(CatalogId::from_path).collect();
-            ids.sort();
-            Ok(ids)
-        })
+    async fn catalog_ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {
+        let paths = self.catalog_paths().await?;
+        let mut ids: Vec<_> = paths.iter().filter_map(CatalogId::from_path).collect();
+        ids.sort();
+        Ok(ids)
     }
 
     /// The paths of the catalogs that equal `path` if case is ignored.
     ///
     /// Fails if the storage cannot be listed.
-    fn catalog_spellings<'a>(
-        &'a self,
-        path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<BTreeSet<MirrorPath>, Diagnostic>> {
-        Box::pin(async move {
-            let mut paths = self.catalog_paths().await?;
-            paths.retain(|other| other.as_str().eq_ignore_ascii_case(path.as_str()));
-            Ok(paths)
-        })
+    async fn catalog_spellings(
+        &self,
+        path: &MirrorPath,
+    ) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
+        let mut paths = self.catalog_paths().await?;
+        paths.retain(|other| other.as_str().eq_ignore_ascii_case(path.as_str()));
+        Ok(paths)
     }
 
     /// The names in `dir`, or in the root. Empty if it does not exist, or the storage has no files.
     ///
     /// Fails if the storage cannot be listed.
-    fn list_dir<'a>(
-        &'a self,
-        _dir: Option<&'a MirrorPath>,
-    ) -> BoxFuture<'a, Result<DirListing, Diagnostic>> {
-        Box::pin(async move { Ok(DirListing::default()) })
+    async fn list_dir(&self, _dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
+        Ok(DirListing::default())
     }
 
     /// All files below `dir`, with their sizes in bytes. A symlink counts as an empty file.
     ///
     /// Fails if the storage cannot be listed.
-    fn list_files<'a>(
-        &'a self,
-        _dir: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<BTreeMap<MirrorPath, u64>, Diagnostic>> {
-        Box::pin(async move { Ok(BTreeMap::new()) })
+    async fn list_files(&self, _dir: &MirrorPath) -> Result<BTreeMap<MirrorPath, u64>, Diagnostic> {
+        Ok(BTreeMap::new())
     }
 
     /// The bytes of an index file, if it exists.
     ///
     /// Fails if the storage cannot be read.
-    fn read_file<'a>(
-        &'a self,
-        _path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<Vec<u8>>, Diagnostic>> {
-        Box::pin(async move { Ok(None) })
+    async fn read_file(&self, _path: &MirrorPath) -> Result<Option<Vec<u8>>, Diagnostic> {
+        Ok(None)
     }
 
     /// Compare-and-swap: stores `catalog` if the stored one has the `expected` revision, or if
     /// neither exists. Returns the new revision, or `None` if another writer came first.
     ///
     /// Fails if the storage cannot be read or written.
-    fn write_catalog<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        expected: Option<&'a Revision>,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
+    async fn write_catalog(
+        &self,
+        catalog: &Arc<Catalog>,
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic>;
 
     /// Takes a shared lock that tells `mirror verify` that a write is in progress, so files may
     /// differ from their catalog. Any number of writers can hold it. `None` if the storage has no
     /// locks.
     ///
     /// Fails if the lock file cannot be created or locked.
-    fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
-        Box::pin(async move { Ok(None) })
+    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
+        Ok(None)
     }
 
     /// Waits until no process holds [`Self::lock_for_writing`], and blocks new writers. Writes
     /// nothing. `None` if the storage has no locks.
-    fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
-        Box::pin(async move { None })
+    async fn exclude_writers(&self) -> Option<FileLock> {
+        None
     }
 
     /// Whether [`Self::write_catalog`] notices writers on other machines.
     ///
     /// Fails if the storage is a bucket, and the test write to it fails.
-    fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
-        Box::pin(async move { Ok(false) })
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        Ok(false)
     }
 
     /// Compares a catalog with the stored files, and plans the changes. Packages are not read.
     ///
     /// Fails if the storage cannot be listed or read.
-    fn plan<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        check: &'a IndexCheck,
-    ) -> BoxFuture<'a, Result<MirrorPlan, Diagnostic>>;
+    async fn plan(
+        &self,
+        catalog: &Arc<Catalog>,
+        check: &IndexCheck,
+    ) -> Result<MirrorPlan, Diagnostic>;
 
     /// Applies the moves, writes and deletes of a plan, in an order in which clients can use the
     /// mirror at every moment.
     ///
     /// Fails if a file cannot be moved, written or deleted. Earlier steps are not undone.
-    fn write_index<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        plan: &'a MirrorPlan,
-    ) -> BoxFuture<'a, Result<(), Diagnostic>>;
+    async fn write_index(
+        &self,
+        catalog: &Arc<Catalog>,
+        plan: &MirrorPlan,
+    ) -> Result<(), Diagnostic>;
 
     /// The local path beside which the temporary file for a package at `path` has to be created.
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
@@ -256,38 +239,22 @@ pub trait MirrorWrite: MirrorRead {
     /// the package first.
     ///
     /// Fails if the storage cannot be written.
-    fn put<'a>(
-        &'a self,
-        file: &'a PackageFile,
-        content: TempFile,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>>;
+    async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic>;
 
     /// Like [`Self::put`], but replaces the package, even if it was stored under another status.
     ///
     /// Fails if the storage cannot be written.
-    fn replace<'a>(
-        &'a self,
-        file: &'a PackageFile,
-        content: TempFile,
-    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move { self.put(file, content).await.map(drop) })
+    async fn replace(&self, file: &PackageFile, content: TempFile) -> Result<(), Diagnostic> {
+        self.put(file, content).await.map(drop)
     }
 
     /// Streams a range of the file's bytes, unverified.
     ///
     /// Fails if the file does not exist or cannot be opened. Later errors are items of the stream.
-    fn open<'a>(
-        &'a self,
-        file: &'a PackageFile,
-        range: Range<u64>,
-    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>>;
+    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic>;
 
     /// Deletes packages or stray files of a catalog, if they exist.
     ///
     /// Fails if the storage is unreachable or refuses the deletion.
-    fn delete<'a>(
-        &'a self,
-        id: &'a CatalogId,
-        paths: &'a [MirrorPath],
-    ) -> BoxFuture<'a, Result<(), Diagnostic>>;
+    async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic>;
 }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use async_trait::async_trait;
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, LocalBoxFuture};
+use futures_util::future::LocalBoxFuture;
 use jiff::Timestamp;
 
 use provender_configuration::UnresolvedCall;
@@ -266,39 +267,30 @@ impl OfferedVersions<'_> {
     }
 }
 
+#[async_trait]
 impl MirroredVersions for StoredVersions<'_> {
-    fn refused_versions<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-        rules: &'a ReleaseRules,
-    ) -> BoxFuture<'a, Result<Vec<BlockedRelease>, Diagnostic>> {
-        Box::pin(async move {
-            let snapshot = self.mirror.read(&CatalogId::Module(addr.clone())).await?;
-            Ok(refused_releases(&snapshot.catalog, rules))
-        })
+    async fn refused_versions(
+        &self,
+        addr: &ModuleAddr,
+        rules: &ReleaseRules,
+    ) -> Result<Vec<BlockedRelease>, Diagnostic> {
+        let snapshot = self.mirror.read(&CatalogId::Module(addr.clone())).await?;
+        Ok(refused_releases(&snapshot.catalog, rules))
     }
 
-    fn mirrored_versions(
-        &self,
-        addr: ModuleAddr,
-    ) -> BoxFuture<'_, Result<Vec<ModuleVersion>, String>> {
-        Box::pin(async move {
-            let catalog = self
-                .mirror
-                .read(&CatalogId::Module(addr))
-                .await
-                .map_err(|error| error.to_string())?
-                .catalog;
+    async fn mirrored_versions(&self, addr: ModuleAddr) -> Result<Vec<ModuleVersion>, String> {
+        let catalog = self
+            .mirror
+            .read(&CatalogId::Module(addr))
+            .await
+            .map_err(|error| error.to_string())?
+            .catalog;
 
-            let is_usable = |entry: &&Entry| self.offered.includes(&catalog.id, entry);
-            let versions =
-                catalog.entries().filter(is_usable).filter_map(|entry| match entry.id() {
-                    EntryId::Module(version) => {
-                        stored_package(&catalog, &entry.id()).map(|_| version)
-                    }
-                    EntryId::Provider(_) | EntryId::Source => None,
-                });
-            Ok(versions.collect())
-        })
+        let is_usable = |entry: &&Entry| self.offered.includes(&catalog.id, entry);
+        let versions = catalog.entries().filter(is_usable).filter_map(|entry| match entry.id() {
+            EntryId::Module(version) => stored_package(&catalog, &entry.id()).map(|_| version),
+            EntryId::Provider(_) | EntryId::Source => None,
+        });
+        Ok(versions.collect())
     }
 }

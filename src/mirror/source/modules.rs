@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
@@ -104,105 +104,94 @@ impl MirrorModules {
     }
 }
 
+#[async_trait]
 impl ModuleMirror for MirrorModules {
-    fn versions<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-    ) -> BoxFuture<'a, Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic>> {
-        Box::pin(async move {
-            let version = |entry: &Entry| {
-                let EntryContents::Module(release) = &entry.contents else { return None };
-                Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
-            };
+    async fn versions(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic> {
+        let version = |entry: &Entry| {
+            let EntryContents::Module(release) = &entry.contents else { return None };
+            Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
+        };
 
-            let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
-            let pullable =
-                self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
-            let pullable = pullable.await?.flatten().unwrap_or_default();
-            pullable.report_warnings(addr);
+        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+        let pullable = self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
+        let pullable = pullable.await?.flatten().unwrap_or_default();
+        pullable.report_warnings(addr);
 
-            if pullable.versions.is_empty() {
-                self.require_module(addr, &catalog)?;
-            }
+        if pullable.versions.is_empty() {
+            self.require_module(addr, &catalog)?;
+        }
 
-            let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
-            versions.extend(pullable.versions.into_iter().map(|version| (version, None)));
-            Ok(versions.into_iter().collect())
-        })
+        let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
+        versions.extend(pullable.versions.into_iter().map(|version| (version, None)));
+        Ok(versions.into_iter().collect())
     }
 
-    fn deprecations<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-    ) -> BoxFuture<'a, Result<BTreeMap<ModuleVersion, String>, Diagnostic>> {
-        Box::pin(async move {
-            let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
-            let pullable =
-                self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
-            let mut deprecations = pullable.await?.flatten().unwrap_or_default().deprecations;
+    async fn deprecations(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, String>, Diagnostic> {
+        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+        let pullable = self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
+        let mut deprecations = pullable.await?.flatten().unwrap_or_default().deprecations;
 
-            for entry in catalog.entries() {
-                if let (EntryId::Module(version), Some(reason)) =
-                    (entry.id(), entry.deprecation_reason())
-                {
-                    deprecations.insert(version, reason);
-                }
+        for entry in catalog.entries() {
+            if let (EntryId::Module(version), Some(reason)) =
+                (entry.id(), entry.deprecation_reason())
+            {
+                deprecations.insert(version, reason);
             }
-            Ok(deprecations)
-        })
+        }
+        Ok(deprecations)
     }
 
-    fn release_date<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-        version: &'a ModuleVersion,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, Diagnostic>> {
+    async fn release_date(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
         let entry = EntryId::Module(version.normalized());
-        Box::pin(self.reader.release_date(CatalogId::Module(addr.clone()), entry))
+        self.reader.release_date(CatalogId::Module(addr.clone()), entry).await
     }
 
-    fn refs<'a>(
-        &'a self,
-        source: &'a GitSource,
-        getter: &'a ModuleDownloader,
-    ) -> BoxFuture<'a, Result<Refs, Diagnostic>> {
-        Box::pin(async move { self.sources(getter).await?.refs(source).await })
+    async fn refs(
+        &self,
+        source: &GitSource,
+        getter: &ModuleDownloader,
+    ) -> Result<Refs, Diagnostic> {
+        self.sources(getter).await?.refs(source).await
     }
 
-    fn locate<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-        version: &'a ModuleVersion,
-    ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleDownloadError>> {
-        Box::pin(async move {
-            let (ModulePackage { sha256, subdir, .. }, _) = self.package(addr, version).await?;
-            let release = MirroredRelease { addr: addr.clone(), version: version.clone(), sha256 };
-            Ok((release, subdir.unwrap_or_default().parse()?))
-        })
+    async fn locate(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(MirroredRelease, PackageDir), ModuleDownloadError> {
+        let (ModulePackage { sha256, subdir, .. }, _) = self.package(addr, version).await?;
+        let release = MirroredRelease { addr: addr.clone(), version: version.clone(), sha256 };
+        Ok((release, subdir.unwrap_or_default().parse()?))
     }
 
-    fn fetch_release<'a>(
-        &'a self,
-        release: &'a MirroredRelease,
-        getter: &'a ModuleDownloader,
-        dest: &'a ConfinedPath,
-    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>> {
-        Box::pin(async move {
-            let (package, file) = self.package(&release.addr, &release.version).await?;
-            unpack_package(&self.reader.mirror().await?, &file, None, dest, getter.limits).await?;
-            Ok(package.identity())
-        })
+    async fn fetch_release(
+        &self,
+        release: &MirroredRelease,
+        getter: &ModuleDownloader,
+        dest: &ConfinedPath,
+    ) -> Result<PackageIdentity, ModuleDownloadError> {
+        let (package, file) = self.package(&release.addr, &release.version).await?;
+        unpack_package(&self.reader.mirror().await?, &file, None, dest, getter.limits).await?;
+        Ok(package.identity())
     }
 
-    fn fetch_source<'a>(
-        &'a self,
-        module: &'a SpecifiedModule,
-        locked: Option<&'a LockedCommit>,
-        getter: &'a ModuleDownloader,
-        dest: &'a ConfinedPath,
-    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>> {
-        Box::pin(async move {
-            Ok(self.sources(getter).await?.fetch_remote(module, locked, dest).await?)
-        })
+    async fn fetch_source(
+        &self,
+        module: &SpecifiedModule,
+        locked: Option<&LockedCommit>,
+        getter: &ModuleDownloader,
+        dest: &ConfinedPath,
+    ) -> Result<PackageIdentity, ModuleDownloadError> {
+        Ok(self.sources(getter).await?.fetch_remote(module, locked, dest).await?)
     }
 }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
@@ -226,47 +226,39 @@ fn with_cataloged(mut pullable: AvailableVersions, catalog: &Catalog) -> Availab
     AvailableVersions { unlisted: cataloged.unlisted, ..pullable }
 }
 
+#[async_trait]
 impl PackageSource for MirrorSource {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        async {
-            let available = Arc::unwrap_or_clone(self.versions(addr).await?);
-            let mirror = Some(format!("the mirror `{}`", self.reader.location));
-            Ok(Arc::new(AvailableVersions { mirror, ..available }))
-        }
-        .boxed()
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        let available = Arc::unwrap_or_clone(self.versions(addr).await?);
+        let mirror = Some(format!("the mirror `{}`", self.reader.location));
+        Ok(Arc::new(AvailableVersions { mirror, ..available }))
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        self.meta(id).boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        self.meta(id).await
     }
 
-    fn release_date<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
+    async fn release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
         let catalog = CatalogId::Provider(addr.clone());
         let entry = EntryId::Provider(version.clone());
-        async { Ok(self.reader.release_date(catalog, entry).await?) }.boxed()
+        Ok(self.reader.release_date(catalog, entry).await?)
     }
 
-    fn denial_reason<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
-        async {
-            let catalog = self.catalog(addr).await?;
-            let entry = EntryId::Provider(version.clone());
-            Ok(check_denied(&catalog, &entry, &ReleaseRules::none()).err())
-        }
-        .boxed()
+    async fn denial_reason(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+        let catalog = self.catalog(addr).await?;
+        let entry = EntryId::Provider(version.clone());
+        Ok(check_denied(&catalog, &entry, &ReleaseRules::none()).err())
     }
 
     /// A mirror need not have signatures, so any cached verdict is at least as good.

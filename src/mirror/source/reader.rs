@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 use jiff::Timestamp;
 
@@ -133,14 +134,10 @@ impl fmt::Display for MirroredArchive {
     }
 }
 
+#[async_trait]
 impl StoredArchive for MirroredArchive {
-    fn copy_to<'a>(
-        &'a self,
-        file: &'a TempFile,
-    ) -> BoxFuture<'a, Result<(Sha256Digest, u64), Diagnostic>> {
-        Box::pin(async move {
-            let copy = self.mirror.backend().fetch(&self.file).await?;
-            Ok(copy_hashed_to(&copy, file).await?)
-        })
+    async fn copy_to(&self, file: &TempFile) -> Result<(Sha256Digest, u64), Diagnostic> {
+        let copy = self.mirror.backend().fetch(&self.file).await?;
+        Ok(copy_hashed_to(&copy, file).await?)
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
@@ -130,19 +131,17 @@ impl ListedArchives {
     }
 }
 
+#[async_trait]
 impl PackageSource for ListedArchives {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        self.versions(addr).boxed()
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.versions(addr).await
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        self.meta(id).boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        self.meta(id).await
     }
 
     fn accepts_cached_verdict(&self, _: &PackageId, _: &Verdict, _: &TrustSource) -> bool {

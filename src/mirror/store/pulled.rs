@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -10,11 +10,12 @@ use provender_foundation::diagnostic::Diagnostic;
 use crate::{Catalog, Entry, EntryId, EntryOrigin, PackageFile};
 
 /// Decides whether a pulled package may be stored.
+#[async_trait]
 pub trait Quota: fmt::Debug + Send + Sync {
     /// Reserves space for `file` before it is stored.
     ///
     /// Fails if not enough space can be freed.
-    fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>>;
+    async fn reserve(&self, file: &PackageFile) -> Result<(), Diagnostic>;
 }
 
 /// Sets [`EntryOrigin::Pulled`] after a pull has changed the `earlier` catalog. Marks the entries

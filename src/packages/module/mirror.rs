@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
@@ -33,71 +33,66 @@ type OfferedVersion = (ModuleVersion, Option<Diagnostic>);
 /// The `provender-mirror` crate implements this trait. A `ModuleResolver` with a mirror asks it in
 /// place of registries, git servers and web servers. Only local sources and those in the `direct`
 /// setting bypass it.
+#[async_trait]
 pub trait ModuleMirror: fmt::Debug + Send + Sync {
     /// The versions of a registry module.
     ///
     /// Fails if the mirror cannot be read or does not have the module.
-    fn versions<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-    ) -> BoxFuture<'a, Result<Vec<OfferedVersion>, Diagnostic>>;
+    async fn versions(&self, addr: &ModuleAddr) -> Result<Vec<OfferedVersion>, Diagnostic>;
 
     /// The reason for each deprecated version of a registry module, by normalized version.
     ///
     /// Fails if the mirror cannot be read.
-    fn deprecations<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-    ) -> BoxFuture<'a, Result<BTreeMap<ModuleVersion, String>, Diagnostic>>;
+    async fn deprecations(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, String>, Diagnostic>;
 
     /// When a version was released; `None` if the mirror does not know.
     ///
     /// Fails if the mirror cannot be read.
-    fn release_date<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-        version: &'a ModuleVersion,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, Diagnostic>>;
+    async fn release_date(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Option<Timestamp>, Diagnostic>;
 
     /// The branches and tags of a repository. Annotated tags are peeled only if `source` is pinned
     /// to a commit, because that takes a copy of the repository.
     ///
     /// Fails if the mirror cannot be read or does not have the repository.
-    fn refs<'a>(
-        &'a self,
-        source: &'a GitSource,
-        getter: &'a ModuleDownloader,
-    ) -> BoxFuture<'a, Result<Refs, Diagnostic>>;
+    async fn refs(&self, source: &GitSource, getter: &ModuleDownloader)
+    -> Result<Refs, Diagnostic>;
 
     /// The package of a version, and the module's directory in it.
     ///
     /// Fails if the mirror cannot be read or does not offer the version.
-    fn locate<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-        version: &'a ModuleVersion,
-    ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleDownloadError>>;
+    async fn locate(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(MirroredRelease, PackageDir), ModuleDownloadError>;
 
     /// Writes the package of a version to the empty directory `dest`.
     ///
     /// Fails if the mirror does not offer the package, or the package cannot be read, verified or
     /// unpacked.
-    fn fetch_release<'a>(
-        &'a self,
-        release: &'a MirroredRelease,
-        getter: &'a ModuleDownloader,
-        dest: &'a ConfinedPath,
-    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>>;
+    async fn fetch_release(
+        &self,
+        release: &MirroredRelease,
+        getter: &ModuleDownloader,
+        dest: &ConfinedPath,
+    ) -> Result<PackageIdentity, ModuleDownloadError>;
 
     /// Writes the package of any other source to the empty directory `dest`.
     ///
     /// Fails if the mirror does not offer the package, or the package cannot be read, verified or
     /// unpacked.
-    fn fetch_source<'a>(
-        &'a self,
-        module: &'a SpecifiedModule,
-        locked: Option<&'a LockedCommit>,
-        getter: &'a ModuleDownloader,
-        dest: &'a ConfinedPath,
-    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleDownloadError>>;
+    async fn fetch_source(
+        &self,
+        module: &SpecifiedModule,
+        locked: Option<&LockedCommit>,
+        getter: &ModuleDownloader,
+        dest: &ConfinedPath,
+    ) -> Result<PackageIdentity, ModuleDownloadError>;
 }

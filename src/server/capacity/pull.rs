@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use async_trait::async_trait;
 use axum::http::StatusCode;
-use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -105,22 +105,19 @@ impl Pull {
     }
 }
 
+#[async_trait]
 impl Quota for Pull {
-    fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let Some(insufficient_space) =
-                free_space(&self.state, SpaceRequest::Package(file)).await?
-            else {
-                self.reserved.lock().push(file.path.clone());
-                return Ok(());
-            };
+    async fn reserve(&self, file: &PackageFile) -> Result<(), Diagnostic> {
+        let Some(insufficient_space) = free_space(&self.state, SpaceRequest::Package(file)).await?
+        else {
+            self.reserved.lock().push(file.path.clone());
+            return Ok(());
+        };
 
-            let error = ErrorKind::Local
-                .error(insufficient_space.to_string())
-                .hint(InsufficientSpace::REMEDY);
-            *self.insufficient_space.lock() = Some(insufficient_space);
-            Err(error)
-        })
+        let error =
+            ErrorKind::Local.error(insufficient_space.to_string()).hint(InsufficientSpace::REMEDY);
+        *self.insufficient_space.lock() = Some(insufficient_space);
+        Err(error)
     }
 }
 

@@ -20,7 +20,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use tokio::sync::Mutex;
 
 use provender_foundation::address::OciRepository;
@@ -94,6 +94,7 @@ impl OciBackend {
     }
 }
 
+#[async_trait]
 impl MirrorRead for OciBackend {
     fn location(&self) -> String {
         self.location.to_string()
@@ -103,143 +104,107 @@ impl MirrorRead for OciBackend {
         format!("{}/{path}", self.location)
     }
 
-    fn read_catalog<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
-        Box::pin(async move {
-            let found = self.catalogs().read(&catalog_tag(id)).await?;
-            Ok(found.map(|(bytes, digest)| (bytes, Revision(digest.to_string()))))
-        })
+    async fn read_catalog(
+        &self,
+        id: &CatalogId,
+    ) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        let found = self.catalogs().read(&catalog_tag(id)).await?;
+        Ok(found.map(|(bytes, digest)| (bytes, Revision(digest.to_string()))))
     }
 
-    fn revision<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move {
-            let found = self.catalogs().layer(&catalog_tag(id)).await?;
-            Ok(found.map(|(_, digest)| Revision(digest.to_string())))
-        })
+    async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic> {
+        let found = self.catalogs().layer(&catalog_tag(id)).await?;
+        Ok(found.map(|(_, digest)| Revision(digest.to_string())))
     }
 
-    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        Box::pin(async move {
-            let tag = package_tag(&file.catalog, &file.path);
-            Ok(self.packages(&file.catalog)?.stored_layer(&tag).await?.map(|layer| layer.size))
-        })
+    async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
+        let tag = package_tag(&file.catalog, &file.path);
+        Ok(self.packages(&file.catalog)?.stored_layer(&tag).await?.map(|layer| layer.size))
     }
 
-    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        Box::pin(async move {
-            let repository = self.packages(&file.catalog)?;
-            let tag = package_tag(&file.catalog, &file.path);
-            let Some((layer, _)) = repository.layer(&tag).await? else {
-                return Err(ErrorKind::NotFound
-                    .error(format!("`{}:{tag}` does not exist", repository.name))
-                    .hint("to restore it, run `provender mirror verify --mirror MIRROR --fix`"));
-            };
+    async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
+        let repository = self.packages(&file.catalog)?;
+        let tag = package_tag(&file.catalog, &file.path);
+        let Some((layer, _)) = repository.layer(&tag).await? else {
+            return Err(ErrorKind::NotFound
+                .error(format!("`{}:{tag}` does not exist", repository.name))
+                .hint("to restore it, run `provender mirror verify --mirror MIRROR --fix`"));
+        };
 
-            let download = self.scratch.new_download()?;
-            self.client
-                .pull_file(&repository.name, (layer.digest, layer.size), &download.file)
-                .await?;
-            Ok(download.finish()?)
-        })
+        let download = self.scratch.new_download()?;
+        self.client.pull_file(&repository.name, (layer.digest, layer.size), &download.file).await?;
+        Ok(download.finish()?)
     }
 }
 
+#[async_trait]
 impl MirrorWrite for OciBackend {
-    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            self.catalogs().tags().await?;
-            Ok(())
-        })
+    async fn check(&self) -> Result<(), Diagnostic> {
+        self.catalogs().tags().await?;
+        Ok(())
     }
 
-    fn catalog_paths(&self) -> BoxFuture<'_, Result<BTreeSet<MirrorPath>, Diagnostic>> {
-        Box::pin(async move {
-            let mut tags = self.catalogs().tags().await?;
-            tags.retain(|tag| tag.starts_with(CATALOG_PREFIX));
+    async fn catalog_paths(&self) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
+        let mut tags = self.catalogs().tags().await?;
+        tags.retain(|tag| tag.starts_with(CATALOG_PREFIX));
 
-            let path = |tag: String| self.catalog_path(tag);
-            Ok(try_map(tags, path).await?.into_iter().flatten().collect())
-        })
+        let path = |tag: String| self.catalog_path(tag);
+        Ok(try_map(tags, path).await?.into_iter().flatten().collect())
     }
 
-    fn write_catalog<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        expected: Option<&'a Revision>,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move {
-            let _guard = self.swap_guard.lock().await;
-            if self.revision(&catalog.id).await?.as_ref() != expected {
-                return Ok(None);
-            }
+    async fn write_catalog(
+        &self,
+        catalog: &Arc<Catalog>,
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic> {
+        let _guard = self.swap_guard.lock().await;
+        if self.revision(&catalog.id).await?.as_ref() != expected {
+            return Ok(None);
+        }
 
-            let tag = catalog_tag(&catalog.id);
-            let path = catalog.id.path();
-            let bytes = catalog.render_checked()?;
-            let digest = self.catalogs().write(&tag, path.as_str(), bytes).await?;
-            Ok(Some(Revision(digest.to_string())))
-        })
+        let tag = catalog_tag(&catalog.id);
+        let path = catalog.id.path();
+        let bytes = catalog.render_checked()?;
+        let digest = self.catalogs().write(&tag, path.as_str(), bytes).await?;
+        Ok(Some(Revision(digest.to_string())))
     }
 
-    fn plan<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        check: &'a IndexCheck,
-    ) -> BoxFuture<'a, Result<MirrorPlan, Diagnostic>> {
-        Box::pin(async move { plan::plan(&self.packages(&catalog.id)?, catalog, check).await })
+    async fn plan(
+        &self,
+        catalog: &Arc<Catalog>,
+        check: &IndexCheck,
+    ) -> Result<MirrorPlan, Diagnostic> {
+        plan::plan(&self.packages(&catalog.id)?, catalog, check).await
     }
 
-    fn write_index<'a>(
-        &'a self,
-        catalog: &'a Arc<Catalog>,
-        plan: &'a MirrorPlan,
-    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(
-            async move { plan::write_index(&self.packages(&catalog.id)?, catalog, plan).await },
-        )
+    async fn write_index(
+        &self,
+        catalog: &Arc<Catalog>,
+        plan: &MirrorPlan,
+    ) -> Result<(), Diagnostic> {
+        plan::write_index(&self.packages(&catalog.id)?, catalog, plan).await
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
         self.scratch.staging_path(path)
     }
 
-    fn put<'a>(
-        &'a self,
-        file: &'a PackageFile,
-        content: TempFile,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
-        Box::pin(async move {
-            let repository = self.packages(&file.catalog)?;
-            self.client.push_file(&repository.name, &content, (file.sha256, file.size)).await?;
-            content.discard();
+    async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
+        let repository = self.packages(&file.catalog)?;
+        self.client.push_file(&repository.name, &content, (file.sha256, file.size)).await?;
+        content.discard();
 
-            repository.push(&package_manifest(file)).await?;
-            Ok(true)
-        })
+        repository.push(&package_manifest(file)).await?;
+        Ok(true)
     }
 
-    fn open<'a>(
-        &'a self,
-        file: &'a PackageFile,
-        range: Range<u64>,
-    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
-        Box::pin(async move { stream_file(self.fetch(file).await?, range).await })
+    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        stream_file(self.fetch(file).await?, range).await
     }
 
-    fn delete<'a>(
-        &'a self,
-        id: &'a CatalogId,
-        paths: &'a [MirrorPath],
-    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            let repository = &self.packages(id)?;
-            let tags: BTreeSet<_> = paths.iter().map(|path| package_tag(id, path)).collect();
-            try_map(tags, |tag| async move { repository.delete(&tag).await }).await.map(drop)
-        })
+    async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        let repository = &self.packages(id)?;
+        let tags: BTreeSet<_> = paths.iter().map(|path| package_tag(id, path)).collect();
+        try_map(tags, |tag| async move { repository.delete(&tag).await }).await.map(drop)
     }
 }

@@ -1,7 +1,7 @@
 //! Resolves registry modules without a registry: finds locked packages in the cache, and lists the
 //! versions in the cache or a mirror under `--offline`.
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
@@ -39,24 +39,22 @@ pub(crate) async fn lookup_release(
 }
 
 /// A mirror that can list the versions of a module.
+#[async_trait]
 pub trait MirroredVersions: Sync {
     /// The versions of `addr` whose packages the mirror has and offers.
     ///
     /// Fails with the text of a warning if the module's catalog cannot be read.
-    fn mirrored_versions(
-        &self,
-        addr: ModuleAddr,
-    ) -> BoxFuture<'_, Result<Vec<ModuleVersion>, String>>;
+    async fn mirrored_versions(&self, addr: ModuleAddr) -> Result<Vec<ModuleVersion>, String>;
 
     /// The versions of `addr` that the mirror does not accept: those that it has deleted, and those
     /// that it denies unless `rules` allow them again.
     ///
     /// Fails if the module's catalog cannot be read.
-    fn refused_versions<'a>(
-        &'a self,
-        addr: &'a ModuleAddr,
-        rules: &'a ReleaseRules,
-    ) -> BoxFuture<'a, Result<Vec<BlockedRelease>, Diagnostic>>;
+    async fn refused_versions(
+        &self,
+        addr: &ModuleAddr,
+        rules: &ReleaseRules,
+    ) -> Result<Vec<BlockedRelease>, Diagnostic>;
 }
 
 /// The source of module versions under `--offline`.

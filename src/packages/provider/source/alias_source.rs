@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{Hostname, PackageId, ProviderAddr};
@@ -45,39 +45,34 @@ impl AliasSource {
     }
 }
 
+#[async_trait]
 impl PackageSource for AliasSource {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        async { self.source.available_versions(&self.real_addr(addr)).await }.boxed()
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.source.available_versions(&self.real_addr(addr)).await
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        async {
-            let meta = self.source.package_meta(&self.real_id(id)).await?;
-            Ok(PackageMeta { id: id.clone(), ..meta })
-        }
-        .boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let meta = self.source.package_meta(&self.real_id(id)).await?;
+        Ok(PackageMeta { id: id.clone(), ..meta })
     }
 
-    fn release_date<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
-        async { self.source.release_date(&self.real_addr(addr), version).await }.boxed()
+    async fn release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        self.source.release_date(&self.real_addr(addr), version).await
     }
 
-    fn denial_reason<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
-        async { self.source.denial_reason(&self.real_addr(addr), version).await }.boxed()
+    async fn denial_reason(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+        self.source.denial_reason(&self.real_addr(addr), version).await
     }
 
     fn accepts_cached_verdict(

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
@@ -369,31 +369,29 @@ fn not_in_any_source(what: &str, addr: &ProviderAddr, matching: &[&ChainedSource
         ))
 }
 
+#[async_trait]
 impl PackageSource for SourceChain {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        self.versions(addr).boxed()
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.versions(addr).await
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        self.find_meta(id).boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        self.find_meta(id).await
     }
 
-    fn release_date<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
-        self.latest_release_date(addr, version).boxed()
+    async fn release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        self.latest_release_date(addr, version).await
     }
 
-    fn mirror_use<'a>(&'a self, addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
-        self.find_mirror_use(addr).boxed()
+    async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
+        self.find_mirror_use(addr).await
     }
 
     /// Accepts a cached verdict if any source that may serve the provider accepts it. Implied local

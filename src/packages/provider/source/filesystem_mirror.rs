@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use async_trait::async_trait;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{ErrorKind, Suggestion, UserDisplay, hint};
@@ -153,19 +153,17 @@ fn find_archive(layout: &LocalLayout, id: &PackageId) -> Option<PathBuf> {
     path.is_file().then_some(path)
 }
 
+#[async_trait]
 impl PackageSource for FilesystemMirrorSource {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        self.versions(addr).boxed()
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.versions(addr).await
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        self.meta(id).boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        self.meta(id).await
     }
 
     /// A filesystem mirror publishes no checksums, so any cached verdict is at least as good.

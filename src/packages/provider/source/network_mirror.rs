@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use async_trait::async_trait;
 use url::Url;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
@@ -89,25 +89,24 @@ struct MirrorUrlRenewal {
     hashes: Vec<PackageHash>,
 }
 
+#[async_trait]
 impl UrlRenewal for MirrorUrlRenewal {
-    fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>> {
-        self.client.renew_archive_url(&self.id, &self.hashes).boxed()
+    async fn renew(&self) -> Result<Url, Diagnostic> {
+        self.client.renew_archive_url(&self.id, &self.hashes).await
     }
 }
 
+#[async_trait]
 impl PackageSource for NetworkMirrorSource {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        self.versions(addr).boxed()
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.versions(addr).await
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        self.meta(id).boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        self.meta(id).await
     }
 
     /// A mirror need not list any hashes, so any cached verdict is at least as good.

@@ -4,7 +4,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use async_trait::async_trait;
 
 use provender_foundation::address::{
     OciNameError, OciRepository, PackageId, ProviderAddr, RepositoryTemplate, tag_to_version,
@@ -151,32 +151,26 @@ impl fmt::Display for Blob {
     }
 }
 
+#[async_trait]
 impl StoredArchive for Blob {
-    fn copy_to<'a>(
-        &'a self,
-        file: &'a TempFile,
-    ) -> BoxFuture<'a, Result<(Sha256Digest, u64), Diagnostic>> {
-        Box::pin(async move {
-            let blob = (self.digest, self.size);
-            self.client.pull_file(&self.repository, blob, file).await?;
-            Ok(blob)
-        })
+    async fn copy_to(&self, file: &TempFile) -> Result<(Sha256Digest, u64), Diagnostic> {
+        let blob = (self.digest, self.size);
+        self.client.pull_file(&self.repository, blob, file).await?;
+        Ok(blob)
     }
 }
 
+#[async_trait]
 impl PackageSource for OciMirrorSource {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        self.versions.get_or_try_init(addr.clone(), || self.list_versions(addr)).boxed()
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.versions.get_or_try_init(addr.clone(), || self.list_versions(addr)).await
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        self.meta(id).boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        self.meta(id).await
     }
 
     /// A repository has no signatures, so any cached verdict is at least as good.

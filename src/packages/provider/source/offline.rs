@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt, ready};
+use async_trait::async_trait;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::ErrorKind;
@@ -58,19 +58,17 @@ impl OfflineSource {
     }
 }
 
+#[async_trait]
 impl PackageSource for OfflineSource {
-    fn available_versions<'a>(
-        &'a self,
-        _addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        ready(Err(self.error("the list is never cached"))).boxed()
+    async fn available_versions(
+        &self,
+        _addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        Err(self.error("the list is never cached"))
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        _id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        ready(Err(self.error("it is not in the package cache"))).boxed()
+    async fn package_meta(&self, _id: &PackageId) -> Result<PackageMeta, SourceError> {
+        Err(self.error("it is not in the package cache"))
     }
 
     fn accepts_cached_verdict(

@@ -4,7 +4,8 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use futures_util::future::{BoxFuture, FutureExt, TryFutureExt};
+use async_trait::async_trait;
+use futures_util::future::{FutureExt, TryFutureExt};
 use jiff::Timestamp;
 use url::Url;
 
@@ -211,9 +212,10 @@ struct RegistryUrlRenewal {
     digest: Sha256Digest,
 }
 
+#[async_trait]
 impl UrlRenewal for RegistryUrlRenewal {
-    fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>> {
-        self.registry.renew_download_url(&self.id, self.digest).boxed()
+    async fn renew(&self) -> Result<Url, Diagnostic> {
+        self.registry.renew_download_url(&self.id, self.digest).await
     }
 }
 
@@ -223,35 +225,27 @@ fn reported_size(package: &RegistryPackageMeta) -> Option<u64> {
     u64::try_from(reported.size).ok().filter(|&size| size > 0)
 }
 
+#[async_trait]
 impl PackageSource for OriginSource {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        async { Ok(self.registry.available_versions(addr).await?) }.boxed()
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        Ok(self.registry.available_versions(addr).await?)
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        async {
-            let meta = self.metas.get_or_try_init(id.clone(), || self.fetch_meta(id)).await?;
-            Ok(PackageMeta::clone(&meta))
-        }
-        .boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let meta = self.metas.get_or_try_init(id.clone(), || self.fetch_meta(id)).await?;
+        Ok(PackageMeta::clone(&meta))
     }
 
-    fn release_date<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
-        async {
-            let key = (addr.clone(), version.clone());
-            Ok(*self.dates.get_or_try_init(key, || self.fetch_release_date(addr, version)).await?)
-        }
-        .boxed()
+    async fn release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        let key = (addr.clone(), version.clone());
+        Ok(*self.dates.get_or_try_init(key, || self.fetch_release_date(addr, version)).await?)
     }
 
     fn accepts_cached_verdict(

@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use jiff::Timestamp;
 use url::Url;
 
@@ -47,14 +47,12 @@ pub struct DownloadUrl {
 }
 
 /// An archive in a mirror or an OCI registry. `Display` gives its location, without secrets.
+#[async_trait]
 pub trait StoredArchive: fmt::Debug + fmt::Display + Send + Sync {
     /// Writes the archive to the empty `file`. Returns the digest and the size of what was written.
     ///
     /// Fails if the archive cannot be fetched intact, or `file` cannot be written.
-    fn copy_to<'a>(
-        &'a self,
-        file: &'a TempFile,
-    ) -> BoxFuture<'a, Result<(Sha256Digest, u64), Diagnostic>>;
+    async fn copy_to(&self, file: &TempFile) -> Result<(Sha256Digest, u64), Diagnostic>;
 }
 
 impl fmt::Display for PackageLocation {

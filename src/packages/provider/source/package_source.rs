@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
@@ -37,45 +37,43 @@ pub enum MirrorUse {
 /// A source only returns a [`PackageMeta`], with the location and the expected checksums of a
 /// package. `ProviderDownloader` then downloads the package and verifies it, so all sources get the
 /// same checks.
+#[async_trait]
 pub trait PackageSource: Send + Sync + fmt::Debug {
     /// The versions of a provider, oldest first.
     ///
     /// Fails if the source cannot be queried, or lacks the provider; see
     /// [`SourceError::is_not_found`].
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>>;
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError>;
 
     /// Where package `id` is and how to verify it.
     ///
     /// Fails if the source cannot be queried, lacks the package (see
     /// [`SourceError::is_not_found`]), or its metadata is invalid or not authentic.
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>>;
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError>;
 
     /// When a version was released; `None` if that is not known here.
     ///
     /// Fails if the source cannot be queried, or its response is invalid.
-    fn release_date<'a>(
-        &'a self,
-        _addr: &'a ProviderAddr,
-        _version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
-        async { Ok(None) }.boxed()
+    async fn release_date(
+        &self,
+        _addr: &ProviderAddr,
+        _version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        Ok(None)
     }
 
     /// Why this source does not offer a version; `None` if the version is not denied there.
     ///
     /// Fails if the source cannot be queried, or its response is invalid.
-    fn denial_reason<'a>(
-        &'a self,
-        _addr: &'a ProviderAddr,
-        _version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
-        async { Ok(None) }.boxed()
+    async fn denial_reason(
+        &self,
+        _addr: &ProviderAddr,
+        _version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+        Ok(None)
     }
 
     /// Whether this source could have given package `id` this verdict, backed by this
@@ -90,8 +88,8 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
 
     /// Whether the installation methods take `addr` from a mirror. A source that is not built from
     /// installation methods returns `Never`.
-    fn mirror_use<'a>(&'a self, _addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
-        async { MirrorUse::Never }.boxed()
+    async fn mirror_use(&self, _addr: &ProviderAddr) -> MirrorUse {
+        MirrorUse::Never
     }
 
     /// The rules for which releases may be selected; by default, all.

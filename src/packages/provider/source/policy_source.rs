@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
@@ -29,39 +29,34 @@ pub(crate) struct PolicySource {
     pub(crate) policy: Arc<ReleasePolicy>,
 }
 
+#[async_trait]
 impl PackageSource for PolicySource {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        self.source.available_versions(addr)
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.source.available_versions(addr).await
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        async {
-            let meta = self.source.package_meta(id).await?;
-            self.policy.check_package(&meta, &[]).map(|()| meta)
-        }
-        .boxed()
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let meta = self.source.package_meta(id).await?;
+        self.policy.check_package(&meta, &[]).map(|()| meta)
     }
 
-    fn release_date<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
-        self.source.release_date(addr, version)
+    async fn release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        self.source.release_date(addr, version).await
     }
 
-    fn denial_reason<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
-        self.source.denial_reason(addr, version)
+    async fn denial_reason(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+        self.source.denial_reason(addr, version).await
     }
 
     fn accepts_cached_verdict(
@@ -73,8 +68,8 @@ impl PackageSource for PolicySource {
         self.source.accepts_cached_verdict(id, verdict, trust_source)
     }
 
-    fn mirror_use<'a>(&'a self, addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
-        self.source.mirror_use(addr)
+    async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
+        self.source.mirror_use(addr).await
     }
 
     fn policy(&self) -> &ReleasePolicy {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{Hostname, PackageId, ProviderAddr};
@@ -33,35 +33,33 @@ impl RoutingSource {
     }
 }
 
+#[async_trait]
 impl PackageSource for RoutingSource {
-    fn available_versions<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        self.route(addr).available_versions(addr)
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.route(addr).available_versions(addr).await
     }
 
-    fn package_meta<'a>(
-        &'a self,
-        id: &'a PackageId,
-    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        self.route(&id.addr).package_meta(id)
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        self.route(&id.addr).package_meta(id).await
     }
 
-    fn release_date<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
-        self.route(addr).release_date(addr, version)
+    async fn release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        self.route(addr).release_date(addr, version).await
     }
 
-    fn denial_reason<'a>(
-        &'a self,
-        addr: &'a ProviderAddr,
-        version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
-        self.route(addr).denial_reason(addr, version)
+    async fn denial_reason(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+        self.route(addr).denial_reason(addr, version).await
     }
 
     fn accepts_cached_verdict(
@@ -73,7 +71,7 @@ impl PackageSource for RoutingSource {
         self.route(&id.addr).accepts_cached_verdict(id, verdict, trust_source)
     }
 
-    fn mirror_use<'a>(&'a self, addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
-        self.route(addr).mirror_use(addr)
+    async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
+        self.route(addr).mirror_use(addr).await
     }
 }

@@ -6,18 +6,19 @@
 
 use std::fmt;
 
-use futures_util::future::BoxFuture;
+use async_trait::async_trait;
 use url::Url;
 
 use provender_foundation::diagnostic::Diagnostic;
 
 /// Gets a new download URL from the registry or mirror that issued the first one, which may have
 /// expired.
+#[async_trait]
 pub trait UrlRenewal: fmt::Debug + Send + Sync {
     /// Requests the URL of the same package again, without using a cached response.
     ///
     /// Fails if the request fails, or the source no longer offers the same package.
-    fn renew(&self) -> BoxFuture<'_, Result<Url, Diagnostic>>;
+    async fn renew(&self) -> Result<Url, Diagnostic>;
 }
 
 /// Whether a server may respond with `status` because the signature of a URL has expired. Servers
