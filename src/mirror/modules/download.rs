@@ -100,13 +100,13 @@ impl ModuleStager<'_> {
         &self,
         module: &SpecifiedModule,
     ) -> Result<(UnverifiedModule, StagedFile), ModuleInstallError> {
-        let getter = self.origins.getter.clone();
+        let downloader = self.origins.downloader.clone();
         let dir = self.dir.clone();
-        let (archive, digest) = getter.fetch_archive(module, &dir).await?;
+        let (archive, digest) = downloader.fetch_archive(module, &dir).await?;
 
         let source = module.module.clone();
         let path = archive.path().to_owned();
-        run_blocking(move || getter.unpack(&source, &path, &dir)).await?;
+        run_blocking(move || downloader.unpack(&source, &path, &dir)).await?;
 
         let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
         archive.discard();
@@ -124,7 +124,7 @@ impl ModuleStager<'_> {
         label: &str,
     ) -> Result<(StagedFile, ModulePackage), Diagnostic> {
         let dir = files.root_dir.clone();
-        let limits = self.origins.getter.limits;
+        let limits = self.origins.downloader.limits;
         let archive = fs::TempFile::create_beside(self.dir)?;
         let pack = move || pack_module(&dir, archive.file(), limits).map(|links| (archive, links));
         let (archive, links) = run_blocking(pack).await?;
@@ -222,7 +222,7 @@ pub async fn release_identity(
     addr: &ModuleAddr,
     version: &ModuleVersion,
 ) -> Result<PackageIdentity, Diagnostic> {
-    let scratch = ScratchDir::new(&origins.getter.git.temp_dir);
+    let scratch = ScratchDir::new(&origins.downloader.git.temp_dir);
     let dir = scratch.next_path().await?;
     fs::create_dir_all(&dir)?;
 
@@ -259,7 +259,7 @@ pub(crate) async fn repair_module(
             downloader.archive(&recorded_source(archive, origins)?).await?
         }
         (_, _, EntryContents::Repository(_)) => {
-            return repair_repository(&origins.getter.git, mirror, &mut snapshot).await;
+            return repair_repository(&origins.downloader.git, mirror, &mut snapshot).await;
         }
         (_, _, EntryContents::Provider(_) | EntryContents::Module(_)) => return Ok(()),
     };

@@ -58,13 +58,13 @@ pub fn archive_id(url: &str) -> Option<CatalogId> {
 #[derive(Debug)]
 pub(crate) struct MirrorModuleReader {
     mirror: ReadOnlyMirror,
-    getter: ModuleDownloader,
+    downloader: ModuleDownloader,
     copies: RepositoryCopies,
 }
 
 impl MirrorModuleReader {
-    pub(crate) fn new(mirror: ReadOnlyMirror, getter: ModuleDownloader) -> Self {
-        Self { mirror, getter, copies: RepositoryCopies::default() }
+    pub(crate) fn new(mirror: ReadOnlyMirror, downloader: ModuleDownloader) -> Self {
+        Self { mirror, downloader, copies: RepositoryCopies::default() }
     }
 
     /// Writes the package of `module` into the empty directory `dest`.
@@ -88,7 +88,8 @@ impl MirrorModuleReader {
         let (package, file) = stored_package(&catalog, &EntryId::Source)
             .ok_or_else(|| self.not_mirrored(&source.redacted().to_string()))?;
 
-        unpack_package(&self.mirror, &file, checksum(source)?, dest, self.getter.limits).await?;
+        unpack_package(&self.mirror, &file, checksum(source)?, dest, self.downloader.limits)
+            .await?;
         Ok(package.identity())
     }
 
@@ -101,7 +102,8 @@ impl MirrorModuleReader {
         self.require_listed(&catalog, &name)?;
 
         if source.commit().is_some() {
-            let copy = RepositoryCopy::open_in(&mut slot, &self.getter.git, &self.mirror, &catalog);
+            let copy =
+                RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
             return Ok(copy.await?.repository().peeled_tags().await?);
         }
 
@@ -114,8 +116,8 @@ impl MirrorModuleReader {
         source: GitSource,
         dest: &ConfinedPath,
     ) -> Result<PackageIdentity, Diagnostic> {
-        let mut checkout = GitCheckout::new(source, dest, self.getter.limits)
-            .with_lfs_pointers(self.getter.git.mirrored_lfs_pointers);
+        let mut checkout = GitCheckout::new(source, dest, self.downloader.limits)
+            .with_lfs_pointers(self.downloader.git.mirrored_lfs_pointers);
         let mut identity = None;
 
         while let Some(job) = checkout.next_job() {
@@ -124,8 +126,9 @@ impl MirrorModuleReader {
             let catalog = self.read_repository(&id, &job.source).await?;
             self.require_listed(&catalog, &name)?;
 
-            let copy = RepositoryCopy::open_in(&mut slot, &self.getter.git, &self.mirror, &catalog)
-                .await?;
+            let copy =
+                RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog)
+                    .await?;
             let commit = self.find_commit(copy, &job.source).await?;
             checkout.check_out(&job, copy.repository(), &commit).await?;
             identity.get_or_insert(PackageIdentity::Commit(commit));

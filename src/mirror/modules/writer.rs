@@ -183,7 +183,7 @@ impl<'w> MirrorModuleWriter<'w> {
             ModulePackage::Remote(module) => checksum(&module.module)?,
         };
         let dir = self.create_temp_dir().await?;
-        unpack_package(self.mirror, &file, checksum, &dir, self.origins.getter.limits).await?;
+        unpack_package(self.mirror, &file, checksum, &dir, self.origins.downloader.limits).await?;
 
         let prefix = stored.subdir.as_deref().unwrap_or_default().parse();
         Ok(Some(StoredPackage {
@@ -201,9 +201,9 @@ impl<'w> MirrorModuleWriter<'w> {
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
         let ModuleOptions { overwrite, mode, .. } = *self.options;
-        let getter = &self.origins.getter;
+        let downloader = &self.origins.downloader;
         let writer = RepositoryWriter {
-            git: &getter.git,
+            git: &downloader.git,
             rules: &self.origins.policy.rules,
             mirror: self.mirror,
             overwrite,
@@ -212,7 +212,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
         let dir = self.create_temp_dir().await?;
         let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());
-        let mut checkout = GitCheckout::new(source, &dir, getter.limits);
+        let mut checkout = GitCheckout::new(source, &dir, downloader.limits);
 
         let mut identity = None;
         let mut action = Action::Kept;
@@ -255,7 +255,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
         let dir = self.create_temp_dir().await?;
         let locked = expected.commit();
-        let files = match self.origins.getter.fetch(module, locked.as_ref(), &dir).await? {
+        let files = match self.origins.downloader.fetch(module, locked.as_ref(), &dir).await? {
             ModuleDownload::Files(identity) => {
                 UnverifiedModule::new(identity, dir.unchecked().to_owned())
             }
@@ -337,7 +337,7 @@ pub async fn mirror_release(
     addr: ModuleAddr,
     version: ModuleVersion,
 ) -> Result<(), Diagnostic> {
-    let options = ModuleOptions::new(origins.tool(), 1, origins.getter.git.temp_dir.clone());
+    let options = ModuleOptions::new(origins.tool(), 1, origins.downloader.git.temp_dir.clone());
     let mut writer = MirrorModuleWriter::new(origins, mirror, &options);
 
     let package = ModulePackage::Release(addr, version);

@@ -177,7 +177,7 @@ fn module_errors(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
 
 fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {
     let mut origins = ModuleResolver::offline(context.tool);
-    origins.getter.git.temp_dir = context.temp_dir();
+    origins.downloader.git.temp_dir = context.temp_dir();
 
     // Clients can select any version that the mirror lists, whatever its age.
     origins.policy = Arc::new(ReleasePolicy::new(context.policy().rules.without_age_limits()));

@@ -38,9 +38,15 @@ impl MirrorModules {
         Self { reader, sources: OnceCell::new() }
     }
 
-    async fn sources(&self, getter: &ModuleDownloader) -> Result<&MirrorModuleReader, Diagnostic> {
+    async fn sources(
+        &self,
+        downloader: &ModuleDownloader,
+    ) -> Result<&MirrorModuleReader, Diagnostic> {
         let mirror = self.reader.mirror().await?;
-        Ok(self.sources.get_or_init(async || MirrorModuleReader::new(mirror, getter.clone())).await)
+        Ok(self
+            .sources
+            .get_or_init(async || MirrorModuleReader::new(mirror, downloader.clone()))
+            .await)
     }
 
     /// Fails with kind `NotFound` if the mirror does not have the module.
@@ -159,9 +165,9 @@ impl ModuleMirror for MirrorModules {
     async fn refs(
         &self,
         source: &GitSource,
-        getter: &ModuleDownloader,
+        downloader: &ModuleDownloader,
     ) -> Result<Refs, Diagnostic> {
-        self.sources(getter).await?.refs(source).await
+        self.sources(downloader).await?.refs(source).await
     }
 
     async fn locate(
@@ -177,11 +183,11 @@ impl ModuleMirror for MirrorModules {
     async fn fetch_release(
         &self,
         release: &MirroredRelease,
-        getter: &ModuleDownloader,
+        downloader: &ModuleDownloader,
         dest: &ConfinedPath,
     ) -> Result<PackageIdentity, ModuleDownloadError> {
         let (package, file) = self.package(&release.addr, &release.version).await?;
-        unpack_package(&self.reader.mirror().await?, &file, None, dest, getter.limits).await?;
+        unpack_package(&self.reader.mirror().await?, &file, None, dest, downloader.limits).await?;
         Ok(package.identity())
     }
 
@@ -189,9 +195,9 @@ impl ModuleMirror for MirrorModules {
         &self,
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
-        getter: &ModuleDownloader,
+        downloader: &ModuleDownloader,
         dest: &ConfinedPath,
     ) -> Result<PackageIdentity, ModuleDownloadError> {
-        Ok(self.sources(getter).await?.fetch_remote(module, locked, dest).await?)
+        Ok(self.sources(downloader).await?.fetch_remote(module, locked, dest).await?)
     }
 }

@@ -139,7 +139,7 @@ impl RunContext<'_> {
             is_behind_mirror: sources.is_behind_mirror(),
             cache_limitation: sources.cache_limitation,
             registry: sources.module_registry(),
-            getter: ModuleDownloader {
+            downloader: ModuleDownloader {
                 http: self.is_online().then(|| sources.http.clone()),
                 oci: self.is_online().then(|| sources.remote.registry(&sources.http)),
                 retry: RetryPolicy::for_packages(&self.settings.retry),

@@ -61,8 +61,11 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
     /// to a commit, because that takes a copy of the repository.
     ///
     /// Fails if the mirror cannot be read or does not have the repository.
-    async fn refs(&self, source: &GitSource, getter: &ModuleDownloader)
-    -> Result<Refs, Diagnostic>;
+    async fn refs(
+        &self,
+        source: &GitSource,
+        downloader: &ModuleDownloader,
+    ) -> Result<Refs, Diagnostic>;
 
     /// The package of a version, and the module's directory in it.
     ///
@@ -80,7 +83,7 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
     async fn fetch_release(
         &self,
         release: &MirroredRelease,
-        getter: &ModuleDownloader,
+        downloader: &ModuleDownloader,
         dest: &ConfinedPath,
     ) -> Result<PackageIdentity, ModuleDownloadError>;
 
@@ -92,7 +95,7 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         &self,
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
-        getter: &ModuleDownloader,
+        downloader: &ModuleDownloader,
         dest: &ConfinedPath,
     ) -> Result<PackageIdentity, ModuleDownloadError>;
 }

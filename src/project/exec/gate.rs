@@ -75,6 +75,6 @@ pub(super) async fn check_modules(
 pub(super) fn offline_resolver(context: &RunContext<'_>, tool: Tool) -> ModuleResolver {
     let mut resolver = ModuleResolver::offline(tool);
     resolver.policy = context.policy();
-    resolver.getter.git = context.local_git();
+    resolver.downloader.git = context.local_git();
     resolver
 }

@@ -62,7 +62,7 @@ impl LockUpdate {
 
 async fn has_untracked_override(root: &ConfiguredRoot<'_>) -> bool {
     let RootModule { dir, repository, .. } = &root.module;
-    let git = &root.module_resolver.getter.git;
+    let git = &root.module_resolver.downloader.git;
 
     for name in fs::file_names(dir).unwrap_or_default() {
         if is_override_file(&name) && !is_tracked_file(git, repository.dir(), &dir.join(name)).await

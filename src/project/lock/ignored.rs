@@ -47,7 +47,7 @@ impl<'r> NeededLockFiles<'r> {
 /// Warns once if git ignores any of `needed`.
 pub(super) async fn warn_about_ignored_lock_files(needed: &[NeededLockFiles<'_>]) {
     let Some(first) = needed.first() else { return };
-    let git = &first.root.module_resolver.getter.git;
+    let git = &first.root.module_resolver.downloader.git;
 
     let mut files = Vec::new();
     for NeededLockFiles { root, files: own } in needed {

@@ -138,7 +138,7 @@ impl ResolvedRoot {
     /// Records the locked calls that an untracked override file replaces with a local module. Runs
     /// git only if an override file replaces a locked module.
     pub(crate) async fn find_private_overrides(&mut self, root: &ConfiguredRoot<'_>) {
-        let git = &root.module_resolver.getter.git;
+        let git = &root.module_resolver.downloader.git;
         let checkout = root.module.repository.dir();
         let Some(lock) = &self.locks.modules else { return };
 

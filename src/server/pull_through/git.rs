@@ -225,7 +225,7 @@ async fn fetch(
     let origin = origin.ok_or_else(upstream_not_found)?;
     progress.send_replace(Some(FetchState::Responding));
 
-    let git = monitor.pull().origins(&monitor.host).modules.getter.git;
+    let git = monitor.pull().origins(&monitor.host).modules.downloader.git;
     let result = Box::pin(refresh_repository(&git, &pull.mirror(), source, &origin)).await;
     pull.finish(result.as_ref().err()).await?;
 
@@ -238,7 +238,7 @@ async fn list_refs(
     monitor: &UpstreamMonitor,
     source: &GitSource,
 ) -> Result<Option<Arc<Refs>>, Diagnostic> {
-    let git = monitor.pull().origins(&monitor.host).modules.getter.git;
+    let git = monitor.pull().origins(&monitor.host).modules.downloader.git;
     let request = Box::pin(async {
         match tokio::time::timeout(REFS_TIMEOUT, git.list_refs(source)).await {
             Ok(result) => none_if_missing_or_private(result.map_err(Into::into)),

@@ -126,7 +126,7 @@ impl PullThrough {
         // Act as `tofu` for its registry, because `terraform` reads a module's location only from
         // the `X-Terraform-Get` header (facts/modules 2.3).
         if addr.hostname().for_comparison() == Tool::Tofu.default_host() {
-            origins.getter.tool = Tool::Tofu;
+            origins.downloader.tool = Tool::Tofu;
         }
         origins
     }

@@ -47,7 +47,7 @@ fn build_factory(
 ) -> OriginFactory {
     let template = context.module_resolver(&sources, None);
     template.trust_hosts(trusted.hosts());
-    let getter = template.getter;
+    let downloader = template.downloader;
 
     let policy = OriginPolicy {
         // Only OpenTofu's registry may omit signatures, whichever tool this machine has.
@@ -69,7 +69,10 @@ fn build_factory(
         let providers = ProviderRegistryClient::new(http.clone(), Arc::clone(&discovery), retry);
         let modules = ModuleResolver {
             registry: Some(ModuleRegistryClient::new(http.clone(), Arc::clone(&discovery), retry)),
-            getter: ModuleDownloader { oci: Some(remote.registry(&http)), ..getter.clone() },
+            downloader: ModuleDownloader {
+                oci: Some(remote.registry(&http)),
+                ..downloader.clone()
+            },
             ..ModuleResolver::offline(tool)
         };
 
@@ -79,7 +82,7 @@ fn build_factory(
             discovery,
             tool,
             http: http.clone(),
-            package_retry: getter.retry,
+            package_retry: downloader.retry,
             expired_keys,
             enforcement: policy.enforcement,
         }

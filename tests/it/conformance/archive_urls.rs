@@ -15,7 +15,7 @@ use provender_test_support::vectors::cases;
 use provender_test_support::{Reply, TestServer};
 use serde_json::Value;
 
-use super::installation::{getter, install_module_calls};
+use super::installation::{downloader, install_module_calls};
 use super::registry_client::block_on;
 use super::support::{Report, check_eq, flag, text_at};
 use super::tar_archives::{entry_mode, gz, tar, tar_gz};
@@ -51,7 +51,7 @@ fn archive(case: &Value) -> Result<(), String> {
 
     let http = Client::new(ClientOptions::default()).unwrap();
     let origins = ModuleResolver {
-        getter: getter(&http, Tool::Terraform),
+        downloader: downloader(&http, Tool::Terraform),
         ..ModuleResolver::offline(Tool::Terraform)
     };
 

@@ -196,8 +196,8 @@ impl InstalledProvider {
     }
 }
 
-/// A getter that tries once.
-pub(super) fn getter(http: &Client, tool: Tool) -> ModuleDownloader {
+/// A downloader that tries once.
+pub(super) fn downloader(http: &Client, tool: Tool) -> ModuleDownloader {
     ModuleDownloader {
         http: Some(http.clone()),
         oci: None,

@@ -18,7 +18,7 @@ use provender_test_support::vectors::cases;
 use provender_test_support::{Reply, TestServer};
 use serde_json::Value;
 
-use super::installation::{getter, install_module_calls};
+use super::installation::{downloader, install_module_calls};
 use super::registry_client::{block_on, fast_retry};
 use super::support::{Report, check_eq, flag, text_at};
 use super::tar_archives::tar_gz;
@@ -181,7 +181,7 @@ fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResol
 
     ModuleResolver {
         registry: Some(ModuleRegistryClient::new(http.clone(), discovery, retry)),
-        getter: getter(http, tool),
+        downloader: downloader(http, tool),
         ..ModuleResolver::offline(tool)
     }
 }

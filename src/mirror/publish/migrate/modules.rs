@@ -69,7 +69,7 @@ impl Migration<'_> {
             Box::pin(fetch_release(origins, (addr, version), None, &dir)).await?;
         let commit = downloaded.identity.commit().cloned();
 
-        let limits = origins.getter.limits;
+        let limits = origins.downloader.limits;
         let archive_dir = scratch.path().clone();
         let mut files = run_cpu_bound(move || {
             let files = PackedFiles::select(&downloaded.root_dir, limits, None)?;

@@ -142,7 +142,7 @@ impl ModuleCacheClient {
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        getter: &ModuleDownloader,
+        downloader: &ModuleDownloader,
         dest: &ConfinedPath,
     ) -> Option<PackageIdentity> {
         let cache = self.cache.clone().filter(ModuleCache::is_trusted)?;
@@ -150,7 +150,8 @@ impl ModuleCacheClient {
 
         // If the cache has no package of this source, do not ask the server for its current commit.
         let latest = cache.latest(key)?;
-        let pointer = cache.find(key, &current_identity(origin, latest.identity, getter).await?)?;
+        let pointer =
+            cache.find(key, &current_identity(origin, latest.identity, downloader).await?)?;
 
         let identity = restore(&cache, pointer.clone(), dest).await?;
         run_blocking(move || cache.set_latest(&pointer))
@@ -254,9 +255,9 @@ fn ok_or_warn<T>(result: Result<T, CacheError>) -> Option<T> {
 async fn current_identity(
     origin: &ModulePackageSource,
     latest: PackageIdentity,
-    getter: &ModuleDownloader,
+    downloader: &ModuleDownloader,
 ) -> Option<PackageIdentity> {
-    let is_offline = getter.http.is_none();
+    let is_offline = downloader.http.is_none();
     let module = match origin {
         ModulePackageSource::Source(module) => module,
         ModulePackageSource::Direct(_) => return is_offline.then_some(latest),
@@ -271,7 +272,7 @@ async fn current_identity(
     }
 
     match source.getter() {
-        Getter::Git => git_commit(module, getter).await,
+        Getter::Git => git_commit(module, downloader).await,
         // With a checksum, any package that is cached for this source is the right one.
         Getter::Http | Getter::Https | Getter::S3 | Getter::Gcs => {
             ModuleChecksum::from_url(source.url()).is_some().then_some(latest)
@@ -283,13 +284,13 @@ async fn current_identity(
 
 async fn git_commit(
     module: &SpecifiedModule,
-    getter: &ModuleDownloader,
+    downloader: &ModuleDownloader,
 ) -> Option<PackageIdentity> {
     let commit = async {
         let source = GitSource::from_module(module)?;
         match source.commit() {
             Some(commit) => Ok(Some(commit)),
-            None => getter.git.current_commit(&source).await,
+            None => downloader.git.current_commit(&source).await,
         }
     };
     let commit: Result<_, GitError> = commit.await;

@@ -317,8 +317,8 @@ impl<'g> CachedModuleFetcher<'g> {
         } else if resolved.job.locked_package().is_some() {
             self.cache.restore_repacked(resolved, origin, content).await
         } else {
-            let getter = &self.resolver.getter;
-            self.cache.restore_current(resolved, origin, getter, content).await
+            let downloader = &self.resolver.downloader;
+            self.cache.restore_current(resolved, origin, downloader, content).await
         };
 
         if let Some(identity) = cached {
@@ -349,7 +349,7 @@ impl<'g> CachedModuleFetcher<'g> {
         // Do not cache a checkout with unresolved LFS pointers, since the user may set up git-lfs
         // before the next run.
         let is_partial = matches!(identity, PackageIdentity::Commit(_))
-            && self.resolver.getter.git.has_lfs_pointers(content.unchecked()).await;
+            && self.resolver.downloader.git.has_lfs_pointers(content.unchecked()).await;
         // Do not cache a mirror's package unless a commit id verifies it, because the cache also
         // serves runs that do not trust this mirror.
         let is_unverified = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));

@@ -128,7 +128,7 @@ impl<'i> ModuleInstaller<'i> {
             module_fetcher: CachedModuleFetcher::for_install(resolver, cache),
             cache: cache.cloned(),
             scratch: ScratchDir::new(temp_dir),
-            tracked_files: TrackedFiles::new(&resolver.getter.git),
+            tracked_files: TrackedFiles::new(&resolver.downloader.git),
             changed_files,
             jobs,
             permits: Semaphore::new(jobs),

@@ -48,7 +48,7 @@ pub struct ModuleResolver {
     /// The client for module registries; `None` under `--offline`.
     pub registry: Option<ModuleRegistryClient>,
     /// Downloads a package once its remote source is known.
-    pub getter: ModuleDownloader,
+    pub downloader: ModuleDownloader,
     /// The mirror that replaces the registries, and all sources that are not on this machine.
     pub mirror: Option<Arc<dyn ModuleMirror>>,
     /// The modules that bypass `mirror`.
@@ -86,7 +86,7 @@ impl ModuleResolver {
     pub fn offline(tool: Tool) -> Self {
         Self {
             registry: None,
-            getter: ModuleDownloader {
+            downloader: ModuleDownloader {
                 oci: None,
                 http: None,
                 retry: RetryPolicy::none(),
@@ -106,7 +106,7 @@ impl ModuleResolver {
 
     /// The tool whose rules apply.
     pub fn tool(&self) -> Tool {
-        self.getter.tool
+        self.downloader.tool
     }
 
     /// Whether neither a registry nor a mirror can be asked for versions.
@@ -236,7 +236,7 @@ impl ModuleResolver {
     /// Marks registry hosts as named by the user. Other hosts get less access, so that a third
     /// party cannot have private packages mirrored (promise 6).
     pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
-        if let Some(http) = &self.getter.http {
+        if let Some(http) = &self.downloader.http {
             let urls = hosts.into_iter().map(|host| host.url("/"));
             urls.for_each(|url| http.access_rules().add_user_origin(&url));
         }
@@ -244,7 +244,7 @@ impl ModuleResolver {
 
     /// Marks the hosts of registries as named by third-party modules.
     pub fn register_third_party_hosts(&self, hosts: &BTreeSet<Hostname>) {
-        if let Some(http) = &self.getter.http {
+        if let Some(http) = &self.downloader.http {
             let urls = hosts.iter().map(|host| host.url("/"));
             urls.for_each(|url| http.access_rules().add_third_party_registry(&url));
         }
@@ -257,7 +257,7 @@ impl ModuleResolver {
             ModuleSource::Remote(module) => Url::parse(module.url()).ok(),
             ModuleSource::Local(_) => None,
         };
-        match (&self.getter.http, url) {
+        match (&self.downloader.http, url) {
             (Some(http), Some(url)) if call.origin == SourceAuthor::FirstParty => {
                 http.access_rules().add_user_origin(&url);
             }
@@ -524,7 +524,7 @@ impl ModuleResolver {
         if let ModulePackageSource::Source(module) = origin
             && let Some(mirror) = self.mirror_for(module)
         {
-            let identity = mirror.fetch_source(module, locked, &self.getter, dir).await?;
+            let identity = mirror.fetch_source(module, locked, &self.downloader, dir).await?;
             return Ok(ModuleDownload::Files(identity));
         }
 
@@ -539,13 +539,16 @@ impl ModuleResolver {
         dir: &ConfinedPath,
     ) -> Result<ModuleDownload, ModuleDownloadError> {
         match origin {
-            ModulePackageSource::Source(module) => self.getter.fetch(module, locked, dir).await,
+            ModulePackageSource::Source(module) => self.downloader.fetch(module, locked, dir).await,
             ModulePackageSource::Mirrored(release) => {
                 let mirror = self.mirror.as_ref().ok_or(ModuleDownloadError::Offline)?;
-                mirror.fetch_release(release, &self.getter, dir).await.map(ModuleDownload::Files)
+                mirror
+                    .fetch_release(release, &self.downloader, dir)
+                    .await
+                    .map(ModuleDownload::Files)
             }
             ModulePackageSource::Direct(archive) => {
-                Ok(ModuleDownload::Files(self.getter.fetch_direct(archive, dir).await?))
+                Ok(ModuleDownload::Files(self.downloader.fetch_direct(archive, dir).await?))
             }
             ModulePackageSource::Cached { .. } => Err(ModuleDownloadError::Offline),
         }

@@ -112,8 +112,8 @@ impl RefsCache {
 
         let list = async || {
             let refs = match mirror {
-                Some(mirror) => mirror.refs(source, &resolver.getter).await.map(Arc::new),
-                None => resolver.getter.git.list_refs(source).await.map_err(Diagnostic::from),
+                Some(mirror) => mirror.refs(source, &resolver.downloader).await.map(Arc::new),
+                None => resolver.downloader.git.list_refs(source).await.map_err(Diagnostic::from),
             };
 
             let name = short_repository(&redact_url(&source.url).to_string());
