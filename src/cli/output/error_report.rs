@@ -150,9 +150,8 @@ impl ErrorReport {
     /// Merges `errors` into one report for each cause. If a module package has failed, the errors
     /// of further calls to that package are left out.
     pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
-        let (further_calls, errors): (Vec<_>, Vec<_>) = errors.into_iter().partition(|error| {
-            error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
-        });
+        let (further_calls, errors): (Vec<_>, Vec<_>) =
+            errors.into_iter().partition(|error| error.is_repeated());
         let errors = if errors.is_empty() { further_calls } else { errors };
 
         group_by(&errors, ErrorGroupKey::new).iter().map(|group| Self::for_group(group)).collect()

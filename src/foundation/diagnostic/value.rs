@@ -294,6 +294,11 @@ impl Diagnostic {
         self.0.snippet.as_ref()
     }
 
+    /// Whether this is the error of a further call to a module package that has already failed.
+    pub fn is_repeated(&self) -> bool {
+        self.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
+    }
+
     /// The scope of this message; a cause may have its own.
     pub fn scope(&self) -> Option<&ErrorScope> {
         self.0.scope.as_ref()

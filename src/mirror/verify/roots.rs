@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageId, PackagePattern, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::report::{
@@ -197,7 +197,7 @@ impl CheckedRequirements {
                 self.findings.push(Finding { needs_manual_fix: is_denied, ..missing });
             }
             // Another call of the same package has reported the reason.
-            CallPackage::Failed { error, .. } if is_repeated(error) => {}
+            CallPackage::Failed { error, .. } if error.is_repeated() => {}
             CallPackage::Failed { error, .. } => {
                 outcome.error = Some(root.error(VERB, error.clone()));
             }
@@ -252,8 +252,4 @@ fn reason(error: &Diagnostic) -> String {
 
 fn is_on_local_disk(module: &ResolvedCall) -> bool {
     matches!(&module.call.source, ModuleSource::Remote(source) if source.is_local_path())
-}
-
-fn is_repeated(error: &Diagnostic) -> bool {
-    error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
 }

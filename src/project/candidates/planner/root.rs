@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{CallKey, PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::{Version, VersionConstraints};
 
 use crate::candidates::choice::{RejectedReleases, UpgradeBlocker, UpgradeChoice};
@@ -261,7 +261,7 @@ impl<'r> UpgradePlan<'r> {
             has_rejected |= match error {
                 // Only the first call of a package has the cause in its error. Leave this call
                 // for a later round, in which it will be the first.
-                Some(error) if has_rejected && is_repeated(error) => false,
+                Some(error) if has_rejected && error.is_repeated() => false,
                 Some(error) => self.reject_for_error(&id, error),
                 None => self
                     .reject(&id, UpgradeBlocker::Other(format!("module `{key}` cannot be read"))),
@@ -340,10 +340,6 @@ impl<'r> UpgradePlan<'r> {
         let moved = self.choices.iter().filter(|(_, choice)| choice.new_release().is_some());
         UpgradedCalls(moved.filter_map(|(id, _)| id.key().cloned()).collect())
     }
-}
-
-fn is_repeated(error: &Diagnostic) -> bool {
-    error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Package))
 }
 
 /// The constraints of `dependency`. Constraints in `protected` files are marked as not editable,
