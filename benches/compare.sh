@@ -2,7 +2,7 @@
 # compare.sh PROVENDER...: the same jobs with one or more builds of provender and with every other tool on PATH.
 #
 # The other tools are terraform, tofu, provider-mirror and tfupdate, each in its fastest way. Prints the
-# median time, CPU time and peak memory for each job and tool, and how provender compares with the fastest other tool and
+# median time with its range, CPU time and peak memory for each job and tool, and how provender compares with the fastest other tool and
 # with its first build. Beside each cold job, it prints the floor: the time of inflate and SHA-256 alone on all cores, if
 # `cargo build --example floor` has put that program beside the first build. Absolute times mean nothing on a shared machine; the ratios do.
 #
@@ -12,7 +12,7 @@
 # The registry of SPEC (compare/spec.json, 1 GiB) is built once in WORKDIR, by default a temporary directory.
 # RESULTS names a file that keeps each measurement, for `compare/update_docs.py`.
 # The jobs run over a simulated line on loopback, with 25 ms and MBIT (1000) Mbit/s for all connections together.
-# Needs terraform, git, nginx, openssl, gpg, zstd and python3 (3.11).
+# Needs terraform, git, nginx, openssl, gpg, zstd and python3 (3.11). Without terragrunt, its job is left out.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)/compare
 [ $# -ge 1 ] || { sed -n '2,/^set/{/^#/s/^# \?//p}' "$0" >&2; exit 2; }
@@ -104,6 +104,10 @@ root usual "$host" "${usual[@]}"
 root usual-opentofu registry.opentofu.org "${usual[@]}"
 root equal "$host" "${equal[@]}"
 root huge "$host" huge=1.0.0
+for number in $(seq 8); do
+  root "units/$number" "$host" small=1.1.0 medium=2.0.0
+  touch "$run/roots/units/$number/terragrunt.hcl"
+done
 python3 "$here/mkmodules.py" "$run/repositories" "git://127.0.0.1:$(cat "$run/git-port")" "$run/roots"
 large_roots=${ROOTS:-200}
 python3 "$here/mkmonorepo.py" "$run/large" "$large_roots" "$reg/www" "$host"
@@ -209,6 +213,20 @@ init() {
   measure "$job, restored cache, CI recipe" sh -c "$recipe"
 }
 
+# The other tools use Terragrunt's provider cache, which replaces their plugin cache.
+init_units() {
+  local all=(terragrunt run --all --non-interactive --working-dir units)
+  command -v terragrunt >/dev/null || return 0
+
+  case $tool in
+  terraform | tofu)
+    run env -u TF_PLUGIN_CACHE_DIR -u XDG_CACHE_HOME TG_TF_PATH="$tool" \
+      "${all[@]}" --provider-cache --provider-cache-registry-names "$host" -- init
+    ;;
+  provender*) run env -u XDG_CACHE_HOME TG_TF_PATH="$init_tool" "$tool" exec -- "${all[@]}" -- init ;;
+  esac
+}
+
 install_monorepo() {
   case $tool in
   terraform | tofu) run sh -c "ls -d monorepo/* | xargs -P 8 -I ROOT $tool -chdir=ROOT get" ;;
@@ -304,6 +322,7 @@ for _ in $(seq "$chart_rounds"); do
   job "mirror, 4 platforms" "same" mirror usual
 done
 for _ in $(seq "$rounds"); do
+  job "Terragrunt init, 8 units" "fresh" init_units
   job "mirror, 4 platforms, registry states h1" "" mirror usual-opentofu --digests
   job "mirror --dry-run, 10,000 packages" "" mirror_many
   job "get modules, 60 calls" "same fresh" install_modules modules

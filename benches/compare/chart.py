@@ -18,7 +18,7 @@ AXIS, MAX_BAR = 76, 230
 OURS, THEIRS, TEXT, MUTED = "#2f81f7", "#afb8c1", "#1f2328", "#656d76"
 
 
-def chart_lines(results, build, setup):
+def chart_lines(results, ranges, build, setup):
     """The lines of an SVG image with one panel for each job."""
     footer = TOP + PANEL_HEIGHT * len(JOBS) // COLUMNS
     height = footer + ROW * len(setup)
@@ -26,13 +26,14 @@ def chart_lines(results, build, setup):
     yield (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}" font-family="sans-serif" '
            f'font-size="13" fill="{TEXT}">')
     yield f'<rect width="{WIDTH}" height="{height}" rx="6" fill="#fff"/>'
-    yield f'<text x="{MARGIN}" y="30" font-size="15">{heading("Seconds you wait", "shorter is better; each job has its own scale")}</text>'
+    yield f'<text x="{MARGIN}" y="30" font-size="15">{heading("Seconds you wait", "bars are medians, lines span the fastest to the slowest run; each job has its own scale")}</text>'
 
     for number, (job, label) in enumerate(JOBS.items()):
         row, column = divmod(number, COLUMNS)
         yield f'<g transform="translate({MARGIN + PANEL_WIDTH * column} {TOP + PANEL_HEIGHT * row})">'
         yield f"<text>{heading(*label)}</text>"
-        yield from bars({"provender": results[job][build][0]} | {peer: results[job][peer][0] for peer in PEERS})
+        tools = {"provender": build} | {peer: peer for peer in PEERS}
+        yield from bars({name: (results[job][tool][0], *ranges[job][tool]) for name, tool in tools.items()})
         yield "</g>"
 
     for number, line in enumerate(setup):
@@ -45,10 +46,14 @@ def heading(title, details):
 
 
 def bars(seconds_by_tool):
-    scale = MAX_BAR / max(seconds_by_tool.values())
-    for number, (tool, seconds) in enumerate(seconds_by_tool.items()):
+    """Each tool has the seconds of its median, its fastest and its slowest run."""
+    scale = MAX_BAR / max(slowest for _, _, slowest in seconds_by_tool.values())
+    for number, (tool, (seconds, fastest, slowest)) in enumerate(seconds_by_tool.items()):
         y = 10 + ROW * number
         width = max(1, round(seconds * scale))
         yield f'<text y="{y + 13}">{tool}</text>'
         yield f'<rect x="{AXIS}" y="{y}" width="{width}" height="{ROW - 4}" fill="{THEIRS if tool in PEERS else OURS}"/>'
-        yield f'<text x="{AXIS + width + 6}" y="{y + 13}">{seconds:.{2 if seconds < 10 else 1}f} s</text>'
+
+        left, right = AXIS + round(fastest * scale), AXIS + round(slowest * scale)
+        yield f'<path d="M{left} {y + 4}v8m0 -4H{right}m0 -4v8" fill="none" stroke="{TEXT}"/>'
+        yield f'<text x="{right + 6}" y="{y + 13}">{seconds:.{2 if seconds < 10 else 1}f} s</text>'

@@ -12,10 +12,12 @@ def main():
     for line in read_setup(sys.argv[1]):
         print(line)
 
+    ranges = read_ranges(sys.argv[1])
     for job, medians in read_medians(sys.argv[1]).items():
         print(job)
         for tool, (seconds, cpu, kib) in medians.items():
-            print(f"  {tool:16} {seconds:7.3f} s {cpu:7.3f} s CPU {kib / 1024:5.0f} MiB  {compared(tool, medians)}".rstrip())
+            spread = format_range(*ranges[job][tool])
+            print(f"  {tool:16} {seconds:7.3f} s {spread:16} {cpu:7.3f} s CPU {kib / 1024:5.0f} MiB  {compared(tool, medians)}".rstrip())
 
     if sizes := read_saved_sizes(sys.argv[1]):
         print(SAVED_CACHE)
@@ -33,6 +35,18 @@ def format_ratio(ratio):
     return f"{ratio:.0f}" if ratio >= 10 else f"{ratio:.1f}"
 
 
+def format_range(fastest, slowest):
+    """Empty if there is no range to show, as after a single run."""
+    low, high = f"{fastest:.3g}", f"{slowest:.3g}"
+    return "" if low == high else f"({low}–{high})"
+
+
+def read_ranges(path):
+    """The seconds of the fastest and of the slowest run, by job and tool."""
+    rows = read_rows(path, lambda values: (min(values), max(values)))
+    return {job: {tool: figures[0] for tool, figures in tools.items()} for job, tools in rows.items()}
+
+
 def read_medians(path):
     """Seconds, CPU seconds and KiB, by job and tool."""
     return {job: medians for job, medians in read_rows(path).items() if job != SAVED_CACHE}
@@ -43,8 +57,8 @@ def read_saved_sizes(path):
     return {tool: size / (1 << 20) for tool, (size,) in read_rows(path).get(SAVED_CACHE, {}).items()}
 
 
-def read_rows(path):
-    """The median of each figure, by the name of the row and tool."""
+def read_rows(path, summarize=statistics.median):
+    """The summary of each figure, by the name of the row and tool."""
     jobs = collections.defaultdict(lambda: collections.defaultdict(list))
     with open(path, encoding="utf-8") as results:
         for line in results:
@@ -52,7 +66,7 @@ def read_rows(path):
                 continue
             job, tool, *figures = line.rstrip("\n").split("\t")
             jobs[job][tool].append([float(figure) for figure in figures])
-    return {job: {tool: [statistics.median(values) for values in zip(*runs)] for tool, runs in tools.items()}
+    return {job: {tool: [summarize(values) for values in zip(*runs)] for tool, runs in tools.items()}
             for job, tools in jobs.items()}
 
 

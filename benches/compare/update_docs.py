@@ -9,7 +9,7 @@ import sys
 
 sys.dont_write_bytecode = True
 from chart import JOBS, PEERS, chart_lines
-from table import fastest_peer, format_ratio, read_medians, read_saved_sizes, read_setup
+from table import fastest_peer, format_range, format_ratio, read_medians, read_ranges, read_saved_sizes, read_setup
 
 PROJECT = pathlib.Path(__file__).resolve().parents[2]
 START, END = "<!-- results -->\n", "<!-- end of results -->\n"
@@ -27,10 +27,11 @@ def main():
     path = sys.argv[1]
     build = "provender" + (sys.argv[2] if len(sys.argv) > 2 else "1")
     results = read_medians(path)
+    ranges = read_ranges(path)
     setup = read_setup(path)
 
     losses = list(explain_losses(results, build))
-    chart = "".join(f"{line}\n" for line in chart_lines(results, build, setup))
+    chart = "".join(f"{line}\n" for line in chart_lines(results, ranges, build, setup))
     (PROJECT / "docs/images/speed.svg").write_text(chart, encoding="utf-8")
 
     replace_results("README.md", [image("docs/images")], [*losses, "[How this was measured](docs/speed.md)."])
@@ -39,7 +40,7 @@ def main():
         [image("images")],
         losses,
         [f"- {line}" for line in setup],
-        list(table_lines(results, build)),
+        list(table_lines(results, ranges, build)),
         [describe_sizes(read_saved_sizes(path), build)],
     )
 
@@ -70,7 +71,7 @@ def explain_losses(results, build):
             yield REASONS[title, peer]
 
 
-def table_lines(results, build):
+def table_lines(results, ranges, build):
     has_floor = any("floor" in medians for medians in results.values())
     header = ["job", "`provender`", *(f"`{peer}`" for peer in PEERS), "times as fast"] + ["floor"] * has_floor
     yield f"| {' | '.join(header)} |"
@@ -82,7 +83,7 @@ def table_lines(results, build):
 
         # In these jobs, the other tools run `init`, which also hashes each provider.
         cells = [f"{job} ¹" if job.startswith("install") else job]
-        cells += [figures(*medians[tool]) for tool in (build, *PEERS)]
+        cells += [figures(*medians[tool], ranges[job][tool]) for tool in (build, *PEERS)]
         cells.append(format_ratio(medians[peer][0] / medians[build][0]) + ("" if peer in PEERS else f" (`{peer}`)"))
         if has_floor:
             cells.append(f"{medians['floor'][0]:.2f}" if "floor" in medians else "")
@@ -94,8 +95,9 @@ def describe_sizes(sizes, build):
     return f"The saved cache of the three providers has {sizes[build]:.0f} MiB for `provender`, {theirs}."
 
 
-def figures(seconds, cpu, kib):
-    return f"{seconds:.3g} / {cpu:.3g} / {kib / 1024:.0f}"
+def figures(seconds, cpu, kib, extremes):
+    time = f"{seconds:.3g} {format_range(*extremes)}".rstrip()
+    return f"{time} / {cpu:.3g} / {kib / 1024:.0f}"
 
 
 main()
