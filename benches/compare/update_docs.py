@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the results of `compare.sh` to README.md, docs/speed.md and the chart: `update_docs.py RESULTS [BUILD]`.
+"""Writes the results of `compare.sh` to README.md, docs/reference/benchmarks.md and the chart: `update_docs.py RESULTS [BUILD]`.
 
 BUILD (1) is the position of the build among the arguments of `compare.sh`: 2 for `OLD NEW OLD`. The results must include
 both terraform and tofu.
@@ -34,10 +34,10 @@ def main():
     chart = "".join(f"{line}\n" for line in chart_lines(results, ranges, build, setup))
     (PROJECT / "docs/images/speed.svg").write_text(chart, encoding="utf-8")
 
-    replace_results("README.md", [image("docs/images")], [*losses, "[How this was measured](docs/speed.md)."])
+    replace_results("README.md", [image("docs/images")], [*losses, "[How this was measured](docs/reference/benchmarks.md)."])
     replace_results(
-        "docs/speed.md",
-        [image("images")],
+        "docs/reference/benchmarks.md",
+        [image("../images")],
         losses,
         [f"- {line}" for line in setup],
         list(table_lines(results, ranges, build)),
