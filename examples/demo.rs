@@ -16,10 +16,13 @@ use std::{env, fs, io, thread};
 
 use provender_foundation::address::Platform;
 use provender_settings::Environment;
+use provender_test_support::archive::{ArchiveEntry, zip};
 use provender_test_support::oauth::{self, OAuthClient};
 use provender_test_support::registry::paths;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{InteractiveProcess, OAuthServer, ProviderSpec, TestRegistry, tree};
+use provender_test_support::{
+    InteractiveProcess, OAuthServer, ProviderSpec, Reply, TestRegistry, tree,
+};
 
 /// Set when this program should act as `provender`.
 const AS_PROVENDER: &str = "PROVENDER_DEMO_COMMAND";
@@ -54,6 +57,11 @@ const CONFIGURATION: &str = r#"terraform {
       source = "acme/dns"
     }
   }
+}
+
+module "site" {
+  source  = "acme/site/any"
+  version = "~> 1.2"
 }
 "#;
 
@@ -98,12 +106,13 @@ fn show() -> Outcome {
     install_and_mirror(&demo)?;
     log_in(&demo)?;
     verify(&demo)?;
+    refuse_changed_module(&demo, &registry)?;
     let mut server = caching_server(&demo, &registry)?;
 
     drop(registry);
     air_gapped_side(&demo)?;
 
-    println!("\nContinue with docs/first-steps.md.");
+    println!("\nContinue with docs/getting-started/first-steps.md.");
     if keep {
         println!("Open {} in a browser. Ctrl-C stops the server.", server.url);
         server.wait();
@@ -114,8 +123,9 @@ fn show() -> Outcome {
 }
 
 fn install_and_mirror(demo: &Demo) -> Outcome {
-    print_heading("Install what the root module `project` requires, and lock it.");
+    print_heading("Install what the root module `project` requires, and lock its module.");
     demo.provender("-C project install", 0)?;
+    demo.provender("-C project lock", 0)?;
 
     print_heading("Mirror the locked versions for three platforms, with their signatures.");
     let platforms = platforms().join(",");
@@ -174,13 +184,23 @@ fn private_host_block(registry: &TestRegistry, oauth: &OAuthServer) -> String {
 
 /// Damages an installed provider, which `verify` must report.
 fn verify(demo: &Demo) -> Outcome {
-    print_heading("Verify the installed packages against the lock file.");
+    print_heading("Verify the installed packages against the lock files.");
     demo.provender("-C project verify", 0)?;
 
     print_heading("The demo now changes one byte of `acme/net`. Verification must fail.");
     let release = demo.dir.join(format!("project/.terraform/providers/{HOST}/acme/net/2.1.0"));
     change_one_byte(&release.join(Platform::current().to_string()))?;
     demo.provender("-C project verify", VERIFICATION_FAILED)
+}
+
+/// Replaces a locked module in the registry, which `install` must refuse.
+fn refuse_changed_module(demo: &Demo, registry: &TestRegistry) -> Outcome {
+    print_heading("Somebody replaces the module's release. `terraform init` would accept it.");
+    publish_module(registry, "changed");
+
+    // The cache still has the locked package, which a new machine does not.
+    demo.check_out("clone")?;
+    demo.provender("-C clone install --modules-only --no-cache", VERIFICATION_FAILED)
 }
 
 /// Changes the last byte of the plugin in the directory `package`.
@@ -262,11 +282,7 @@ fn package_requests(registry: &TestRegistry) -> usize {
 
 /// Across the air gap, with only the mirror.
 fn air_gapped_side(demo: &Demo) -> Outcome {
-    demo.write("offline/main.tf", CONFIGURATION)?;
-    fs::copy(
-        demo.dir.join("project/.terraform.lock.hcl"),
-        demo.dir.join("offline/.terraform.lock.hcl"),
-    )?;
+    demo.check_out("offline")?;
 
     print_heading("The registry has stopped. Across the air gap, there is only the mirror.");
     println!("$ provender serve mirror &");
@@ -312,14 +328,32 @@ fn registry() -> TestRegistry {
         ProviderSpec::new(address).platforms([first, second, third]).payload_size(300_000)
     };
 
-    TestRegistry::new([
-        provider("acme/net")
-            .version("1.4.2")
-            .version("2.0.0")
-            .version("2.1.0")
-            .version("3.0.0-beta1"),
-        provider("acme/dns").version("0.9.1").version("1.0.0"),
-    ])
+    let registry = TestRegistry::builder()
+        .service("modules.v1", "/v1/modules/")
+        .provider(
+            provider("acme/net")
+                .version("1.4.2")
+                .version("2.0.0")
+                .version("2.1.0")
+                .version("3.0.0-beta1"),
+        )
+        .provider(provider("acme/dns").version("0.9.1").version("1.0.0"))
+        .start();
+    publish_module(&registry, "original");
+    registry
+}
+
+/// Publishes or replaces `acme/site/any` 1.2.0, whose only output has this value.
+fn publish_module(registry: &TestRegistry, value: &str) {
+    let base = "/v1/modules/acme/site/any";
+    let versions = serde_json::json!({"modules": [{"versions": [{"version": "1.2.0"}]}]});
+    registry.route(&format!("{base}/versions"), Reply::json(&versions));
+
+    let content = format!("output \"name\" {{ value = \"{value}\" }}\n").into_bytes();
+    let archive = zip(&[ArchiveEntry { name: "main.tf".into(), mode: 0o644, content }]);
+    let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
+    registry.route(&format!("{base}/1.2.0/download"), location);
+    registry.route(&format!("{base}/1.2.0/module.zip"), Reply::body(archive));
 }
 
 /// This machine's platform and two others.
@@ -351,6 +385,15 @@ impl Demo {
             fs::create_dir_all(parent)?;
         }
         Ok(fs::write(path, text)?)
+    }
+
+    /// Copies the files of `project` that a fresh clone would have to `dir`.
+    fn check_out(&self, dir: &str) -> Outcome {
+        for name in ["main.tf", ".terraform.lock.hcl", ".provender.lock.hcl"] {
+            let text = fs::read_to_string(self.dir.join("project").join(name))?;
+            self.write(&format!("{dir}/{name}"), &text)?;
+        }
+        Ok(())
     }
 
     /// Prints a command of `provender`, runs it, and fails unless it ends with `expected_code`.
