@@ -1,5 +1,8 @@
 //! The pages in `docs/reference`: the definition of the command line and the manual, as Markdown.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+
 use clap::{Arg, Command};
 use provender_cli::{Section, sections, visible_subcommands as verbs};
 
@@ -16,14 +19,33 @@ const PAGES: [(&str, &str, &str); 6] = [
     ("problems.md", "Problems that `provender verify` reports", "PROBLEMS"),
 ];
 
+/// The pages that are not generated.
+const HAND_WRITTEN: [&str; 8] = [
+    "benchmarks.md",
+    "glossary.md",
+    "limits.md",
+    "output.md",
+    "settings.md",
+    "stability.md",
+    "tool-versions.md",
+    "troubleshooting.md",
+];
+
+/// An option is described only once if this many commands have it with the same help.
+const MIN_SHARING_COMMANDS: usize = 7;
+
+/// The term and the meaning of an option.
+type OptionEntry = (String, String);
+
 #[test]
 fn reference_is_current() {
     let mut directory = Directory::new("docs/reference");
     directory.add("commands.md", commands());
 
-    // The glossary is the only page here that is written by hand.
-    let glossary = include_str!("../../../docs/reference/glossary.md");
-    directory.add("glossary.md", glossary.replace("\r\n", "\n"));
+    for name in HAND_WRITTEN {
+        let text = fs::read_to_string(directory.path.join(name)).unwrap();
+        directory.add(name, text.replace("\r\n", "\n"));
+    }
 
     let manual = [sections(None), sections(Some("verify"))].concat();
     for (file, heading, title) in PAGES {
@@ -50,21 +72,57 @@ fn commands() -> String {
     let addresses = addresses.unwrap().introduction;
     let mut page = format!("# Commands\n\n{addresses}\n");
 
+    let shared = shared_options(&command);
     for verb in verbs(&command) {
-        page += &with_options(verb, "##");
-        page.extend(verbs(verb).map(|part| with_options(part, "###")));
+        page += &with_options(verb, "##", &shared);
+        page.extend(verbs(verb).map(|part| with_options(part, "###", &shared)));
     }
+
+    page += "\n## Shared options\n";
+    page += &markdown(&Section {
+        title: "",
+        introduction: "Each command above names those that it takes.".to_owned(),
+        entries: shared.into_iter().collect(),
+    });
 
     let global = options(&command, Arg::is_global_set);
     page + "\n## Global options\n" + &markdown(&global)
 }
 
-fn with_options(command: &Command, level: &str) -> String {
+fn shared_options(command: &Command) -> BTreeSet<OptionEntry> {
+    let mut counts: BTreeMap<OptionEntry, usize> = BTreeMap::new();
+    for verb in verbs(command) {
+        for part in verbs(verb).chain([verb]) {
+            for entry in options(part, |arg| !arg.is_global_set() && !arg.is_positional()).entries {
+                *counts.entry(entry).or_default() += 1;
+            }
+        }
+    }
+
+    counts.retain(|_, count| *count >= MIN_SHARING_COMMANDS);
+    counts.into_keys().collect()
+}
+
+/// Describes the command's own options, and only names its shared ones.
+fn option_list(command: &Command, shared: &BTreeSet<OptionEntry>) -> String {
+    let mut section = options(command, |arg| !arg.is_global_set());
+    let taken = section.entries.iter().filter(|entry| shared.contains(*entry));
+    let terms: Vec<String> = taken.map(|(term, _)| format!("`{term}`")).collect();
+
+    section.entries.retain(|entry| !shared.contains(entry));
+    let own = markdown(&section);
+    if terms.is_empty() {
+        return own;
+    }
+    format!("{own}\n[Shared options](#shared-options): {}.\n", terms.join(", "))
+}
+
+fn with_options(command: &Command, level: &str, shared: &BTreeSet<OptionEntry>) -> String {
     let about = command.get_long_about().or(command.get_about()).unwrap().to_string();
     let usage = command.clone().render_usage().to_string();
     let usage = usage.trim_start_matches("Usage: ");
     let name = command.get_bin_name().unwrap();
-    let options = markdown(&options(command, |arg| !arg.is_global_set()));
+    let options = option_list(command, shared);
 
     format!("\n{level} {name}\n\n{about}\n\n```text\n{usage}\n```\n{options}")
 }
