@@ -1,4 +1,4 @@
-//! Moves the contents of one mirror to another, directly or through a file (`docs/air-gap.md`).
+//! Moves the contents of one mirror to another, directly or through a file (`docs/guides/air-gap.md`).
 //!
 //! - `copy` and `air_gap` have the commands.
 //! - `stored` finds the packages that a mirror has, and `receipt` lists them.

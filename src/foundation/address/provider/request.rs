@@ -1,4 +1,4 @@
-//! A provider on the command line: `ADDRESS[@CONSTRAINT]` (`docs/addresses.md`).
+//! A provider on the command line: `ADDRESS[@CONSTRAINT]` (`docs/concepts/addresses.md`).
 
 use crate::address::module::{ModuleRequest, invalid_constraint};
 use crate::address::package_pattern::PackagePattern;
