@@ -6,6 +6,7 @@ use std::path::Path;
 
 use clap::{Arg, Command};
 use provender_test_support::tree::{self, repository_root};
+use regex::Regex;
 
 use super::inputs::{command, pages};
 
@@ -13,6 +14,9 @@ use super::inputs::{command, pages};
 const FOREIGN_OPTIONS: &[&str] = &[
     "--armor",
     "--clean",
+    "--delete",
+    "--git",
+    "--rev",
     "--error-unmatch",
     "--export",
     "--no-run",
@@ -149,6 +153,36 @@ fn relative_links_lead_to_files_and_headings() {
     }
 }
 
+/// Covers help texts, hints and comments. Test data, such as `"docs/a.md"`, does not match.
+#[test]
+fn pages_that_the_source_names_exist() {
+    let mention = Regex::new(r"[` ](docs/[a-z/-]+\.md)").unwrap();
+
+    for dir in ["src", "examples"].map(|dir| repository_root().join(dir)) {
+        for name in tree::names(&dir) {
+            let bytes = fs::read(dir.join(&name)).unwrap();
+            for found in mention.captures_iter(&String::from_utf8_lossy(&bytes)) {
+                let page = &found[1];
+                assert!(repository_root().join(page).exists(), "{name} names `{page}`");
+            }
+        }
+    }
+}
+
+#[test]
+fn summary_and_introduction_link_to_every_page() {
+    let docs = repository_root().join("docs");
+    let mut names = tree::names(&docs);
+    names.retain(|name| name.contains('/') && !name.starts_with("images/"));
+
+    for index in ["SUMMARY.md", "README.md"] {
+        let text = read(&docs.join(index));
+        for name in &names {
+            assert!(text.contains(&format!("]({name})")), "docs/{index} lacks `{name}`");
+        }
+    }
+}
+
 /// The names that GitHub gives to the headings of a page.
 fn anchors(page: &Path) -> BTreeSet<String> {
     let text = read(page);
@@ -163,12 +197,12 @@ fn anchors(page: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-fn readme_shows_the_installation_and_then_the_demo_and_the_tests() {
+fn readme_shows_the_demo_and_the_tests_and_then_the_installation() {
     let readme = read(&repository_root().join("README.md"));
     let blocks: Vec<&str> = readme.split("```").skip(1).step_by(2).collect();
 
-    assert_eq!(blocks[0], "sh\ncargo install --locked --path .\n");
-    assert_eq!(blocks[1], "sh\ncargo run --example demo\ncargo test\n");
+    assert_eq!(blocks[0], "sh\ncargo run --example demo\ncargo test\n");
+    assert_eq!(blocks[1], "sh\ncargo install --locked --path .\n");
 }
 
 #[test]

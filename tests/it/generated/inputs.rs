@@ -1,25 +1,20 @@
 //! The definition of the command line, and the pages that describe it.
 
-use std::fs;
 use std::path::PathBuf;
 
 use clap::{Command, CommandFactory};
 use provender_cli::Cli;
 use provender_test_support::tree::repository_root;
+use walkdir::WalkDir;
 
 /// The Markdown pages of the documentation.
 pub(super) fn pages() -> Vec<PathBuf> {
     let mut pages =
         vec![repository_root().join("README.md"), repository_root().join("SECURITY.md")];
-    for dir in
-        ["docs", "docs/contributing", "docs/contributing/facts", "docs/reference", "docs/rules"]
-    {
-        let entries =
-            fs::read_dir(repository_root().join(dir)).unwrap().map(|entry| entry.unwrap().path());
-        pages.extend(
-            entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")),
-        );
-    }
+
+    let entries = WalkDir::new(repository_root().join("docs")).into_iter();
+    let paths = entries.map(|entry| entry.unwrap().into_path());
+    pages.extend(paths.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
     pages
 }
 

@@ -1,4 +1,4 @@
-//! `docs/air-gap.md`, with one machine outside and others that cannot reach the registry.
+//! `docs/guides/air-gap.md`, with one machine outside and others that cannot reach the registry.
 
 use provender_test_support::fixtures::names::REAL_PROVIDERS;
 use provender_test_support::terraform::RealTool;
@@ -7,7 +7,7 @@ use provender_test_support::{TestBucket, programs};
 use super::example::{self, NULL, NULL_RESOURCE, PROD, apply_prod, both_tools, default_tool};
 use super::machine::Machine;
 use super::network::Network;
-use super::page::{AIR_GAP, INTRODUCTION, Page};
+use super::page::{AIR_GAP, CARRY_UPDATES, INTRODUCTION, Page};
 use super::recipe::Recipe;
 
 /// Both sides, and the recipes that later sections refer to.
@@ -87,13 +87,12 @@ impl<'a> AirGapFixture<'a> {
     /// Runs only the command of the section. `commands::mirror::direct` has its whole procedure.
     fn lock_inside(&mut self) {
         let [lock] = self.page.steps("Use sources that exist only inside");
-        let command = format!("{} --platform linux_amd64", lock.commands.join("\n"));
-        self.client(&self.inside).run(&command);
+        self.client(&self.inside).follow(&lock);
     }
 
-    fn use_one_way_link(&mut self) {
+    fn use_one_way_link(&self, page: &mut Page) {
         let site = self.new_site();
-        let [first, later] = self.page.steps("Use a one-way link");
+        let [first, later] = page.steps("Use a one-way link");
         let send = |recipe: &Recipe| {
             let exported = self.outside.follow(recipe);
             self.outside.carry("update.tar", &site);
@@ -108,16 +107,16 @@ impl<'a> AirGapFixture<'a> {
         assert!(site.run("provender versions hashicorp/null").contains("3.3.0"));
     }
 
-    fn supply_a_site_on_small_media(&mut self) {
+    fn supply_a_site_on_small_media(&self, page: &mut Page) {
         let site = self.new_site();
         site.run("provender mirror receipt berlin.json");
         site.carry("berlin.json", &self.outside);
 
-        let [export] = self.page.steps("Supply several sites");
+        let [export] = page.steps("Supply several sites");
         let exported = self.outside.follow(&export);
         self.outside.run("mv berlin.tar update.tar");
 
-        let [split, join] = self.page.steps("Use small media");
+        let [split, join] = page.steps("Use small media");
         self.outside.follow(&split);
         self.outside.carry("update.tar.part-aa", &site);
         site.follow(&join);
@@ -126,14 +125,20 @@ impl<'a> AirGapFixture<'a> {
         self.assert_supplies(&site, "3.6.3");
     }
 
-    fn upgrade_and_prune(&mut self) {
+    fn deny_upgrade_and_prune(&mut self) {
         self.outside.network.publish_new_releases();
+        self.outside.run(r#"echo 'deny "hashicorp/random@3.6.3" {}' >> provender.hcl"#);
+        self.outside.follow_all(&self.page.section("Deny a version"));
         self.outside.follow_all(&self.page.section("Move to newer versions"));
         self.update_mirror();
+        assert!(
+            !self.inside.run("cat /srv/mirror/*/hashicorp/random/index.json").contains("3.6.3")
+        );
+
         self.outside.git(&["commit", "--all", "--message=upgrade"]);
         self.inside.git(&["pull"]);
 
-        let [prune] = self.page.steps("Deny and remove versions");
+        let [prune] = self.page.steps("Remove old versions");
         for side in [&self.outside, &self.inside] {
             // A reader confirms on the terminal.
             side.run(&format!("{} --yes", prune.commands.join("\n")));
@@ -152,13 +157,13 @@ impl<'a> AirGapFixture<'a> {
         self.assert_supplies(&self.inside, "3.7.2");
     }
 
-    fn copy_from_bucket(&mut self) {
+    fn copy_from_bucket(&self, page: &mut Page) {
         let mut gateway = self.outside.fresh_clone();
         let bucket = TestBucket::start(&mut gateway.context);
         let url = bucket.url("mirror");
         gateway.run(&format!("provender mirror --recursive --to {url}"));
 
-        let [copy] = self.page.steps("Copy without a file");
+        let [copy] = page.steps("Copy without a file");
         gateway.run(&copy.commands.join("\n").replace("s3://outside/mirror", &url));
         self.assert_supplies(&gateway, "3.7.2");
     }
@@ -170,14 +175,17 @@ fn commands_work_in_order() {
         let network = Network::start();
         let mut fixture = AirGapFixture::new(&network, &tool);
 
+        let mut other_ways = Page::read(CARRY_UPDATES);
         fixture.use_mirror();
         fixture.lock_inside();
-        fixture.use_one_way_link();
-        fixture.supply_a_site_on_small_media();
-        fixture.upgrade_and_prune();
+        fixture.use_one_way_link(&mut other_ways);
+        fixture.supply_a_site_on_small_media(&mut other_ways);
+        fixture.deny_upgrade_and_prune();
+        fixture.inside.follow_all(&fixture.page.section("Back up the mirror"));
         fixture.repair();
-        fixture.copy_from_bucket();
+        fixture.copy_from_bucket(&mut other_ways);
         fixture.page.finish();
+        other_ways.finish();
     }
 }
 
@@ -199,7 +207,7 @@ fn init_works_before_and_after_the_apply_that_removes_a_provider() {
     };
     apply_prod(&initialize(), "1 added");
 
-    // As the page says, the requirement stays until the resource is gone.
+    // With a mirror, the requirement stays until the resource is gone.
     fixture.outside.edit("envs/prod/main.tf", NULL_RESOURCE, "");
     fixture.outside.commit();
     apply_prod(&initialize(), "1 destroyed");

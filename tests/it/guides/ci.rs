@@ -1,4 +1,4 @@
-//! `docs/ci.md`, in a repository that has followed the guide to adoption.
+//! The guides for CI, in a repository that has followed the guide to adoption.
 
 use serde_json::Value;
 
@@ -6,7 +6,9 @@ use super::example::{self, PROD, default_tool};
 use super::job::{TOP, follow_hints};
 use super::machine::Machine;
 use super::network::Network;
-use super::page::{CI, INTRODUCTION, Page};
+use super::page::{
+    CI, GITHUB_ACTIONS, GITLAB, HCP_TERRAFORM, INTRODUCTION, PRE_COMMIT, Page, RENOVATE,
+};
 
 #[test]
 fn commands_work_in_order() {
@@ -15,31 +17,41 @@ fn commands_work_in_order() {
     let network = Network::start();
     let laptop = example::adopted(&network, &tool);
 
-    deploy(&mut page, &laptop, INTRODUCTION, PROD);
-    deploy(&mut page, &laptop, "GitHub Actions", TOP);
-    deploy(&mut page, &laptop, "GitLab CI", TOP);
-
+    deploy(&mut page, &laptop, PROD);
     laptop.fresh_clone().follow_all(&page.section("Check pull requests"));
     check_a_missing_platform(&mut page, &laptop.fresh_clone());
     laptop.fresh_clone().follow_all(&page.section("Check hashes"));
     check_both_tools(&mut page, &laptop.fresh_clone());
-    deploy(&mut page, &laptop, "HCP Terraform and other hosted runners", PROD);
-
-    upgrade(&mut page, &laptop);
     write_sbom(&mut page, &laptop.fresh_clone());
-    for section in ["pre-commit", "Renovate and Dependabot", "Keep the cache small"] {
-        laptop.follow_all(&page.section(section));
-    }
+    laptop.follow_all(&page.section("Keep the cache small"));
     page.finish();
+
+    for (name, dir) in [(GITLAB, TOP), (HCP_TERRAFORM, PROD)] {
+        let mut page = Page::read(name);
+        deploy(&mut page, &laptop, dir);
+        page.finish();
+    }
+
+    let mut page = Page::read(GITHUB_ACTIONS);
+    deploy(&mut page, &laptop, TOP);
+    upgrade(&mut page, &laptop);
+    page.finish();
+
+    for name in [PRE_COMMIT, RENOVATE] {
+        let mut page = Page::read(name);
+        laptop.follow_all(&page.section(INTRODUCTION));
+        page.finish();
+    }
 }
 
-fn deploy(page: &mut Page, laptop: &Machine<'_>, section: &str, dir: &str) {
+/// Runs the job with which a page opens.
+fn deploy(page: &mut Page, laptop: &Machine<'_>, dir: &str) {
     let runner = laptop.fresh_clone();
     runner.cd(dir);
-    runner.follow_all(&page.section(section));
+    runner.follow_all(&page.section(INTRODUCTION));
 
     runner.assert_installed(PROD, "random", "3.6.3");
-    assert!(runner.has("envs/prod/.terraform/terraform.tfstate"), "`{section}` set up no backend");
+    assert!(runner.has("envs/prod/.terraform/terraform.tfstate"), "the job set up no backend");
 }
 
 fn check_a_missing_platform(page: &mut Page, laptop: &Machine<'_>) {

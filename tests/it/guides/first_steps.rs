@@ -1,4 +1,4 @@
-//! `docs/first-steps.md`, with the `main.tf` that it shows.
+//! `docs/getting-started/first-steps.md`, with the `main.tf` that it shows.
 
 use super::example::both_tools;
 use super::machine::Machine;

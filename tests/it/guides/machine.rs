@@ -83,7 +83,7 @@ impl<'a> Machine<'a> {
             .replace("/srv/mirror", self.context.path("mirror").to_str().unwrap())
     }
 
-    fn shell(&self, command: &str) -> Command {
+    pub(super) fn shell(&self, command: &str) -> Command {
         let script = SESSION.to_owned() + &self.adapt(command);
         self.context.isolated_command("/bin/sh".as_ref(), ["-ec", &script, "sh"])
     }

@@ -17,6 +17,8 @@ mod air_gap;
 mod changes;
 mod ci;
 mod first_steps;
+mod login;
+mod mirror;
 mod readme;
 mod recovery;
 mod spoilt;

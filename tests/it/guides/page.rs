@@ -9,10 +9,18 @@ use super::recipe::{Recipe, is_known};
 use super::skipped::SKIPPED;
 
 pub(super) const README: &str = "README.md";
-pub(super) const FIRST_STEPS: &str = "docs/first-steps.md";
-pub(super) const ADOPT: &str = "docs/adopt.md";
-pub(super) const CI: &str = "docs/ci.md";
-pub(super) const AIR_GAP: &str = "docs/air-gap.md";
+pub(super) const FIRST_STEPS: &str = "docs/getting-started/first-steps.md";
+pub(super) const ADOPT: &str = "docs/guides/migration/terraform-init.md";
+pub(super) const CI: &str = "docs/guides/integrations/ci.md";
+pub(super) const AIR_GAP: &str = "docs/guides/air-gap.md";
+pub(super) const CARRY_UPDATES: &str = "docs/guides/carry-updates.md";
+pub(super) const LOGIN_GUIDE: &str = "docs/guides/login.md";
+pub(super) const MIRROR_GUIDE: &str = "docs/guides/mirror.md";
+pub(super) const GITHUB_ACTIONS: &str = "docs/guides/integrations/github-actions.md";
+pub(super) const GITLAB: &str = "docs/guides/integrations/gitlab.md";
+pub(super) const HCP_TERRAFORM: &str = "docs/guides/integrations/hcp-terraform.md";
+pub(super) const PRE_COMMIT: &str = "docs/guides/integrations/pre-commit.md";
+pub(super) const RENOVATE: &str = "docs/guides/integrations/renovate.md";
 
 /// The name of the section between the title and the first heading.
 pub(super) const INTRODUCTION: &str = "";
@@ -52,10 +60,11 @@ impl Page {
         let mut events = Parser::new_ext(text, Options::ENABLE_TABLES);
 
         while let Some(event) = events.next() {
-            if let Event::Start(Tag::Heading { level, .. }) = event
-                && level != HeadingLevel::H1
-            {
-                section = text_until(&mut events, TagEnd::Heading(level));
+            if let Event::Start(Tag::Heading { level, .. }) = event {
+                let heading = text_until(&mut events, TagEnd::Heading(level));
+                if level != HeadingLevel::H1 {
+                    section = heading;
+                }
             } else if let Event::Start(Tag::CodeBlock(kind)) = &event {
                 self.add_block(&section, kind, text_until(&mut events, TagEnd::CodeBlock));
             } else if let Event::Code(span) = &event {

@@ -1,6 +1,7 @@
 //! `README.md`, first in one root module and then in a monorepo.
 
 use provender_test_support::repository::git_init;
+use provender_test_support::{ProviderSpec, listing};
 
 use super::example::{self, both_tools};
 use super::machine::Machine;
@@ -19,10 +20,10 @@ fn commands_work_in_order() {
         laptop.commit();
         laptop.fresh_clone().follow_all(&page.section(INTRODUCTION));
 
-        let [install, init, lock] = page.steps("Install");
+        let [install, init] = page.steps("Install");
         laptop.follow(&install);
         laptop.follow_without_downloads(&init);
-        laptop.follow(&lock);
+        laptop.follow_all(&page.section("Lock"));
         assert!(laptop.has(".provender.lock.hcl"));
         laptop.commit();
 
@@ -40,13 +41,11 @@ fn commands_work_in_order() {
 }
 
 fn mirror(page: &mut Page, laptop: &Machine<'_>) {
-    let [export, import, patterns] = page.steps("Mirror");
-    let exported = laptop.follow(&export);
+    let registry = &laptop.network.registry;
+    registry.publish(&ProviderSpec::new("integrations/github").version("6.0.0"));
+    listing::list(registry, "providers", &["hashicorp/random", "integrations/github"]);
 
-    let inside = laptop.air_gapped_clone();
-    laptop.carry("update.tar", &inside);
-    inside.follow_with_digest(&import, &exported);
-    inside.assert_installed(".", "random", "3.6.3");
-
-    laptop.follow(&patterns);
+    let [project, patterns] = page.steps("Mirror");
+    laptop.follow(&project);
+    assert!(laptop.follow(&patterns).contains("integrations/github"));
 }

@@ -6,10 +6,11 @@ use super::example::{self, PROD, apply_prod, default_tool, drop_provider};
 use super::job::{CiJob, TOP};
 use super::machine::Machine;
 use super::network::Network;
-use super::page::Page;
+use super::page::{GITHUB_ACTIONS, INTRODUCTION, Page, RENOVATE};
 
-/// The sections whose recipes update the lock files themselves.
-const BOTS: [&str; 2] = ["Open a pull request with upgrades", "Renovate and Dependabot"];
+/// The pages and sections whose recipes update the lock files themselves.
+const BOTS: [(&str, &str); 2] =
+    [(GITHUB_ACTIONS, "Open a pull request with upgrades"), (RENOVATE, INTRODUCTION)];
 
 /// Commits a `change` after which the lock files in `dir` are stale, and runs each recipe for `dir`.
 pub(super) fn assert_ci_recovers(ci: &Page, dir: &str, change: impl Fn(&Machine<'_>)) {
@@ -24,11 +25,12 @@ pub(super) fn assert_ci_recovers(ci: &Page, dir: &str, change: impl Fn(&Machine<
             job.assert_hint_repairs(&laptop);
         }
     }
-    CiJob::new(ci, "Look for new versions", TOP).assert_hint_repairs(&laptop);
+    CiJob::new(&Page::read(GITHUB_ACTIONS), "Look for new versions", TOP)
+        .assert_hint_repairs(&laptop);
 
-    for section in BOTS {
+    for (name, section) in BOTS {
         let bot = laptop.fresh_clone();
-        bot.follow(&ci.main_recipe(section));
+        bot.follow(&Page::read(name).main_recipe(section));
         bot.commit();
         CiJob::new(ci, "Check pull requests", TOP).assert_passes(&bot);
     }

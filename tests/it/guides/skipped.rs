@@ -1,6 +1,6 @@
 //! The commands in the pages that no test runs.
 
-use super::page::{AIR_GAP, CI, README};
+use super::page::{GITHUB_ACTIONS, GITLAB, LOGIN_GUIDE, MIRROR_GUIDE, PRE_COMMIT, README};
 
 /// The page, the first line of the command, and the reason. An entry that matches nothing fails.
 pub(super) const SKIPPED: &[(&str, &str, &str)] = &[
@@ -8,12 +8,15 @@ pub(super) const SKIPPED: &[(&str, &str, &str)] = &[
     (README, "cargo run --example demo", "builds the program"),
     (README, "cargo test", "runs this test"),
     (README, "provender login registry.example.com", "needs a browser"),
-    (CI, "- id: terraform_providers_lock", "configures a script of pre-commit-terraform"),
-    (AIR_GAP, "provender exec", "is only the name of a command"),
-    (AIR_GAP, "rustup target add x86_64-unknown-linux-musl", "needs the internet"),
+    (PRE_COMMIT, "- id: terraform_providers_lock", "configures a script of pre-commit-terraform"),
     (
-        AIR_GAP,
-        "cargo build --locked --profile dist --target x86_64-unknown-linux-musl",
+        GITHUB_ACTIONS,
+        "cargo install --locked --git ${{ vars.PROVENDER_GIT }} \
+         --rev ${{ vars.PROVENDER_REV }} provender",
         "builds the program",
     ),
+    (GITLAB, "test -x .cache/bin/provender ||", "builds the program"),
+    (GITLAB, "curl -fsS -o /tmp/terraform.zip \\", "needs the internet"),
+    (LOGIN_GUIDE, "provender auth install-helper", "needs a keyring"),
+    (MIRROR_GUIDE, "rsync -a --delete mirror/ build-host:/srv/mirror/", "needs another host"),
 ];

@@ -37,7 +37,7 @@ fn read_only_init_fails_after_the_apply() {
 fn job_that_accepts_stale_lock_files_fails() {
     let Some(_) = default_tool() else { return };
 
-    let page = spoil(CI, "run: provender install --locked", "run: provender install");
+    let page = spoil(CI, "$ provender install --locked", "$ provender install");
     assert_fails_with("accepted stale lock files", || {
         assert_ci_recovers(&page, PROD, edit_module_version);
     });
