@@ -10,7 +10,7 @@ use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_mirror::catalog::{ProviderPackage, ProviderRelease};
 use provender_mirror::layout::provider_archive;
 use provender_mirror::{
-    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, IndexCheck, Mirror,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, IndexScope, Mirror,
 };
 use provender_protocols::signature::Verdict;
 use tempfile::TempDir;
@@ -82,7 +82,7 @@ fn read_catalog(bencher: Bencher) {
 #[divan::bench(sample_count = 10)]
 fn compare_index_files(bencher: Bencher) {
     measure(bencher, async |mirror, snapshot| {
-        let plan = mirror.backend().plan(&snapshot.catalog, &IndexCheck::All).await;
+        let plan = mirror.backend().plan(&snapshot.catalog, &IndexScope::All).await;
         assert!(plan.is_ok_and(|plan| plan.is_empty()));
     });
 }

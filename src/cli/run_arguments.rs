@@ -17,7 +17,7 @@ use crate::output::{RunArguments, option};
 /// The arguments that are specific to the running subcommand. A hint repeats them if it suggests
 /// that subcommand again.
 #[derive(Default)]
-pub(crate) struct CommandArguments {
+pub(crate) struct HintArguments {
     subcommand: &'static str,
     words: Vec<String>,
     platforms: Vec<String>,
@@ -25,7 +25,7 @@ pub(crate) struct CommandArguments {
     roots: Vec<PathBuf>,
 }
 
-impl CommandArguments {
+impl HintArguments {
     pub(crate) fn new(
         subcommand: &'static str,
         addresses: &[String],
@@ -53,7 +53,7 @@ impl CommandArguments {
 /// Collects the arguments that suggested commands repeat. Settings from environment variables such
 /// as `PROVENDER_CONFIG` become options, because the user may paste the command on another machine.
 pub(crate) fn run_arguments(
-    own: &CommandArguments,
+    own: &HintArguments,
     options: &RunOptions<'_>,
     context: &RunContext<'_>,
 ) -> RunArguments {
@@ -148,7 +148,7 @@ fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<S
 }
 
 fn selection_options(
-    own: &CommandArguments,
+    own: &HintArguments,
     options: &RunOptions<'_>,
     context: &RunContext<'_>,
 ) -> Vec<String> {

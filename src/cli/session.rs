@@ -15,7 +15,7 @@ use provender_settings::Environment;
 
 use crate::args::{GlobalArgs, KeyArgs, RootModuleArgs, ToolName, VariableArgs};
 use crate::output::{Abbreviations, Format, Printer, ProgressReporter, RunArguments, hint_text};
-use crate::run_arguments::{CommandArguments, run_arguments};
+use crate::run_arguments::{HintArguments, run_arguments};
 
 /// The settings and clients of a run, and its printer.
 ///
@@ -112,7 +112,7 @@ impl Console for Printer {
 #[derive(Default)]
 pub(crate) struct CommandOptions<'a> {
     /// The subcommand's own arguments, which a hint repeats if it suggests the same subcommand.
-    pub(crate) own: CommandArguments,
+    pub(crate) own: HintArguments,
     /// Values for the variables of root modules.
     pub(crate) variables: &'a [VariableArg],
     /// The environment variables that Terragrunt units may read.

@@ -56,8 +56,8 @@ pub use scan::{
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
 pub use terragrunt::{
-    GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, OriginalFiles, STACK_LOCKS_DIR,
-    STACK_MANIFEST_FILE, Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart,
+    GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, STACK_LOCKS_DIR, STACK_MANIFEST_FILE,
+    TemplateOriginals, Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart,
     generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ToolChoice, ToolChoiceOrigin};

@@ -16,7 +16,7 @@ use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr}
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ForeignArchiveName};
+use crate::catalog::{AdoptedArchivePath, Catalog, CatalogId, Entry, EntryContents, EntryId};
 
 /// The directory of all catalogs. Web servers must not serve it.
 pub const CATALOGS_DIR: &str = "catalogs";
@@ -227,12 +227,12 @@ pub fn module_archive(catalog: &CatalogId, version: &ModuleVersion) -> MirrorPat
 /// The path of a listed provider package, which may have been adopted with a foreign name.
 pub(crate) fn stored_archive(
     id: &PackageId,
-    foreign_name: Option<&ForeignArchiveName>,
+    foreign_name: Option<&AdoptedArchivePath>,
 ) -> MirrorPath {
     CatalogId::Provider(id.addr.clone()).package_dir().join(stored_name(id, foreign_name))
 }
 
-fn stored_name(id: &PackageId, foreign_name: Option<&ForeignArchiveName>) -> String {
+fn stored_name(id: &PackageId, foreign_name: Option<&AdoptedArchivePath>) -> String {
     foreign_name.map_or_else(|| archive_name(id), ToString::to_string)
 }
 

@@ -49,7 +49,7 @@ pub use catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin
 pub use layout::{MirrorPath, PackageFile};
 pub use list::{ListRequest, list};
 pub use omitted::{MatchCount, OmissionGroup, OmissionReason, OmittedPackages, PackageName};
-pub use plan::{IndexCheck, MirrorPlan};
+pub use plan::{IndexScope, MirrorPlan};
 pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
 pub use requirements::{LockFileRule, MirrorTargets, direct_summary};
 pub use store::mirror::Mirror;

@@ -26,7 +26,7 @@ pub(crate) struct ObservedFile {
 /// The entries whose index files are compared by content. Other entries' index files are compared
 /// by size. Version lists are always compared by content.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum IndexCheck {
+pub enum IndexScope {
     /// The given entries, usually the ones that have just changed.
     Entries(BTreeSet<EntryId>),
     /// Every index file is read, which also finds changes that keep the size.
@@ -65,7 +65,7 @@ pub struct MirrorPlan {
     pub(crate) strays: Vec<MirrorPath>,
 }
 
-impl IndexCheck {
+impl IndexScope {
     pub(crate) fn includes(&self, entry: &EntryId) -> bool {
         match self {
             Self::Entries(entries) => entries.contains(entry),

@@ -25,7 +25,7 @@ use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, 
 
 /// Applies the rules before and after a run of `mirror`.
 #[derive(Debug)]
-pub(crate) struct PolicyRun {
+pub(crate) struct PolicyApplier {
     mirror: Mirror,
     policy: Arc<ReleasePolicy>,
     mode: WriteMode,
@@ -35,7 +35,7 @@ pub(crate) struct PolicyRun {
     is_postponed: bool,
 }
 
-impl PolicyRun {
+impl PolicyApplier {
     /// Denies and allows the versions that the mirror has, so that clients lose a denied one before
     /// anything is downloaded.
     pub(crate) async fn start(

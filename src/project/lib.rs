@@ -47,8 +47,8 @@ pub use lock::{
 };
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub use resolve::{
-    CachedModuleLoader, CallPackage, LoadedPackage, ModuleFiles, ModuleLoader, ModuleReadOptions,
-    NamedRoot, RequiredPackages, RequiredProviderVersions, ResolvedCall, UnusedEntries,
+    CachedPackageLoader, CallPackage, LoadedPackage, ModuleFiles, ModuleReadOptions, NamedRoot,
+    PackageLoader, RequiredPackages, RequiredProviderVersions, ResolvedCall, UnusedEntries,
     find_required_packages,
 };
 pub(crate) use roots::discover_root_modules;

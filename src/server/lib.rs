@@ -45,7 +45,7 @@ pub use connection::tls::TlsFiles;
 pub use monitoring::access_log::{ACCESS_LOG_TARGET, LogFormat};
 pub use settings::{BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
 pub use sign_in::{RequiredClaim, SignInOptions};
-pub use startup::{AccessRequest, PullThroughRequest, ServeRequest, ServerStart, serve};
+pub use startup::{AccessOptions, PullThroughRequest, ServeRequest, StartupReport, serve};
 
 /// The start of the targets of this crate's `tracing` events.
 pub const LOG_TARGET: &str = env!("CARGO_CRATE_NAME");

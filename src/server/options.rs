@@ -8,7 +8,7 @@ use rustls::ServerConfig;
 use provender_protocols::git::GitClient;
 
 use crate::access::ReloadableAccess;
-use crate::access::host_check::HostCheck;
+use crate::access::host_check::HostPolicy;
 use crate::activity::ActivityRecorder;
 use crate::monitoring::access_log::LogFormat;
 use crate::policy::ReloadablePolicy;
@@ -21,7 +21,7 @@ use crate::upload::PublishingOptions;
 #[derive(Debug)]
 pub(crate) struct ServerOptions {
     pub(crate) access: ReloadableAccess,
-    pub(crate) host_check: HostCheck,
+    pub(crate) host_check: HostPolicy,
     pub(crate) activity: ActivityRecorder,
     pub(crate) policy: ReloadablePolicy,
     pub(crate) access_log: Option<LogFormat>,

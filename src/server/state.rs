@@ -7,7 +7,7 @@ use rustls::ServerConfig;
 use provender_mirror::{Catalog, CatalogId, Mirror};
 
 use crate::access::ReloadableAccess;
-use crate::access::host_check::HostCheck;
+use crate::access::host_check::HostPolicy;
 use crate::activity::ActivityRecorder;
 use crate::capacity::StorageCapacity;
 use crate::catalogs::CatalogCache;
@@ -35,7 +35,7 @@ use crate::upload::PublishingOptions;
 pub(super) struct ServerState {
     pub(super) access: ReloadableAccess,
     pub(super) tls: Option<Reloadable<ServerConfig>>,
-    pub(super) host_check: HostCheck,
+    pub(super) host_check: HostPolicy,
     pub(super) readiness: Readiness,
     pub(super) namespaces: Namespaces,
     pub(super) directory: CatalogDirectory,

@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_project::{ExecRequest, ShimFiles, create_shims, exec};
 
 use crate::args::{KeyArgs, SourceArgs};
-use crate::run_arguments::CommandArguments;
+use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -39,7 +39,7 @@ pub(crate) struct ExecArgs {
 impl ExecArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: CommandArguments::new("exec", &[], &[]),
+            own: HintArguments::new("exec", &[], &[]),
             expiry: self.expiry,
             source: self.source.source(),
             ..CommandOptions::default()

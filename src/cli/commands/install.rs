@@ -15,7 +15,7 @@ use provender_project::{
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::output::AnyReport;
-use crate::run_arguments::CommandArguments;
+use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -102,7 +102,7 @@ impl InstallArgs {
 
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: CommandArguments::new("install", &[], &self.platform)
+            own: HintArguments::new("install", &[], &self.platform)
                 .flag("--upgrade", self.upgrade)
                 .flag("--locked", self.locked)
                 .flag("--providers-only", self.providers_only)

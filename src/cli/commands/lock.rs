@@ -8,7 +8,7 @@ use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
-use crate::run_arguments::CommandArguments;
+use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -102,7 +102,7 @@ impl LockArgs {
 
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: CommandArguments::new("lock", &self.addresses, &self.platform)
+            own: HintArguments::new("lock", &self.addresses, &self.platform)
                 .flag("--upgrade", self.upgrade)
                 .flag("--allow-downgrade", self.allow_downgrade)
                 .flag("--prune", self.prune)

@@ -10,7 +10,7 @@ use provender_project::{
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::commands::lock::lock_options;
 use crate::output::Format;
-use crate::run_arguments::CommandArguments;
+use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -58,7 +58,7 @@ pub(crate) struct UpgradeArgs {
 impl UpgradeArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: CommandArguments::new("upgrade", &self.addresses, &self.platform)
+            own: HintArguments::new("upgrade", &self.addresses, &self.platform)
                 .values("except", &self.except)
                 .flag("--major", self.major),
             expiry: self.expiry,

@@ -11,7 +11,7 @@ use provender_packages::report::VerifyReport;
 use provender_project::{VerifyTarget, verify};
 
 use crate::args::{KeyArgs, RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
-use crate::run_arguments::CommandArguments;
+use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -65,7 +65,7 @@ pub(crate) struct VerifyArgs {
 impl VerifyArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: CommandArguments::new("verify", &[], &self.platform),
+            own: HintArguments::new("verify", &[], &self.platform),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),

@@ -12,7 +12,7 @@ const MAX_CHANGES: usize = 5;
 
 /// The versions, values and root modules of the error details that are merged into one line.
 #[derive(Default)]
-struct DetailValues<'e> {
+struct MergedDetails<'e> {
     versions: BTreeSet<&'e String>,
     objects: BTreeSet<&'e String>,
     roots: BTreeSet<&'e str>,
@@ -49,7 +49,7 @@ fn describe_roots(roots: &BTreeSet<&str>) -> String {
 /// Formats the details of `errors`, each of which is paired with its root module. A line names its
 /// root modules unless it applies to all of them.
 pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> {
-    let mut groups = BTreeMap::<_, BTreeMap<_, DetailValues<'_>>>::new();
+    let mut groups = BTreeMap::<_, BTreeMap<_, MergedDetails<'_>>>::new();
     for (error, root) in errors {
         for fact in facts(error) {
             // Give each pair of old and new value its own line. Separate lists of old and new
@@ -82,7 +82,7 @@ pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> 
     lines
 }
 
-fn fact_line(fact: ReasonDetail, values: DetailValues<'_>, all_roots: &BTreeSet<&str>) -> String {
+fn fact_line(fact: ReasonDetail, values: MergedDetails<'_>, all_roots: &BTreeSet<&str>) -> String {
     let fact = ReasonDetail {
         version: value_list(values.versions),
         object: value_list(values.objects),

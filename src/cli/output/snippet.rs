@@ -73,7 +73,7 @@ pub(super) fn render(snippet: Option<&Snippet>, message: &str) -> Vec<String> {
 
     let mut text = String::new();
     let mut marker = None;
-    let mut filter = TokenFilter { message, previous: "", shows_strings: false };
+    let mut filter = SnippetRedactor { message, previous: "", shows_strings: false };
     let mut rest = line.char_indices().nth(MAX_LINE_LEN).map_or(line, |(end, _)| &line[..end]);
     let mut end = 0;
     while !rest.is_empty() {
@@ -131,7 +131,7 @@ fn is_separator(c: char) -> bool {
 }
 
 /// Decides for each token of a line, from left to right, how it is shown.
-struct TokenFilter<'t> {
+struct SnippetRedactor<'t> {
     /// The error message. Tokens that it already quotes need not be masked.
     message: &'t str,
     /// The last token that is not whitespace.
@@ -141,7 +141,7 @@ struct TokenFilter<'t> {
     shows_strings: bool,
 }
 
-impl<'t> TokenFilter<'t> {
+impl<'t> SnippetRedactor<'t> {
     /// `token` as it is printed. `rest` follows it in the line.
     fn mask(&mut self, token: &'t str, rest: &str) -> String {
         if token.trim().is_empty() {

@@ -30,10 +30,10 @@ type ReachedDirs = BTreeMap<usize, usize>;
 /// The local module calls between the directories that the search has found. Directories are
 /// identified by their index in `nodes`.
 pub(super) struct CallGraph<'c> {
-    nodes: Vec<Node<'c>>,
+    nodes: Vec<DirNode<'c>>,
 }
 
-struct Node<'c> {
+struct DirNode<'c> {
     candidate: &'c CandidateDir,
     /// The indices of the directories that this directory calls, or uses as its Terragrunt source.
     calls: Vec<usize>,
@@ -59,7 +59,7 @@ impl<'c> CallGraph<'c> {
                 let dirs = dirs.chain(unit_source.cloned());
                 dirs.filter_map(|dir| find(&dir)).filter(|other| *other != index).collect()
             };
-            Node {
+            DirNode {
                 candidate,
                 calls: called(&candidate.calls.configuration, candidate.unit.source.as_ref()),
                 test_calls: called(&candidate.calls.tests, None),
@@ -126,7 +126,7 @@ impl<'c> CallGraph<'c> {
         }
 
         let reached = self.reachable(&roots, TestScope::All);
-        let role = |(index, node): (usize, &Node<'_>)| {
+        let role = |(index, node): (usize, &DirNode<'_>)| {
             let CandidateDir { reason, link, .. } = node.candidate;
             if roots.contains(&index) {
                 return Some(DirectoryRole::Root(*reason));
@@ -211,7 +211,7 @@ impl<'c> CallGraph<'c> {
 
     /// The directories that `node` calls, without those that contain it. Examples and tests call
     /// the root module above them.
-    fn called_from_outside(&self, node: &Node<'_>) -> impl Iterator<Item = usize> {
+    fn called_from_outside(&self, node: &DirNode<'_>) -> impl Iterator<Item = usize> {
         let called = node.calls.iter().chain(&node.test_calls).copied();
         let real = |index: usize| &self.nodes[index].candidate.real;
         called.filter(move |called| !node.candidate.real.starts_with(real(*called)))
@@ -223,7 +223,7 @@ impl<'c> CallGraph<'c> {
         &self,
         roots: &mut BTreeSet<usize>,
         tests: TestScope,
-        is_root: impl Fn(usize, &Node<'_>, bool) -> bool,
+        is_root: impl Fn(usize, &DirNode<'_>, bool) -> bool,
     ) {
         let mut reached = self.reachable(roots, tests);
         for (index, node) in self.nodes.iter().enumerate() {

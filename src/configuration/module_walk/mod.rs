@@ -53,8 +53,8 @@ use crate::lockfile::Locks;
 use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
 use crate::module_walk::ancestor::Ancestor;
 use crate::module_walk::instance::{CallArguments, ModuleInstance};
-use crate::module_walk::reader::{ModuleReader, ReadRequest};
-use crate::module_walk::ready_module::ReadyModule;
+use crate::module_walk::reader::{ModuleReader, ModuleToRead};
+use crate::module_walk::ready_module::ModuleToVisit;
 use crate::module_walk::unit::WalkedUnit;
 use crate::root_module::RootModule;
 use crate::scan::{
@@ -131,7 +131,7 @@ pub struct ModuleWalk {
     /// The dependency lock file in the remote source of a unit that has none of its own.
     pub source_locks: Locks,
     reader: ModuleReader,
-    ready: Vec<ReadyModule>,
+    ready: Vec<ModuleToVisit>,
     waiting: BTreeMap<CallKey, WaitingCall>,
     /// Whether the file system ignores case in directory names.
     ignores_case: bool,
@@ -282,7 +282,7 @@ impl ModuleWalk {
         let Some(WaitingCall { call, arguments, parent }) = self.waiting.remove(key) else {
             return;
         };
-        self.ready.push(ReadyModule {
+        self.ready.push(ModuleToVisit {
             call_id: Some(call.call_id()),
             key: call.key,
             source: Some(call.source),
@@ -430,7 +430,7 @@ impl ModuleWalk {
     }
 
     /// Reads modules that do not depend on each other, and follows their calls.
-    fn read_batch(&mut self, ready: Vec<ReadyModule>) {
+    fn read_batch(&mut self, ready: Vec<ModuleToVisit>) {
         let mut next = Vec::new();
         for ready in ready {
             match self.check_limits().and_then(|()| ready.to_ancestor()) {
@@ -483,7 +483,7 @@ impl ModuleWalk {
 
     /// The directory in which a module may read files: its package, or the repository for a module
     /// on the user's disk. A local source could otherwise declare the whole disk its package.
-    fn read_root(&self, ready: &ReadyModule, parent: &Ancestor) -> Option<ReadRoot> {
+    fn read_root(&self, ready: &ModuleToVisit, parent: &Ancestor) -> Option<ReadRoot> {
         if parent.is_external {
             return self.repository.clone();
         }
@@ -496,8 +496,8 @@ impl ModuleWalk {
         ready.package.clone()
     }
 
-    fn read_request(&self, ready: &ReadyModule, parent: &Ancestor) -> ReadRequest {
-        ReadRequest {
+    fn read_request(&self, ready: &ModuleToVisit, parent: &Ancestor) -> ModuleToRead {
+        ModuleToRead {
             key: ready.key.clone(),
             dir: self.root_dir.join(&ready.dir),
             is_shared: !parent.is_first_party && Path::new(&ready.dir).is_absolute(),
@@ -518,7 +518,7 @@ impl ModuleWalk {
         Some(ReadRoot::for_checkout(&dir).external().with_denied_from(repository.clone()))
     }
 
-    fn module_inputs(&self, ready: &ReadyModule, read_root: Option<ReadRoot>) -> ModuleInputs {
+    fn module_inputs(&self, ready: &ModuleToVisit, read_root: Option<ReadRoot>) -> ModuleInputs {
         ModuleInputs {
             variables: BTreeMap::new(),
             unknown_reason: None,
@@ -535,7 +535,7 @@ impl ModuleWalk {
 
     fn add_module(
         &mut self,
-        ready: ReadyModule,
+        ready: ModuleToVisit,
         parent: &Arc<Ancestor>,
         instance: &Arc<ModuleInstance>,
         scan: ModuleScan,
@@ -623,7 +623,7 @@ impl ModuleWalk {
                 return Ok(());
             }
 
-            self.ready.push(ReadyModule {
+            self.ready.push(ModuleToVisit {
                 key: key.clone(),
                 source: Some(source),
                 alias: None,

@@ -16,7 +16,7 @@ use crate::module_call_error::ModuleCallErrorKind;
 use crate::scan::{ModuleKind, ParsedModule, ScanError};
 
 #[derive(Debug)]
-pub(super) struct ReadRequest {
+pub(super) struct ModuleToRead {
     pub(super) key: CallKey,
     pub(super) dir: PathBuf,
     pub(super) read_root: Option<ReadRoot>,
@@ -27,7 +27,7 @@ pub(super) struct ReadRequest {
 /// A directory, its read root, and the tool for which it is read.
 type CacheKey = (PathBuf, Option<ReadRoot>, Tool);
 
-impl ReadRequest {
+impl ModuleToRead {
     fn cache_key(&self, tool: Tool) -> CacheKey {
         (self.dir.clone(), self.read_root.clone(), tool)
     }
@@ -48,7 +48,7 @@ impl ModuleReader {
     /// Returns the modules in the order of their calls.
     pub(super) fn read<'w>(
         &mut self,
-        requests: impl Iterator<Item = &'w ReadRequest>,
+        requests: impl Iterator<Item = &'w ModuleToRead>,
         tool: Tool,
     ) -> Vec<Result<Arc<ParsedModule>, ModuleCallErrorKind>> {
         let requests: Vec<_> = requests.collect();
@@ -70,7 +70,7 @@ impl ModuleReader {
 
     /// Parses the directories that this walk has not read yet. Returns each error under the key of
     /// the first call that needs the directory.
-    fn read_new(&mut self, requests: &[&ReadRequest], tool: Tool) -> BTreeMap<CallKey, ScanError> {
+    fn read_new(&mut self, requests: &[&ModuleToRead], tool: Tool) -> BTreeMap<CallKey, ScanError> {
         let mut new = Vec::new();
         for &request in requests {
             if let Entry::Vacant(entry) = self.modules.entry(request.cache_key(tool)) {
@@ -99,7 +99,7 @@ impl ModuleReader {
         errors
     }
 
-    fn insert(&mut self, request: &ReadRequest, tool: Tool, module: Arc<ParsedModule>) {
+    fn insert(&mut self, request: &ModuleToRead, tool: Tool, module: Arc<ParsedModule>) {
         if request.is_shared
             && let Some(packages) = &self.packages
         {

@@ -15,7 +15,7 @@ use crate::module_walk::instance::CallArguments;
 pub(super) const MAX_DEPTH: usize = 64;
 
 #[derive(Debug)]
-pub(super) struct ReadyModule {
+pub(super) struct ModuleToVisit {
     pub(super) key: CallKey,
     pub(super) source: Option<ModuleSource>,
     /// See `UnresolvedCall::alias`.
@@ -33,7 +33,7 @@ pub(super) struct ReadyModule {
     pub(super) parent: Arc<Ancestor>,
 }
 
-impl ReadyModule {
+impl ModuleToVisit {
     /// Converts this module to the `Ancestor` of the modules that it calls. Fails on a cycle or
     /// beyond `MAX_DEPTH`.
     pub(super) fn to_ancestor(&self) -> Result<Ancestor, ModuleCallErrorKind> {

@@ -19,7 +19,7 @@ use crate::lockfile::{LOCK_FILE_NAME, LockFileText, Locks, NonCanonicalConstrain
 use crate::module_call_error::ModuleCallErrorKind;
 use crate::module_walk::ancestor::Ancestor;
 use crate::module_walk::instance::ModuleInstance;
-use crate::module_walk::ready_module::ReadyModule;
+use crate::module_walk::ready_module::ModuleToVisit;
 use crate::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
 use crate::root_module::RootModule;
 use crate::scan::{DEFAULT_TEST_DIR, ModuleCall, ModuleKind, ParsedModule, ScanError, UnitOverlay};
@@ -119,7 +119,7 @@ impl ModuleWalk {
         dir: &str,
     ) -> Result<(), ModuleCallErrorKind> {
         let parent = Arc::clone(&walked.caller);
-        let ready = ReadyModule {
+        let ready = ModuleToVisit {
             key: CallKey::unit_source(),
             source: None,
             alias: None,
@@ -150,7 +150,7 @@ impl ModuleWalk {
     fn read_source(
         &mut self,
         walked: &WalkedUnit,
-        ready: ReadyModule,
+        ready: ModuleToVisit,
     ) -> Result<(), ModuleCallErrorKind> {
         let source = Arc::new(ready.to_ancestor()?);
         let dir = self.root_dir.join(&ready.dir);
@@ -182,7 +182,7 @@ impl ModuleWalk {
 
         self.call_count = parsed.call_count();
         let instance = ModuleInstance::new(Arc::new(parsed), inputs, None);
-        let root = ReadyModule { key: CallKey::root(), source: None, ..ready };
+        let root = ModuleToVisit { key: CallKey::root(), source: None, ..ready };
         let scan = instance.scan()?;
         self.backend_host = walked.root.backend_host(scan.declarations.state.as_ref());
         self.add_module(root, &source, &instance, scan);

@@ -46,7 +46,7 @@ pub(super) fn read(
         }
     };
 
-    let mut reader = Reader { problems, node_count: 0 };
+    let mut reader = JsonReader { problems, node_count: 0 };
     let bodies = reader.objects(root, "the file");
     reader.content(&bodies, schema, JsonStringMode::Literal)
 }
@@ -84,13 +84,13 @@ impl<'f> RawJson<'f> {
     }
 }
 
-struct Reader<'r> {
+struct JsonReader<'r> {
     problems: &'r mut ConfigProblems,
     /// How many objects and values have been read.
     node_count: usize,
 }
 
-impl Reader<'_> {
+impl JsonReader<'_> {
     fn report(&mut self, location: &Location, text: String) {
         self.problems.push(ConfigProblem::new(location, text));
     }

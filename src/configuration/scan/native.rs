@@ -39,7 +39,7 @@ pub(super) fn parse(
     schema: &'static BodySchema,
     problems: &mut ConfigProblems,
 ) -> Content {
-    let mut reader = Reader { file, problems };
+    let mut reader = HclReader { file, problems };
     match hcl::scan(file.text()) {
         Ok(body) => reader.content(&body, schema),
         Err(error) => {
@@ -49,12 +49,12 @@ pub(super) fn parse(
     }
 }
 
-struct Reader<'r> {
+struct HclReader<'r> {
     file: &'r SourceFile,
     problems: &'r mut ConfigProblems,
 }
 
-impl Reader<'_> {
+impl HclReader<'_> {
     fn report(&mut self, offset: usize, text: String) {
         self.problems.push(ConfigProblem::new(&self.file.location(offset), text));
     }

@@ -15,7 +15,7 @@ use crate::terragrunt::scope::Scope;
 const READ_CONFIG: &str = "read_terragrunt_config";
 
 /// The name of a function on strings, its number of arguments, and its implementation.
-type Function = (&'static str, RangeInclusive<usize>, fn(&Call<'_>) -> EvalResult);
+type Function = (&'static str, RangeInclusive<usize>, fn(&FunctionCall<'_>) -> EvalResult);
 
 const FUNCTIONS: &[Function] = &[
     ("abspath", 1..=1, abspath),
@@ -63,16 +63,16 @@ pub(super) fn call(
     };
 
     let arguments = arguments.iter().map(expect_string).collect::<Result<_, _>>()?;
-    select(function(&Call { scope, arguments, depth })?, path)
+    select(function(&FunctionCall { scope, arguments, depth })?, path)
 }
 
-struct Call<'c> {
+struct FunctionCall<'c> {
     scope: &'c Scope<'c>,
     arguments: Vec<Arc<str>>,
     depth: usize,
 }
 
-impl Call<'_> {
+impl FunctionCall<'_> {
     fn argument(&self, index: usize) -> Option<&str> {
         self.arguments.get(index).map(|argument| &**argument)
     }
@@ -112,7 +112,7 @@ impl Call<'_> {
 }
 
 /// Refuses a relative path, because its result depends on where the user runs Terragrunt.
-fn abspath(call: &Call<'_>) -> EvalResult {
+fn abspath(call: &FunctionCall<'_>) -> EvalResult {
     let path = Path::new(&*call.arguments[0]);
     if path.is_relative() {
         return Err(EvalError::Unsupported("the current directory"));
@@ -120,7 +120,7 @@ fn abspath(call: &Call<'_>) -> EvalResult {
     Ok(path_value(&normalize_path(path)))
 }
 
-fn get_env(call: &Call<'_>) -> EvalResult {
+fn get_env(call: &FunctionCall<'_>) -> EvalResult {
     let name = &call.arguments[0];
     call.scope.context.limit.charge(name.len())?;
 
@@ -132,7 +132,7 @@ fn get_env(call: &Call<'_>) -> EvalResult {
 
 /// Searches the parent directories for a name. The search ends at the top of the repository, so
 /// that a unit cannot probe for other files on the machine (promise 5).
-fn find_in_parent_folders(call: &Call<'_>) -> EvalResult {
+fn find_in_parent_folders(call: &FunctionCall<'_>) -> EvalResult {
     let context = call.scope.context;
     let names = call.argument(0).map_or(UNIT_FILES.to_vec(), |name| vec![name]);
     let parents = call.dir().ancestors().skip(1);

@@ -32,7 +32,7 @@ pub use environment::UnitEnvironment;
 pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE};
 pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
-pub use originals::OriginalFiles;
+pub use originals::TemplateOriginals;
 pub use source::UnitSource;
 pub use stack::{
     STACK_LOCKS_DIR, generating_stacks, has_stack_file, stack_generation, stack_lock_dir,

@@ -12,9 +12,9 @@ use crate::terragrunt::stack::{Stack, Template, has_stack_file};
 
 /// Finds the originals of generated files. Reads each stack once.
 #[derive(Default)]
-pub struct OriginalFiles(RefCell<BTreeMap<PathBuf, Vec<Template>>>);
+pub struct TemplateOriginals(RefCell<BTreeMap<PathBuf, Vec<Template>>>);
 
-impl OriginalFiles {
+impl TemplateOriginals {
     /// Traces the canonical path `file` back through stack templates. Returns `file`, then the
     /// template file of which it is an unchanged copy, then the original of that file, and so on.
     /// Blocks the thread.

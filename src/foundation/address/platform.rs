@@ -16,10 +16,10 @@ use crate::serde_string::{deserialize_from_string, serialize_as_string};
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
 /// was parsed.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Platform(Arc<Parts>);
+pub struct Platform(Arc<OsArch>);
 
 #[derive(Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-struct Parts {
+struct OsArch {
     os: String,
     arch: String,
 }
@@ -64,7 +64,7 @@ const GO_ARCHITECTURES: &[&str] = &[
 
 impl Platform {
     fn new(os: &str, arch: &str) -> Self {
-        Self(Arc::new(Parts { os: os.to_owned(), arch: arch.to_owned() }))
+        Self(Arc::new(OsArch { os: os.to_owned(), arch: arch.to_owned() }))
     }
 
     /// The operating system, e.g. `linux`, `darwin` or `windows`.

@@ -15,17 +15,17 @@ const WAKE_BYTES: u64 = 512 << 10;
 
 /// Tells the reader of a growing file how its download proceeds. Clones share the state.
 #[derive(Debug, Clone, Default)]
-pub struct DownloadState(Arc<(Mutex<Progress>, Condvar)>);
+pub struct DownloadState(Arc<(Mutex<BytesReceived>, Condvar)>);
 
 #[derive(Debug, Clone, Copy, Default)]
-struct Progress {
+struct BytesReceived {
     /// The number of bytes received. Some may not have been written to the file yet.
     bytes: u64,
     is_complete: bool,
     is_cancelled: bool,
 }
 
-impl Progress {
+impl BytesReceived {
     /// A value that changes whenever the waiting reader should be woken.
     fn step(self) -> (u64, bool, bool) {
         (self.bytes / WAKE_BYTES, self.is_complete, self.is_cancelled)
@@ -48,7 +48,7 @@ impl DownloadState {
         self.update(|progress| progress.is_cancelled = true);
     }
 
-    fn update(&self, change: impl FnOnce(&mut Progress)) {
+    fn update(&self, change: impl FnOnce(&mut BytesReceived)) {
         let (progress, changed) = &*self.0;
         let mut progress = progress.lock();
 
@@ -59,11 +59,11 @@ impl DownloadState {
         }
     }
 
-    fn progress(&self) -> Progress {
+    fn progress(&self) -> BytesReceived {
         *self.0.0.lock()
     }
 
-    fn wait_for_change(&self, seen: Progress) {
+    fn wait_for_change(&self, seen: BytesReceived) {
         let (progress, changed) = &*self.0;
         changed.wait_while(&mut progress.lock(), |progress| progress.step() == seen.step());
     }

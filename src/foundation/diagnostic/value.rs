@@ -22,10 +22,10 @@ use crate::diagnostic::user_path::UserDisplay;
 /// This is the error type of all code whose callers do not match on the failure. Only `cli` prints
 /// it, and turns its [`ErrorKind`] into an exit code.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Diagnostic(Box<Inner>);
+pub struct Diagnostic(Box<DiagnosticData>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Inner {
+struct DiagnosticData {
     /// The error kind. Like the hints, it is ignored if this error is the cause of another.
     kind: ErrorKind,
     hints: Vec<Hint>,
@@ -97,7 +97,7 @@ pub enum ErrorScope {
 impl ErrorKind {
     /// A diagnostic of this kind. The message is lower case and has no final period.
     pub fn error(self, message: impl Into<String>) -> Diagnostic {
-        Diagnostic(Box::new(Inner {
+        Diagnostic(Box::new(DiagnosticData {
             kind: self,
             hints: Vec::new(),
             reason: None,

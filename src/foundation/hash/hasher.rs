@@ -9,21 +9,21 @@ use sha2::digest::{FixedOutput, HashMarker, Output, OutputSizeUser, Update};
 /// `sha2` uses the processor's SHA instructions. Without them, the assembly code of `ring` is
 /// faster than the portable code of `sha2`.
 #[derive(Clone)]
-pub struct Sha256Hasher(Backend);
+pub struct Sha256Hasher(Sha256Impl);
 
 #[derive(Clone)]
-enum Backend {
+enum Sha256Impl {
     Sha2(Sha256),
     Ring(ring::digest::Context),
 }
 
 impl Sha256Hasher {
     fn with_sha2() -> Self {
-        Self(Backend::Sha2(Sha256::default()))
+        Self(Sha256Impl::Sha2(Sha256::default()))
     }
 
     fn with_ring() -> Self {
-        Self(Backend::Ring(ring::digest::Context::new(&ring::digest::SHA256)))
+        Self(Sha256Impl::Ring(ring::digest::Context::new(&ring::digest::SHA256)))
     }
 }
 
@@ -42,8 +42,8 @@ impl OutputSizeUser for Sha256Hasher {
 impl Update for Sha256Hasher {
     fn update(&mut self, bytes: &[u8]) {
         match &mut self.0 {
-            Backend::Sha2(hasher) => hasher.update(bytes),
-            Backend::Ring(context) => context.update(bytes),
+            Sha256Impl::Sha2(hasher) => hasher.update(bytes),
+            Sha256Impl::Ring(context) => context.update(bytes),
         }
     }
 }
@@ -51,8 +51,8 @@ impl Update for Sha256Hasher {
 impl FixedOutput for Sha256Hasher {
     fn finalize_into(self, digest: &mut Output<Self>) {
         match self.0 {
-            Backend::Sha2(hasher) => hasher.finalize_into(digest),
-            Backend::Ring(context) => digest.copy_from_slice(context.finish().as_ref()),
+            Sha256Impl::Sha2(hasher) => hasher.finalize_into(digest),
+            Sha256Impl::Ring(context) => digest.copy_from_slice(context.finish().as_ref()),
         }
     }
 }

@@ -136,7 +136,7 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for CaseInsensitive<A> {
 
 /// A key, which is copied only if it has escapes.
 #[derive(Deserialize)]
-struct Key<'k>(#[serde(borrow)] Cow<'k, str>);
+struct FieldName<'k>(#[serde(borrow)] Cow<'k, str>);
 
 impl<'de, A: MapAccess<'de>> MapAccess<'de> for CaseInsensitive<A> {
     type Error = A::Error;
@@ -145,7 +145,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for CaseInsensitive<A> {
         &mut self,
         seed: S,
     ) -> Result<Option<S::Value>, A::Error> {
-        let Some(Key(key)) = self.inner.next_key()? else {
+        let Some(FieldName(key)) = self.inner.next_key()? else {
             return Ok(None);
         };
 

@@ -17,8 +17,8 @@ use provender_settings::{
 use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
 use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
 use crate::add::update::MirrorUpdate;
-use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
-use crate::policy::PolicyRun;
+use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
+use crate::policy::PolicyApplier;
 use crate::providers::mirrored_platforms;
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
@@ -70,7 +70,7 @@ pub async fn add(
             // denied version at once.
             let mode = request.destination.mode.write_mode();
             let policy = context.for_mirroring().policy();
-            Box::pin(PolicyRun::start(&mirror, policy, mode)).await?;
+            Box::pin(PolicyApplier::start(&mirror, policy, mode)).await?;
             Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await?;
             Err(error)
         }
@@ -127,7 +127,7 @@ impl AddRequest<'_> {
             mirrored.extend(mirrored_platforms(mirror).await?);
         }
         let policy = context.for_mirroring().policy();
-        let policy = PolicyRun::start(mirror, policy, mode.write_mode()).await?;
+        let policy = PolicyApplier::start(mirror, policy, mode.write_mode()).await?;
 
         let mut update = MirrorUpdate::from_adoption(adoption);
         update.summary.failures.extend(all.unresolved.iter().cloned());
@@ -181,7 +181,7 @@ impl AddRequest<'_> {
         let module_options = self.module_options(context);
         let origins = &writer.clients.modules;
         let offered = OfferedVersions::ListedOrPruned;
-        let run = ModuleRun::new(origins, mirror, offered, &*reporter, &module_options);
+        let run = ModuleMirrorRun::new(origins, mirror, offered, &*reporter, &module_options);
         let mut requirements =
             Box::pin(MirrorRequirements::find(group, named.clone(), options, run)).await;
 

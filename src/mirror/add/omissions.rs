@@ -12,7 +12,7 @@ use provender_settings::BlockedRelease;
 
 use crate::policy::skipped_entry;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, EntryId, IndexCheck, Mirror, OmissionReason,
+    Catalog, CatalogId, CatalogSnapshot, EntryId, IndexScope, Mirror, OmissionReason,
     OmittedPackages, PackageName, Status,
 };
 
@@ -91,7 +91,7 @@ impl SelectedByCatalog {
 
     /// Whether both the catalogs and the index files list all selected packages.
     pub(crate) async fn is_served(&self, mirror: &Mirror) -> Result<bool, Diagnostic> {
-        let check = IndexCheck::Entries(BTreeSet::new());
+        let check = IndexScope::Entries(BTreeSet::new());
 
         let mut catalogs = self.read(mirror);
         while let Some((entries, CatalogSnapshot { catalog, .. })) = catalogs.try_next().await? {

@@ -16,7 +16,7 @@ use crate::requirements::TargetGroup;
 use crate::{Catalog, CatalogId, CatalogSnapshot, EntryId, Mirror};
 
 /// The rules of one project file, and the names of the versions for which the mirror differs.
-struct RuleComparison<'a> {
+struct UnrecordedRules<'a> {
     rules: &'a ReleaseRules,
     still_served: BTreeSet<String>,
     still_denied: BTreeSet<String>,
@@ -35,7 +35,7 @@ pub(super) async fn warn_about_unrecorded_rules(
     let mut files: BTreeMap<_, _> = nested
         .chain(context.project.files())
         .filter(|loaded| loaded.file.rules.blocks().next().is_some())
-        .map(|loaded| (&loaded.path, RuleComparison::new(&loaded.file.rules)))
+        .map(|loaded| (&loaded.path, UnrecordedRules::new(&loaded.file.rules)))
         .collect();
     if files.is_empty() || !context.settings.project_files.is_in_checkout() {
         return Ok(());
@@ -81,7 +81,7 @@ pub(super) fn record_rules_hint(path: &Path, mirror: &Mirror) -> Hint {
     )
 }
 
-impl<'a> RuleComparison<'a> {
+impl<'a> UnrecordedRules<'a> {
     fn new(rules: &'a ReleaseRules) -> Self {
         Self { rules, still_served: BTreeSet::new(), still_denied: BTreeSet::new() }
     }

@@ -29,7 +29,7 @@ use crate::{
 const MIN_BATCH_LEN: usize = 32;
 
 /// A valid archive that an index lists.
-pub(crate) struct ReadArchive {
+pub(crate) struct HashedArchive {
     pub(crate) id: PackageId,
     pub(crate) path: MirrorPath,
     pub(crate) package: ProviderPackage,
@@ -40,7 +40,7 @@ pub(crate) struct ReadArchive {
 /// The result of reading a file, or why it is not a valid package.
 type InspectedArchive<T> = Result<T, String>;
 
-impl ReadArchive {
+impl HashedArchive {
     pub(super) fn matches_index(&self) -> bool {
         !contradicts(&self.listed, &self.package.hashes())
     }
@@ -106,7 +106,7 @@ impl Mirror {
         &self,
         scan: &MirrorScan,
         snapshot: &mut CatalogSnapshot,
-        archives: &[ReadArchive],
+        archives: &[HashedArchive],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let mut add = |catalog: &mut Catalog, _: &Catalog| Ok(self.add(scan, archives, catalog));
         Ok(self.swap(snapshot, &mut add).await?.result)
@@ -116,7 +116,7 @@ impl Mirror {
     pub(crate) fn add(
         &self,
         scan: &MirrorScan,
-        archives: &[ReadArchive],
+        archives: &[HashedArchive],
         catalog: &mut Catalog,
     ) -> Vec<Diagnostic> {
         // Add the archives that match their index files first. Their hashes show whether the index
@@ -126,7 +126,7 @@ impl Mirror {
 
         let mut failures = Vec::new();
         for archive in matching.into_iter().chain(others) {
-            let ReadArchive { id, path, package, .. } = archive;
+            let HashedArchive { id, path, package, .. } = archive;
 
             if contradicts(&archive.own_hashes(catalog), &package.hashes()) {
                 let h1 = &package.h1;
@@ -149,7 +149,7 @@ impl Mirror {
         scan: &MirrorScan,
         reporter: &'a dyn Reporter,
         jobs: usize,
-    ) -> BoxStream<'a, Result<Option<ReadArchive>, Diagnostic>> {
+    ) -> BoxStream<'a, Result<Option<HashedArchive>, Diagnostic>> {
         let read = move |archive: ListedArchive| async move {
             let ListedArchive { id, path, size, .. } = archive.clone();
             reporter.on_download_start(&id, Path::new(path.as_str()));
@@ -179,7 +179,7 @@ impl Mirror {
     pub(crate) async fn inspect_archive(
         &self,
         archive: ListedArchive,
-    ) -> Result<InspectedArchive<ReadArchive>, Diagnostic> {
+    ) -> Result<InspectedArchive<HashedArchive>, Diagnostic> {
         let ListedArchive { id, path, foreign_name, size, hashes } = archive;
 
         let copy = self.backend().fetch(&unread_file(&id, path.clone(), size)).await?;
@@ -187,7 +187,7 @@ impl Mirror {
 
         Ok(package.map(|package| {
             let package = ProviderPackage { foreign_name, ..package };
-            ReadArchive { id, path, package, listed: hashes }
+            HashedArchive { id, path, package, listed: hashes }
         }))
     }
 

@@ -5,7 +5,7 @@ use url::Url;
 
 use provender_foundation::address::{PackageId, parse_packed_name};
 
-use crate::catalog::ForeignArchiveName;
+use crate::catalog::AdoptedArchivePath;
 use crate::layout::{MirrorPath, archive_name};
 
 /// A placeholder for the mirror's URL, against which relative URLs are resolved. It has a path, so
@@ -31,7 +31,7 @@ pub(crate) fn archive_path(dir: &MirrorPath, url: &str) -> Option<MirrorPath> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ArchiveName {
     Standard,
-    Foreign(ForeignArchiveName),
+    Foreign(AdoptedArchivePath),
 }
 
 impl ArchiveName {
@@ -50,10 +50,10 @@ impl ArchiveName {
             return None;
         }
 
-        ForeignArchiveName::try_from(name.to_owned()).ok().map(Self::Foreign)
+        AdoptedArchivePath::try_from(name.to_owned()).ok().map(Self::Foreign)
     }
 
-    pub(super) fn into_foreign(self) -> Option<ForeignArchiveName> {
+    pub(super) fn into_foreign(self) -> Option<AdoptedArchivePath> {
         match self {
             Self::Standard => None,
             Self::Foreign(name) => Some(name),

@@ -19,7 +19,7 @@ use crate::adopt::location::{ArchiveName, archive_path};
 use crate::adopt::unindexed::UnpackedSearch;
 use crate::adopt::{AdoptedProvider, Layout, MirrorInventory, UnindexedPackage};
 use crate::backend::{DirListing, MAX_CONCURRENT_REQUESTS};
-use crate::catalog::{ExternalArchive, ForeignArchiveName};
+use crate::catalog::{AdoptedArchivePath, ExternalArchive};
 use crate::index::{mirror_index, version_document};
 use crate::providers::find_package;
 use crate::{
@@ -73,7 +73,7 @@ pub(crate) struct InvalidIndex {
 pub(crate) struct ListedArchive {
     pub(crate) id: PackageId,
     pub(crate) path: MirrorPath,
-    pub(super) foreign_name: Option<ForeignArchiveName>,
+    pub(super) foreign_name: Option<AdoptedArchivePath>,
     /// The size of the archive, in bytes.
     pub(crate) size: u64,
     /// The hashes that the index file lists for the archive.

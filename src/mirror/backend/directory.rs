@@ -37,7 +37,7 @@ const WRITERS_LOCK_FILE: &str = ".lock-writers";
 /// The deepest temporary files of a catalog are in `VERSION/download/OS`.
 const MAX_TEMP_DEPTH: usize = 4;
 
-/// The number of files in a [`Page`].
+/// The number of files in a [`ListingPage`].
 const LIST_PAGE_LEN: usize = 256;
 
 /// How many files one thread writes. A file system combines the syncs of several threads.
@@ -55,7 +55,7 @@ pub(super) struct DirectoryStore {
 /// A part of a listing. It has no allocation for each file, because the allocator would keep that
 /// memory for every thread that has made a listing.
 #[derive(Default)]
-struct Page {
+struct ListingPage {
     /// The concatenated paths, each followed by a NUL.
     paths: String,
     sizes: Vec<u64>,
@@ -113,7 +113,7 @@ impl FileStore for DirectoryStore {
 
         while let Some(mut walk) = rest {
             let next = |dir: &ConfinedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
-            let (Page { paths, sizes }, walk) = self.with_file(dir, next).await?;
+            let (ListingPage { paths, sizes }, walk) = self.with_file(dir, next).await?;
 
             rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
             listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
@@ -355,8 +355,8 @@ fn list_dir(dir: &Path) -> Result<DirListing, DiskError> {
 
 /// The next files, with paths relative to `root`. A symlink or another special file is listed as
 /// empty, so that it is never mistaken for a package.
-fn next_files(root: &Path, walk: &mut DirWalk) -> Result<Page, DiskError> {
-    let mut page = Page::default();
+fn next_files(root: &Path, walk: &mut DirWalk) -> Result<ListingPage, DiskError> {
+    let mut page = ListingPage::default();
     while page.sizes.len() < LIST_PAGE_LEN
         && let Some(entry) = walk.next()
     {

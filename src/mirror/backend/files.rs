@@ -22,7 +22,7 @@ use crate::backend::{
 use crate::catalog::{Catalog, CatalogId, Entry};
 use crate::index::{IndexFile, entry_files, list_files, list_paths};
 use crate::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
-use crate::plan::{IndexCheck, MirrorPlan, ObservedFile, ObservedFiles};
+use crate::plan::{IndexScope, MirrorPlan, ObservedFile, ObservedFiles};
 use crate::store::overwrite::Overwrite;
 
 /// How many index files are in memory, and open, at once.
@@ -283,7 +283,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
     async fn plan(
         &self,
         catalog: &Arc<Catalog>,
-        check: &IndexCheck,
+        check: &IndexScope,
     ) -> Result<MirrorPlan, Diagnostic> {
         let mut listing = Listing::new();
         for dir in catalog.id.dirs() {
@@ -370,7 +370,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
 
 /// The index files that `check` compares by content, unless their listed size or MD5 already
 /// decides.
-fn paths_to_read(catalog: &Catalog, check: &IndexCheck, listing: &Listing) -> Vec<MirrorPath> {
+fn paths_to_read(catalog: &Catalog, check: &IndexScope, listing: &Listing) -> Vec<MirrorPath> {
     let needs_reading = |file: &IndexFile| {
         listing.get(&file.path).is_some_and(|listed| {
             listed.size == file.bytes.len() as u64

@@ -43,7 +43,7 @@ use provender_foundation::fs::{ConfinedPath, FileLock, TempFile};
 
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};
-use crate::plan::{IndexCheck, MirrorPlan};
+use crate::plan::{IndexScope, MirrorPlan};
 
 /// The maximum size of a package in bytes, as for registries. Without it, a hostile mirror could
 /// fill the disk (promise 8).
@@ -218,7 +218,7 @@ pub trait MirrorWrite: MirrorRead {
     async fn plan(
         &self,
         catalog: &Arc<Catalog>,
-        check: &IndexCheck,
+        check: &IndexScope,
     ) -> Result<MirrorPlan, Diagnostic>;
 
     /// Applies the moves, writes and deletes of a plan, in an order in which clients can use the

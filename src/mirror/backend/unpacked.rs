@@ -16,7 +16,7 @@ use provender_foundation::task::run_cpu_bound;
 
 use crate::catalog::{Catalog, Entry};
 use crate::layout::{MirrorPath, PackageFile, unpacked_provider};
-use crate::plan::{IndexChange, IndexCheck, MirrorPlan};
+use crate::plan::{IndexChange, IndexScope, MirrorPlan};
 
 struct UnpackedCopy {
     id: PackageId,
@@ -105,7 +105,7 @@ fn is_inert(name: &str) -> bool {
 pub(super) fn extend_plan(
     root: &ConfinedPath,
     catalog: &Catalog,
-    check: &IndexCheck,
+    check: &IndexScope,
     plan: &mut MirrorPlan,
 ) {
     for copy in copies(catalog) {

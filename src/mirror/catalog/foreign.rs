@@ -19,7 +19,7 @@ use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 /// Otherwise a hostile index could make the mirror move or delete other files (promise 2).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
-pub struct ForeignArchiveName(String);
+pub struct AdoptedArchivePath(String);
 
 /// An archive that an index lists, but that the mirror does not manage. It is never read or
 /// deleted.
@@ -31,7 +31,7 @@ pub struct ExternalArchive {
     pub(crate) hashes: Vec<PackageHash>,
 }
 
-impl TryFrom<String> for ForeignArchiveName {
+impl TryFrom<String> for AdoptedArchivePath {
     type Error = &'static str;
 
     fn try_from(name: String) -> Result<Self, Self::Error> {
@@ -46,7 +46,7 @@ impl TryFrom<String> for ForeignArchiveName {
     }
 }
 
-impl fmt::Display for ForeignArchiveName {
+impl fmt::Display for AdoptedArchivePath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -203,7 +203,7 @@ mod tests {
             ("index.json", false),
             ("1.0.0/download/linux/amd64", false),
         ] {
-            let parsed = serde_json::from_value::<ForeignArchiveName>(name.into());
+            let parsed = serde_json::from_value::<AdoptedArchivePath>(name.into());
             assert_eq!(parsed.is_ok(), is_valid, "{name}");
         }
     }

@@ -26,7 +26,7 @@ use jiff::tz::Offset;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use foreign::contradicts;
-pub use foreign::{ExternalArchive, ForeignArchiveName};
+pub use foreign::{AdoptedArchivePath, ExternalArchive};
 pub use id::{CatalogId, EntryId};
 pub(crate) use module::Bundle;
 pub use module::{Archive, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
@@ -251,7 +251,7 @@ impl Catalog {
     /// modules, and publishers.
     pub fn render_public(&self) -> Vec<u8> {
         #[derive(Serialize)]
-        struct Public<'e> {
+        struct PublicEntry<'e> {
             #[serde(skip_serializing_if = "Status::is_listed")]
             status: &'e Status,
             #[serde(skip_serializing_if = "Option::is_none")]
@@ -271,7 +271,7 @@ impl Catalog {
                 provenance: _,
                 upstream: _,
             } = entry;
-            Public { status, deprecation: deprecation.as_deref(), contents }
+            PublicEntry { status, deprecation: deprecation.as_deref(), contents }
         });
         self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }

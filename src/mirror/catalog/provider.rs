@@ -12,7 +12,7 @@ use provender_protocols::registry::ReportedPackage;
 use provender_protocols::signature::{Shasums, Verdict};
 
 use crate::catalog::unknown::StrictVerdict;
-use crate::catalog::{ExternalArchive, ForeignArchiveName};
+use crate::catalog::{AdoptedArchivePath, ExternalArchive};
 
 /// The packages of a provider version, and the publisher's documents about them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,7 +44,7 @@ pub struct ProviderPackage {
     pub filename: String,
     /// Where an adopted archive is, unless it has its standard name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub foreign_name: Option<ForeignArchiveName>,
+    pub foreign_name: Option<AdoptedArchivePath>,
     /// The digest of the zip file, as in SHA256SUMS and in the `zh:` hash.
     pub sha256: Sha256Digest,
     /// The size of the zip file, in bytes.

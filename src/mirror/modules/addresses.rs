@@ -8,16 +8,16 @@ use provender_foundation::diagnostic::{Classify, Diagnostic};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{LatestVersions, ModuleVersion};
 use provender_packages::module::{
-    FetchedModulePackage, ModuleDownloadError, ModuleInstallError, ModuleJob, ModuleVisit,
-    ModuleVisitor, OfflineVersions, ResolvedModuleJob, module_versions_error, visit_modules,
+    FetchedModulePackage, ModuleDownloadError, ModuleInstallError, ModuleJob, ModuleVisitor,
+    OfflineVersions, ResolvedModuleJob, VisitDriver, module_versions_error, visit_modules,
 };
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome, is_broken_release};
 use provender_project::LoadedPackage;
 
-use crate::modules::packages::{CallTrees, call_label};
+use crate::modules::packages::{CallLabels, call_label};
 use crate::modules::request::ModuleMirrorRequirement;
-use crate::modules::run::{ModuleRun, PackageAccess};
+use crate::modules::run::{MirrorRoute, ModuleMirrorRun};
 use crate::modules::tree::MirroredModuleTree;
 use crate::{OmissionReason, PackageName};
 
@@ -33,13 +33,13 @@ enum SelectedModuleVersions {
 /// memory at once, and their packages are unpacked on disk.
 const BATCH_LEN: usize = 48;
 
-pub(super) struct AddressWalk<'w, 'r> {
-    run: &'w mut ModuleRun<'r>,
+pub(super) struct NamedModuleWalk<'w, 'r> {
+    run: &'w mut ModuleMirrorRun<'r>,
     trees: Vec<MirroredModuleTree>,
 }
 
-impl<'w, 'r> AddressWalk<'w, 'r> {
-    pub(super) fn new(run: &'w mut ModuleRun<'r>) -> Self {
+impl<'w, 'r> NamedModuleWalk<'w, 'r> {
+    pub(super) fn new(run: &'w mut ModuleMirrorRun<'r>) -> Self {
         Self { run, trees: Vec::new() }
     }
 
@@ -74,8 +74,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     /// Follows all module calls in the pending trees, records their provider requirements and
     /// failures, and drops the trees.
     async fn walk_trees(&mut self, offline: OfflineVersions<'_>) {
-        let ModuleRun { origins, options, .. } = *self.run;
-        let visit = ModuleVisit { visitor: &mut *self, resolver: origins, offline };
+        let ModuleMirrorRun { origins, options, .. } = *self.run;
+        let visit = VisitDriver { visitor: &mut *self, resolver: origins, offline };
         Box::pin(visit_modules(vec![visit], options.jobs)).await;
 
         for mut tree in std::mem::take(&mut self.trees) {
@@ -106,7 +106,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
                 self.walk_trees(offline).await;
 
                 clear_parse_cache();
-                if let PackageAccess::Storage(packages, _) = &mut self.run.access {
+                if let MirrorRoute::Storage(packages, _) = &mut self.run.access {
                     packages.discard_unpacked().await;
                 }
             }
@@ -182,8 +182,8 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     fn fail(&mut self, job: &ModuleJob, source: ModuleInstallError) {
         let label = call_label(job, &self.trees, self.run.access.scratch());
         let verb = match self.run.access {
-            PackageAccess::Storage(..) => "mirror",
-            PackageAccess::Client(_) => "verify",
+            MirrorRoute::Storage(..) => "mirror",
+            MirrorRoute::Client(_) => "verify",
         };
         let is_too_new = source.is_too_new();
         let error = Diagnostic::from(source).context(format!("cannot {verb} {label}"));
@@ -202,7 +202,7 @@ impl<'w, 'r> AddressWalk<'w, 'r> {
     }
 }
 
-impl CallTrees for Vec<MirroredModuleTree> {
+impl CallLabels for Vec<MirroredModuleTree> {
     fn key(&self, job: &ModuleJob) -> String {
         self[job.tree_index].display_key(&job.call.key)
     }
@@ -216,7 +216,7 @@ impl CallTrees for Vec<MirroredModuleTree> {
     }
 }
 
-impl ModuleVisitor for AddressWalk<'_, '_> {
+impl ModuleVisitor for NamedModuleWalk<'_, '_> {
     type Module = Option<FetchedModulePackage>;
     type Error = ModuleInstallError;
 
@@ -244,7 +244,7 @@ impl ModuleVisitor for AddressWalk<'_, '_> {
             Ok(Some(package)) => {
                 if let Err(error) = self.record_module(&job, package).await {
                     self.fail(&job, error.into());
-                } else if matches!(self.run.access, PackageAccess::Client(_)) {
+                } else if matches!(self.run.access, MirrorRoute::Client(_)) {
                     let outcome = self.outcome(&job, Action::Verified);
                     self.run.results.outcomes.push(outcome);
                 }

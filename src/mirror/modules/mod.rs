@@ -21,5 +21,5 @@ pub use download::{release_identity, release_subdir};
 pub(crate) use reader::{MirrorModuleReader, unpack_package};
 pub use reader::{archive_id, stored_package};
 pub(crate) use request::{ModuleMirrorRequirement, ModuleOptions};
-pub(crate) use run::{MirroredModules, ModuleRun, OfferedVersions};
+pub(crate) use run::{MirroredModules, ModuleMirrorRun, OfferedVersions};
 pub use writer::mirror_release;

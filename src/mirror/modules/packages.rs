@@ -21,7 +21,7 @@ use crate::{CatalogId, EntryId};
 
 /// Describes module calls for reports and catalogs, according to the module tree that each call
 /// belongs to.
-pub(super) trait CallTrees {
+pub(super) trait CallLabels {
     /// The key of a call in reports.
     fn key(&self, job: &ModuleJob) -> String;
 
@@ -127,7 +127,7 @@ impl<'r> ModulePackages<'r> {
     pub(super) async fn load(
         &self,
         calls: Vec<ResolvedModuleJob>,
-        trees: &dyn CallTrees,
+        trees: &dyn CallLabels,
     ) -> Vec<(ModuleJob, LoadedPackage)> {
         let Some(key) = calls.first().map(|call| call.package.key()) else { return Vec::new() };
         let states = Arc::clone(self.states.lock().entry(key).or_default());
@@ -165,7 +165,7 @@ impl<'r> ModulePackages<'r> {
         calls: &[ResolvedModuleJob],
         commit: Option<CommitId>,
         states: &mut PackageStates,
-        trees: &dyn CallTrees,
+        trees: &dyn CallLabels,
     ) -> (PackageState, Option<(usize, ModuleInstallError)>) {
         let first = &calls[0];
         let expected =
@@ -194,7 +194,7 @@ impl<'r> ModulePackages<'r> {
         call: &ResolvedModuleJob,
         state: &PackageState,
         action: Action,
-        trees: &dyn CallTrees,
+        trees: &dyn CallLabels,
     ) {
         let source = match &call.package {
             ModulePackage::Release(addr, _) => addr.to_string(),
@@ -220,7 +220,7 @@ impl<'r> ModulePackages<'r> {
         &self,
         call: &ResolvedModuleJob,
         state: &PackageState,
-        trees: &dyn CallTrees,
+        trees: &dyn CallLabels,
     ) -> Option<FetchedModulePackage> {
         let PackageState::Present(stored) = state else { return None };
 
@@ -233,7 +233,7 @@ impl<'r> ModulePackages<'r> {
 }
 
 /// The name of a call in messages.
-pub(super) fn call_label(job: &ModuleJob, trees: &dyn CallTrees, scratch: &ScratchDir) -> String {
+pub(super) fn call_label(job: &ModuleJob, trees: &dyn CallLabels, scratch: &ScratchDir) -> String {
     let location = &job.call.location;
     let file = scratch.display_path(&location.file);
     trees.label(job, &Location::new(file, location.line).to_string())

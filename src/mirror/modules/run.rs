@@ -18,13 +18,13 @@ use provender_packages::module::{
 use provender_packages::provider::ProviderRequirement;
 use provender_packages::report::{ModuleOutcome, Reporter};
 use provender_project::{
-    CachedModuleLoader, LoadedPackage, ModuleFiles, ModuleLoader, ModuleReadOptions, NamedRoot,
+    CachedPackageLoader, LoadedPackage, ModuleFiles, ModuleReadOptions, NamedRoot, PackageLoader,
     RequiredPackages, find_required_packages,
 };
 use provender_settings::{BlockedRelease, ReleaseRules, display_path_in_repository};
 
-use crate::modules::addresses::AddressWalk;
-use crate::modules::packages::{CallTrees, ModulePackages};
+use crate::modules::addresses::NamedModuleWalk;
+use crate::modules::packages::{CallLabels, ModulePackages};
 use crate::modules::reader::stored_package;
 use crate::modules::request::{ModuleMirrorRequirement, ModuleOptions};
 use crate::modules::writer::MirrorModuleWriter;
@@ -51,19 +51,19 @@ pub(crate) struct MirroredModules {
 }
 
 /// Adds modules, and everything that they call, to a mirror. A dry run only reads the mirror.
-pub(crate) struct ModuleRun<'r> {
+pub(crate) struct ModuleMirrorRun<'r> {
     pub(super) origins: &'r ModuleResolver,
     pub(super) options: &'r ModuleOptions,
-    pub(super) access: PackageAccess<'r>,
+    pub(super) access: MirrorRoute<'r>,
     pub(super) results: MirroredModules,
 }
 
 /// How a run reaches the packages of its mirror.
-pub(super) enum PackageAccess<'r> {
+pub(super) enum MirrorRoute<'r> {
     /// The run accesses the mirror's storage directly, and adds missing packages.
     Storage(Box<ModulePackages<'r>>, StoredVersions<'r>),
     /// The run only reads packages, as `install --mirror` does. This also works for a web server.
-    Client(&'r CachedModuleLoader<'r>),
+    Client(&'r CachedPackageLoader<'r>),
 }
 
 /// Which versions in a mirror a run without access to registries can select.
@@ -82,7 +82,7 @@ pub(super) struct StoredVersions<'m> {
     offered: OfferedVersions<'m>,
 }
 
-impl<'r> ModuleRun<'r> {
+impl<'r> ModuleMirrorRun<'r> {
     pub(crate) fn new(
         origins: &'r ModuleResolver,
         mirror: &'r Mirror,
@@ -92,7 +92,7 @@ impl<'r> ModuleRun<'r> {
     ) -> Self {
         let writer = MirrorModuleWriter::new(origins, mirror, options);
         let packages = Box::new(ModulePackages::new(writer, reporter));
-        let access = PackageAccess::Storage(packages, StoredVersions { mirror, offered });
+        let access = MirrorRoute::Storage(packages, StoredVersions { mirror, offered });
 
         Self { origins, options, access, results: MirroredModules::default() }
     }
@@ -100,10 +100,10 @@ impl<'r> ModuleRun<'r> {
     /// Creates a run that stores nothing, and reads packages through `loader` as a client of the
     /// mirror would.
     pub(crate) fn for_client(
-        loader: &'r CachedModuleLoader<'r>,
+        loader: &'r CachedPackageLoader<'r>,
         options: &'r ModuleOptions,
     ) -> Self {
-        let access = PackageAccess::Client(loader);
+        let access = MirrorRoute::Client(loader);
         Self { origins: loader.resolver(), options, access, results: MirroredModules::default() }
     }
 
@@ -119,7 +119,7 @@ impl<'r> ModuleRun<'r> {
         verb: &'static str,
     ) -> Vec<RequiredPackages> {
         let names = roots.iter().map(|root| display_path_in_repository(&root.module.dir));
-        let loader = &MirroringModuleLoader { run: self, names: names.collect() };
+        let loader = &MirroringPackageLoader { run: self, names: names.collect() };
 
         let jobs = self.options.jobs;
         let reading = ModuleReadOptions { loader, files: ModuleFiles::Mirrored, verb, jobs };
@@ -135,12 +135,12 @@ impl<'r> ModuleRun<'r> {
         verb: &'static str,
     ) -> Vec<RequiredPackages> {
         let cache = match self.access {
-            PackageAccess::Storage(..) => context.writable_cache(),
-            PackageAccess::Client(_) => None,
+            MirrorRoute::Storage(..) => context.writable_cache(),
+            MirrorRoute::Client(_) => None,
         };
         let jobs = self.options.jobs;
         let loader =
-            &CachedModuleLoader::new(self.origins, cache.as_ref(), &self.options.temp_dir, jobs);
+            &CachedPackageLoader::new(self.origins, cache.as_ref(), &self.options.temp_dir, jobs);
 
         let files = ModuleFiles::PackagesOrInstalled;
         Box::pin(find_required_packages(roots, ModuleReadOptions { loader, files, verb, jobs }))
@@ -151,21 +151,21 @@ impl<'r> ModuleRun<'r> {
     pub(crate) async fn add_addresses(&mut self, modules: &[ModuleMirrorRequirement]) {
         let stored;
         let offline = match self.access {
-            PackageAccess::Storage(_, versions) => {
+            MirrorRoute::Storage(_, versions) => {
                 stored = versions;
                 OfflineVersions::Mirror(&stored)
             }
-            PackageAccess::Client(loader) => loader.offline_versions(),
+            MirrorRoute::Client(loader) => loader.offline_versions(),
         };
 
-        Box::pin(AddressWalk::new(self).add(modules, offline)).await;
+        Box::pin(NamedModuleWalk::new(self).add(modules, offline)).await;
     }
 
     /// Adds the stored packages to their catalogs, and returns the results of the run.
     pub(crate) async fn finish(mut self) -> MirroredModules {
         let mut results = self.results;
         results.failures.extend(self.access.flush().await);
-        if let PackageAccess::Storage(packages, _) = self.access {
+        if let MirrorRoute::Storage(packages, _) = self.access {
             results.entries = packages.entries.into_inner();
             results.outcomes.extend(packages.outcomes.into_inner());
         }
@@ -179,7 +179,7 @@ impl<'r> ModuleRun<'r> {
     }
 }
 
-impl PackageAccess<'_> {
+impl MirrorRoute<'_> {
     pub(super) fn scratch(&self) -> &ScratchDir {
         match self {
             Self::Storage(packages, _) => packages.scratch(),
@@ -198,7 +198,7 @@ impl PackageAccess<'_> {
     pub(super) async fn load(
         &self,
         calls: Vec<ResolvedModuleJob>,
-        trees: &dyn CallTrees,
+        trees: &dyn CallLabels,
     ) -> Vec<(ModuleJob, LoadedPackage)> {
         match self {
             Self::Storage(packages, _) => packages.load(calls, trees).await,
@@ -208,21 +208,21 @@ impl PackageAccess<'_> {
 }
 
 /// Supplies the packages of root modules from the mirror, after storing those that it lacks.
-struct MirroringModuleLoader<'s, 'r> {
-    run: &'s ModuleRun<'r>,
+struct MirroringPackageLoader<'s, 'r> {
+    run: &'s ModuleMirrorRun<'r>,
     /// The name of each root module, as catalogs record it in `required_by`.
     names: Vec<String>,
 }
 
-impl ModuleLoader for MirroringModuleLoader<'_, '_> {
+impl PackageLoader for MirroringPackageLoader<'_, '_> {
     fn resolver(&self) -> &ModuleResolver {
         self.run.origins
     }
 
     fn offline_versions(&self) -> OfflineVersions<'_> {
         match &self.run.access {
-            PackageAccess::Storage(_, versions) => OfflineVersions::Mirror(versions),
-            PackageAccess::Client(loader) => loader.offline_versions(),
+            MirrorRoute::Storage(_, versions) => OfflineVersions::Mirror(versions),
+            MirrorRoute::Client(loader) => loader.offline_versions(),
         }
     }
 
@@ -238,7 +238,7 @@ impl ModuleLoader for MirroringModuleLoader<'_, '_> {
     }
 }
 
-impl CallTrees for MirroringModuleLoader<'_, '_> {
+impl CallLabels for MirroringPackageLoader<'_, '_> {
     fn key(&self, job: &ModuleJob) -> String {
         job.call.key.to_string()
     }

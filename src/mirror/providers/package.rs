@@ -25,12 +25,12 @@ use provender_protocols::signature::{
 };
 
 use crate::backend::LocalCopy;
-use crate::catalog::{Checksums, ForeignArchiveName, PinnedKey, ProviderPackage};
+use crate::catalog::{AdoptedArchivePath, Checksums, PinnedKey, ProviderPackage};
 use crate::layout::{provider_archive, stored_archive};
 use crate::policy::date_or_warn;
 use crate::providers::batch::{PendingPackage, find_package};
 use crate::providers::run::{
-    ExistingPackageCheck, FileState, PackageJob, ProviderMirror, ProviderRun,
+    ExistingPackageCheck, FileState, PackageJob, ProviderMirror, ProviderMirrorRun,
 };
 use crate::trust::{TrustError, TrustPolicy, verify_release};
 use crate::{Catalog, CatalogId, Entry, EntryId, Overwrite, PackageFile};
@@ -38,7 +38,7 @@ use crate::{Catalog, CatalogId, Entry, EntryId, Overwrite, PackageFile};
 /// The outcome for a package, and the addition to its catalog, if any.
 type MirroredOutcome = (PackageOutcome, Option<PendingPackage>);
 
-impl ProviderRun<'_> {
+impl ProviderMirrorRun<'_> {
     /// Adds the package that `meta` describes to the mirror, unless it is already stored.
     pub(super) async fn mirror_package(
         &self,
@@ -387,7 +387,7 @@ fn finished(addition: PendingPackage, action: Action) -> MirroredOutcome {
     (PackageOutcome::new(addition.id.clone(), action, verdict, size), Some(addition))
 }
 
-fn foreign_name(job: &PackageJob) -> Option<&ForeignArchiveName> {
+fn foreign_name(job: &PackageJob) -> Option<&AdoptedArchivePath> {
     find_package(&job.provider.catalog, &job.id)?.1.foreign_name.as_ref()
 }
 

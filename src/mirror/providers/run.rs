@@ -36,7 +36,7 @@ use crate::providers::locks::HashesByVersion;
 use crate::providers::unindexed::UnindexedPackages;
 use crate::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, IndexCheck, Mirror, MirrorPath,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, IndexScope, Mirror, MirrorPath,
     MirrorPlan, OmissionReason, OmittedPackages, Overwrite, PackageFile, PackageName,
 };
 
@@ -106,7 +106,7 @@ pub(crate) struct MirroredProviders {
 }
 
 /// The state that the packages of a run share.
-pub(super) struct ProviderRun<'a> {
+pub(super) struct ProviderMirrorRun<'a> {
     pub(crate) context: &'a ProviderMirror<'a>,
     pub(crate) locked: &'a HashesByVersion<'a>,
     /// The mirror's unindexed packages, which may satisfy a requirement that the source cannot.
@@ -182,11 +182,11 @@ impl ProviderMirror<'_> {
         let optional = std::mem::take(&mut resolution.optional);
 
         let unindexed = UnindexedPackages::new(temp_dir);
-        let run = ProviderRun {
+        let run = ProviderMirrorRun {
             unindexed: Some(&unindexed),
             matched,
             skips_unpublished: true,
-            ..ProviderRun::new(self, &locked)
+            ..ProviderMirrorRun::new(self, &locked)
         };
         let summary = run.run(resolution).await;
         selected.retain(|id| !unindexed.is_kept(id));
@@ -212,7 +212,7 @@ impl ProviderMirror<'_> {
 
         let policy = self.source.policy();
         let refuse = |id| async move {
-            // `ProviderRun::plan` reports a catalog that cannot be read.
+            // `ProviderMirrorRun::plan` reports a catalog that cannot be read.
             if let Ok(snapshot) = self.mirror.read(&id).await {
                 policy.refuse(refused_releases(&snapshot.catalog, &policy.rules));
             }
@@ -224,7 +224,7 @@ impl ProviderMirror<'_> {
     pub async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
         let resolution = Resolution { packages, ..Resolution::default() };
         let locked = HashesByVersion::default();
-        let run = ProviderRun::new(self, &locked);
+        let run = ProviderMirrorRun::new(self, &locked);
 
         let mut summary = run.run(resolution).await;
         summary.failures.extend(run.refused.into_inner().into_iter().map(Diagnostic::from));
@@ -236,7 +236,7 @@ impl ProviderMirror<'_> {
     }
 }
 
-impl<'a> ProviderRun<'a> {
+impl<'a> ProviderMirrorRun<'a> {
     fn new(context: &'a ProviderMirror<'a>, locked: &'a HashesByVersion<'a>) -> Self {
         Self {
             context,
@@ -364,7 +364,7 @@ impl<'a> ProviderRun<'a> {
             ExistingPackageCheck::Size => BTreeSet::new(),
             ExistingPackageCheck::Bytes => requests.keys().cloned().collect(),
         };
-        let check = IndexCheck::Entries(compared.clone());
+        let check = IndexScope::Entries(compared.clone());
         let mut plan = mirror.backend().plan(&snapshot.catalog, &check).await?;
         if !plan.is_empty() {
             self.adopt(snapshot, &check, &mut plan).await?;
@@ -396,7 +396,7 @@ impl<'a> ProviderRun<'a> {
     async fn adopt(
         &self,
         snapshot: &mut CatalogSnapshot,
-        check: &IndexCheck,
+        check: &IndexScope,
         plan: &mut MirrorPlan,
     ) -> Result<(), Diagnostic> {
         let ProviderMirror { mirror, options, .. } = self.context;

@@ -14,7 +14,7 @@ use provender_protocols::signature::Verdict;
 
 use crate::Entry;
 use crate::adopt::UnindexedPackage;
-use crate::providers::run::{PackageJob, ProviderRun};
+use crate::providers::run::{PackageJob, ProviderMirrorRun};
 
 /// The unindexed packages of a mirror, which is searched at most once.
 pub(super) struct UnindexedPackages<'a> {
@@ -34,7 +34,7 @@ impl<'a> UnindexedPackages<'a> {
     }
 }
 
-impl ProviderRun<'_> {
+impl ProviderMirrorRun<'_> {
     /// Accepts an unindexed package in the mirror in place of a download. `None` if the mirror has
     /// no such package, or its provider needs a signature.
     pub(super) async fn keep_unindexed(

@@ -12,10 +12,10 @@ use provender_packages::provider::{ProviderRequirement, ReleasePolicy};
 use provender_packages::report::{SilentReporter, WriteMode};
 use provender_settings::display_path_in_repository;
 
-use crate::modules::{ModuleOptions, ModuleRun, OfferedVersions};
+use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
 use crate::requirements::{
-    MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
-    TargetGroups, UnresolvedRequirement,
+    MirrorRequirements, NameSource, NamedPackages, RequirementOptions, RequirementsGap,
+    StoredNames, TargetGroup, TargetGroups,
 };
 use crate::{CatalogId, EntryId, Mirror, MirrorContext, MirrorTargets};
 
@@ -101,7 +101,7 @@ impl PackagesToKeep {
             mode: WriteMode::DryRun,
             ..ModuleOptions::new(context.tool, context.settings.jobs, context.temp_dir())
         };
-        let run = ModuleRun::new(&origins, mirror, offered, &SilentReporter, &module_options);
+        let run = ModuleMirrorRun::new(&origins, mirror, offered, &SilentReporter, &module_options);
 
         let options = RequirementOptions::new(VERB);
         let mut requirements =
@@ -148,10 +148,10 @@ fn require_complete(
 ) -> Result<(), Diagnostic> {
     let mut errors = unreadable_modules(requirements);
     errors.extend(requirements.unresolved.iter().filter_map(|requirement| match requirement {
-        UnresolvedRequirement::Packages(error) | UnresolvedRequirement::Providers(error) => {
+        RequirementsGap::UnreadableInput(error) | RequirementsGap::MissingModule(error) => {
             Some(error.clone())
         }
-        UnresolvedRequirement::Modules(error) => (!targets.providers_only).then(|| error.clone()),
+        RequirementsGap::UnknownSource(error) => (!targets.providers_only).then(|| error.clone()),
     }));
     errors.into_iter().next().map_or(Ok(()), Err)
 }

@@ -20,7 +20,7 @@ pub(super) struct PublishedRepository {
 
 /// The files of a directory that git knows, relative to it.
 #[derive(Default)]
-pub(super) struct IndexedFiles {
+pub(super) struct GitIndexFiles {
     pub(super) files: Vec<PathBuf>,
     /// The tracked files that `.terraformignore` leaves out.
     pub(super) ignored: Vec<PathBuf>,
@@ -44,8 +44,8 @@ impl PublishedRepository {
         &self,
         dir: &Path,
         is_ignored: &dyn Fn(&Path, bool) -> bool,
-    ) -> Result<IndexedFiles, Diagnostic> {
-        let mut tracked = IndexedFiles::default();
+    ) -> Result<GitIndexFiles, Diagnostic> {
+        let mut tracked = GitIndexFiles::default();
         let mut pending = vec![(self.root.clone(), PathBuf::new())];
 
         while let Some((root, prefix)) = pending.pop() {

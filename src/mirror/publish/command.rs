@@ -17,7 +17,7 @@ use crate::publish::dist::DistDirectory;
 use crate::publish::id::ADDRESS_HINT;
 use crate::publish::links::check_links;
 use crate::publish::module_files::ModuleSelection;
-use crate::publish::release::LocalFiles;
+use crate::publish::release::ReleaseFiles;
 use crate::publish::target::PublishTarget;
 use crate::publish::{ExclusionReason, PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
@@ -77,7 +77,7 @@ async fn publish_release(
 
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
     let collected = collect(context, request, id, location.as_ref(), scratch.path().clone());
-    let LocalFiles { manifest, archives, names, left_out, source } = collected.await?;
+    let ReleaseFiles { manifest, archives, names, left_out, source } = collected.await?;
     let release = Release { id: id.clone(), manifest, archives, source, token: None, scratch };
     let release = release.check().await?;
 
@@ -101,7 +101,7 @@ async fn collect(
     id: &ReleaseId,
     location: Option<&MirrorLocation>,
     scratch: ConfinedPath,
-) -> Result<LocalFiles, Diagnostic> {
+) -> Result<ReleaseFiles, Diagnostic> {
     if let ReleaseId::Provider(addr, version) = id {
         if !request.include.is_empty() {
             return Err(ErrorKind::Usage

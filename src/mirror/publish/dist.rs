@@ -18,7 +18,7 @@ use crate::publish::id::ADDRESS_HINT;
 use crate::publish::provider_check::{
     EXPORT_HINT, ProviderManifest, archive_platform, listed_archives,
 };
-use crate::publish::release::{LocalFiles, ReleaseManifest};
+use crate::publish::release::{ReleaseFiles, ReleaseManifest};
 
 /// Where the files of one release are. Other files in the directory are ignored.
 pub(super) struct DistDirectory {
@@ -43,7 +43,7 @@ struct RegistryMetadata {
 impl DistDirectory {
     /// Collects the files of the release. Fails if an archive, SHA256SUMS, its signature or the key
     /// is missing. Blocks.
-    pub(super) fn read(&self) -> Result<LocalFiles, Diagnostic> {
+    pub(super) fn read(&self) -> Result<ReleaseFiles, Diagnostic> {
         let present = self.present_archives()?;
 
         let shasums_name = self.shasums_name();
@@ -64,7 +64,7 @@ impl DistDirectory {
         let manifest =
             ProviderManifest { shasums, signature, key, protocols, absent: BTreeSet::new() };
         let manifest = ReleaseManifest::Provider(manifest);
-        Ok(LocalFiles {
+        Ok(ReleaseFiles {
             manifest,
             archives,
             names,

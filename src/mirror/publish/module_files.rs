@@ -25,7 +25,7 @@ use crate::publish::links::check_links;
 use crate::publish::module_check::{
     PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
 };
-use crate::publish::release::LocalFiles;
+use crate::publish::release::ReleaseFiles;
 
 /// Decides which files below a directory are published. Names are relative, with `/`, and in NFC.
 pub(super) struct ModuleSelection {
@@ -143,7 +143,7 @@ impl ModuleSelection {
         mut self,
         context: &RunContext<'_>,
         scratch: ConfinedPath,
-    ) -> Result<LocalFiles, Diagnostic> {
+    ) -> Result<ReleaseFiles, Diagnostic> {
         let source = match PublishedRepository::find(context, &self.root) {
             Some(checkout) => self.read_checkout(&checkout).await?,
             None => ReleaseSource::default(),
@@ -154,8 +154,8 @@ impl ModuleSelection {
         report_left_out(context, &left_out);
         selection.check_files(&files)?;
 
-        let packed = move || LocalFiles::from_module(&files, &selection.subdir, &scratch);
-        Ok(LocalFiles { left_out, source, ..run_cpu_bound(packed).await? })
+        let packed = move || ReleaseFiles::from_module(&files, &selection.subdir, &scratch);
+        Ok(ReleaseFiles { left_out, source, ..run_cpu_bound(packed).await? })
     }
 
     async fn read_checkout(

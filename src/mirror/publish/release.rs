@@ -30,7 +30,7 @@ pub enum ReleaseManifest {
 }
 
 /// The files that were collected from the publisher's directory.
-pub(super) struct LocalFiles {
+pub(super) struct ReleaseFiles {
     pub(super) manifest: ReleaseManifest,
     pub(super) archives: Vec<PathBuf>,
     /// The names of the files that went into the manifest and the archives.
@@ -39,7 +39,7 @@ pub(super) struct LocalFiles {
     pub(super) source: ReleaseSource,
 }
 
-impl LocalFiles {
+impl ReleaseFiles {
     /// Packs a module, which is in `subdir` of `files`, into the directory `scratch`. Blocks.
     pub(super) fn from_module(
         files: &PackedFiles,

@@ -36,7 +36,7 @@ use provender_packages::provider::{ProviderRequirement, VersionLimit};
 use provender_project::{NamedRoot, ParsedLockFile, ResolvedCall};
 use provender_protocols::http::SpecifiedBy;
 
-use crate::modules::{MirroredModules, ModuleMirrorRequirement, ModuleRun};
+use crate::modules::{MirroredModules, ModuleMirrorRequirement, ModuleMirrorRun};
 
 /// The providers and modules that one [`TargetGroup`] requires.
 ///
@@ -57,18 +57,18 @@ pub(crate) struct MirrorRequirements<'g> {
     pub(crate) may_call_any_module: Vec<&'g NamedRoot>,
     /// The addresses and sources that are left out because `direct` matches them.
     pub(crate) direct: BTreeSet<String>,
-    pub(crate) unresolved: Vec<UnresolvedRequirement>,
+    pub(crate) unresolved: Vec<RequirementsGap>,
 }
 
 /// An error that leaves the list of required packages incomplete.
-pub(crate) enum UnresolvedRequirement {
+pub(crate) enum RequirementsGap {
     /// A configuration, lock file or listing cannot be used, so any provider or module may be
     /// missing.
-    Packages(Diagnostic),
+    UnreadableInput(Diagnostic),
     /// A module call's source cannot be evaluated, and no module lock records it.
-    Modules(Diagnostic),
+    UnknownSource(Diagnostic),
     /// A module is not available, and no lock file lists its providers.
-    Providers(Diagnostic),
+    MissingModule(Diagnostic),
 }
 
 /// The options with which a command widens or narrows the packages that its targets require.
@@ -103,15 +103,15 @@ impl<'g> MirrorRequirements<'g> {
         group: &'g TargetGroup<'_>,
         named: NamedPackages,
         options: RequirementOptions,
-        mut run: ModuleRun<'_>,
+        mut run: ModuleMirrorRun<'_>,
     ) -> Self {
         let NamedPackages { providers, mut modules, errors, .. } = named;
-        let unresolved = errors.into_iter().map(UnresolvedRequirement::Packages).collect();
+        let unresolved = errors.into_iter().map(RequirementsGap::UnreadableInput).collect();
         let mut requirements = Self { providers, unresolved, ..Self::default() };
 
         for file in &group.lock_files {
             let added = requirements.add_lock_file(&group.context, file);
-            requirements.unresolved.extend(added.err().map(UnresolvedRequirement::Packages));
+            requirements.unresolved.extend(added.err().map(RequirementsGap::UnreadableInput));
         }
 
         trust_named_hosts(run.resolver(), &requirements.providers, &modules);
@@ -147,13 +147,11 @@ impl<'g> MirrorRequirements<'g> {
         options: RequirementOptions,
     ) -> impl Iterator<Item = Diagnostic> {
         self.unresolved.iter().filter_map(move |requirement| match requirement {
-            UnresolvedRequirement::Packages(error) => Some(error.clone()),
-            UnresolvedRequirement::Modules(error) => {
+            RequirementsGap::UnreadableInput(error) => Some(error.clone()),
+            RequirementsGap::UnknownSource(error) => {
                 (!options.providers_only).then(|| error.clone())
             }
-            UnresolvedRequirement::Providers(error) => {
-                options.providers_only.then(|| error.clone())
-            }
+            RequirementsGap::MissingModule(error) => options.providers_only.then(|| error.clone()),
         })
     }
 }

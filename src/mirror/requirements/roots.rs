@@ -21,7 +21,7 @@ use provender_settings::display_path_in_repository;
 
 use crate::modules::ModuleMirrorRequirement;
 use crate::requirements::direct::is_direct;
-use crate::requirements::{MirrorRequirements, RequirementOptions, UnresolvedRequirement};
+use crate::requirements::{MirrorRequirements, RequirementOptions, RequirementsGap};
 
 /// How a run treats the lock files of root modules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,7 +52,7 @@ impl<'g> MirrorRequirements<'g> {
         if options.lock_files == LockFileRule::Require
             && !required_packages.stale_providers.is_empty()
         {
-            self.unresolved.push(UnresolvedRequirement::Packages(
+            self.unresolved.push(RequirementsGap::UnreadableInput(
                 root.error(options.verb, stale_error(&required_packages)),
             ));
         } else {
@@ -61,11 +61,11 @@ impl<'g> MirrorRequirements<'g> {
 
         let unknown_providers = unknown_provider_errors(root, &required_packages, options.verb);
         self.unresolved
-            .extend(required_packages.unknown.into_iter().map(UnresolvedRequirement::Packages));
+            .extend(required_packages.unknown.into_iter().map(RequirementsGap::UnreadableInput));
         self.unresolved.extend(
-            required_packages.unknown_modules.into_iter().map(UnresolvedRequirement::Modules),
+            required_packages.unknown_modules.into_iter().map(RequirementsGap::UnknownSource),
         );
-        self.unresolved.extend(unknown_providers.into_iter().map(UnresolvedRequirement::Providers));
+        self.unresolved.extend(unknown_providers.into_iter().map(RequirementsGap::MissingModule));
 
         self.may_call_any_module.extend(required_packages.may_call_any_module.then_some(root));
         self.direct.extend(required_packages.direct_modules);

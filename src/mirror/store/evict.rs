@@ -12,7 +12,7 @@ use provender_foundation::task::run_cpu_bound;
 
 use crate::trust::{TrustPolicy, check_consistency};
 use crate::{
-    Catalog, CatalogSnapshot, Entry, EntryId, EntryOrigin, IndexCheck, Mirror, PackageFile,
+    Catalog, CatalogSnapshot, Entry, EntryId, EntryOrigin, IndexScope, Mirror, PackageFile,
 };
 
 impl Mirror {
@@ -110,7 +110,7 @@ impl Mirror {
             return Ok(Vec::new());
         }
 
-        let check = IndexCheck::Entries(BTreeSet::new());
+        let check = IndexScope::Entries(BTreeSet::new());
         let mut plan = self.backend().plan(&snapshot.catalog, &check).await?;
 
         let is_adopted = plan.is_index_current()

@@ -16,7 +16,7 @@ use provender_foundation::fs::{FileLock, TempFile};
 use crate::backend::MirrorWrite;
 use crate::catalog::{Catalog, CatalogId, EntryId};
 use crate::layout::PackageFile;
-use crate::plan::{IndexCheck, MirrorPlan};
+use crate::plan::{IndexScope, MirrorPlan};
 use crate::store::overwrite::Overwrite;
 use crate::store::pulled::{Quota, mark_pulled};
 use crate::store::read_only::{CatalogSnapshot, ReadOnlyMirror};
@@ -236,7 +236,7 @@ impl Mirror {
         id: &CatalogId,
     ) -> Result<(CatalogSnapshot, MirrorPlan), Diagnostic> {
         let snapshot = self.read(id).await?;
-        let plan = self.backend.plan(&snapshot.catalog, &IndexCheck::All).await?;
+        let plan = self.backend.plan(&snapshot.catalog, &IndexScope::All).await?;
         Ok((snapshot, plan))
     }
 
@@ -255,7 +255,7 @@ impl Mirror {
                 return Ok(MirrorPlan::default());
             }
 
-            let plan = self.backend.plan(&catalog, &IndexCheck::Entries(changed)).await?;
+            let plan = self.backend.plan(&catalog, &IndexScope::Entries(changed)).await?;
             if plan.is_index_current() {
                 return Ok(plan);
             }

@@ -17,7 +17,7 @@ use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::pluralize;
 
 use crate::adopt::SourceMirror;
-use crate::policy::PolicyRun;
+use crate::policy::PolicyApplier;
 use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
@@ -184,7 +184,7 @@ pub async fn import(
     }
 
     if update.summary.error_kind().is_none() {
-        let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
+        let policy = PolicyApplier::start(&mirror, context.policy(), mode).await?;
         update.changes_status |= policy.changes_status();
         policy.finish(&mut update.summary).await;
     }

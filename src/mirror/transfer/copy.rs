@@ -4,7 +4,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{MirrorLocation, RunContext};
 
 use crate::adopt::SourceMirror;
-use crate::policy::PolicyRun;
+use crate::policy::PolicyApplier;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
 use crate::{Destination, MirrorContext, UpdateReport, existing_mirror};
@@ -39,7 +39,7 @@ pub async fn copy(
     let source = existing_mirror(context, source).await?;
     let source = SourceMirror::open(source, filter.clone(), context).await?;
 
-    let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
+    let policy = PolicyApplier::start(&mirror, context.policy(), mode).await?;
     let reporter = context.reporter();
     let importer = Importer {
         mirror: &mirror,

@@ -7,7 +7,7 @@ use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
 
-use crate::{Catalog, EntryId, IndexCheck, Mirror, PackageFile};
+use crate::{Catalog, EntryId, IndexScope, Mirror, PackageFile};
 
 /// The packages of one catalog whose files exist and have the right size.
 #[derive(Default)]
@@ -22,7 +22,7 @@ impl StoredPackages {
             return Ok(Self::default());
         }
 
-        let plan = mirror.backend().plan(catalog, &IndexCheck::Entries(BTreeSet::new())).await?;
+        let plan = mirror.backend().plan(catalog, &IndexScope::Entries(BTreeSet::new())).await?;
         let damaged = plan.damaged.iter().map(|(file, _)| file);
         let absent: BTreeSet<_> =
             plan.missing.iter().chain(damaged).map(|file| file.path.clone()).collect();

@@ -52,7 +52,7 @@ pub(super) async fn verify_catalog(
     let mut attempt = 1;
     loop {
         let (mut snapshot, plan) = request.mirror.observe(id).await?;
-        let check = CatalogCheck::new(request, &snapshot.catalog);
+        let check = CatalogVerifier::new(request, &snapshot.catalog);
         let checked = check.run(plan, permits).instrument(labelled_span(id)).await;
 
         let is_intact = checked.repair.is_none() && checked.results.failures.is_empty();
@@ -64,7 +64,7 @@ pub(super) async fn verify_catalog(
     }
 }
 
-struct CatalogCheck<'a> {
+struct CatalogVerifier<'a> {
     request: &'a VerifyMirrorRequest,
     catalog: &'a Arc<Catalog>,
     /// The signer of each provider version that is trusted; `None` if it needs no signature.
@@ -75,7 +75,7 @@ struct CatalogCheck<'a> {
     repair: Repair,
 }
 
-impl<'a> CatalogCheck<'a> {
+impl<'a> CatalogVerifier<'a> {
     fn new(request: &'a VerifyMirrorRequest, catalog: &'a Arc<Catalog>) -> Self {
         Self {
             request,

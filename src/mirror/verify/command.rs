@@ -16,10 +16,10 @@ use crate::adopt::MirrorScan;
 use crate::providers::{ExistingPackageCheck, ProviderMirror, ProviderOptions, mirrored_platforms};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::verify::fix::MirrorRepairer;
-use crate::verify::lock_files::{LockCheck, verify_mirrored};
+use crate::verify::lock_files::{LockVerifier, verify_mirrored};
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
-use crate::verify::roots::{CheckedRequirements, RequirementsCheck};
+use crate::verify::roots::{CheckedRequirements, CoverageVerifier};
 use crate::verify::run::verify_mirror;
 use crate::verify::unusable::unrunnable_errors;
 use crate::{
@@ -144,7 +144,7 @@ impl<'a> Verifier<'a> {
             Some(mirror) if targets.uses_mirrored_platforms(&all) => list_platforms(mirror).await,
             Some(_) | None => None,
         };
-        let check = RequirementsCheck { location, targets, all, mirrored };
+        let check = CoverageVerifier { location, targets, all, mirrored };
 
         let (mut report, direct_count) = self.compare(&check, mirror.as_ref()).await?;
         if direct_count > 0 {
@@ -185,7 +185,7 @@ impl<'a> Verifier<'a> {
     /// returns how many packages `direct` leaves out.
     async fn compare(
         &self,
-        requirements: &RequirementsCheck<'_>,
+        requirements: &CoverageVerifier<'_>,
         mirror: Option<&Mirror>,
     ) -> Result<(VerifyReport, usize), Diagnostic> {
         let context = self.context;
@@ -193,7 +193,7 @@ impl<'a> Verifier<'a> {
         let found = Box::pin(CheckedRequirements::find(context, requirements)).await?;
 
         let clients = context.clients(FetchRules::only_from(requirements.location))?;
-        let check = LockCheck {
+        let check = LockVerifier {
             source: &*clients.source,
             downloader: &clients.downloader(&*reporter, None),
             mirror,
@@ -217,7 +217,7 @@ impl<'a> Verifier<'a> {
     /// Runs `mirror` for the same targets, which also replaces damaged providers.
     async fn add(
         &self,
-        requirements: &RequirementsCheck<'_>,
+        requirements: &CoverageVerifier<'_>,
         mirror: &Mirror,
     ) -> Result<UpdateReport, Diagnostic> {
         let request = AddRequest {

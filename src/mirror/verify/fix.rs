@@ -17,7 +17,7 @@ use provender_packages::module::ModuleResolver;
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::PackageFile;
 use crate::modules::repair_module;
-use crate::plan::IndexCheck;
+use crate::plan::IndexScope;
 use crate::providers::ProviderMirror;
 use crate::store::mirror::Mirror;
 use crate::trust::TrustPolicy;
@@ -94,7 +94,7 @@ impl MirrorRepairer<'_> {
 
         for (id, repair) in cataloged {
             let catalog = self.mirror.read_for_update(id).await?.catalog;
-            let mut plan = backend.plan(&catalog, &IndexCheck::Entries(BTreeSet::new())).await?;
+            let mut plan = backend.plan(&catalog, &IndexScope::Entries(BTreeSet::new())).await?;
             plan.strays.retain(|path| repair.leftovers.contains(path));
             backend.delete(id, &plan.strays).await?;
         }
@@ -147,7 +147,7 @@ impl MirrorRepairer<'_> {
         };
         mirror.update(&mut snapshot, correct).await?;
 
-        let plan = backend.plan(&snapshot.catalog, &IndexCheck::All).await?;
+        let plan = backend.plan(&snapshot.catalog, &IndexScope::All).await?;
         let changed = plan.writes.into_iter().filter_map(|change| change.entry).collect();
         mirror.write_index(&mut snapshot, changed).await.map(drop)
     }

@@ -39,7 +39,7 @@ use crate::verify::lock_catalogs::compare_with_catalogs;
 use crate::{CatalogSnapshot, Mirror};
 
 /// The mirror that lock files are compared with.
-pub(crate) struct LockCheck<'a> {
+pub(crate) struct LockVerifier<'a> {
     /// Reads the mirror's packages.
     pub(crate) source: &'a dyn PackageSource,
     pub(crate) downloader: &'a ProviderDownloader<'a>,
@@ -55,11 +55,11 @@ pub(crate) struct LockCheck<'a> {
 /// Checks that a mirror serves `packages`. Each package comes with index ranges into `files.locks`,
 /// and must match every lock file there that locks its version.
 pub(crate) async fn verify_mirrored(
-    check: &LockCheck<'_>,
+    check: &LockVerifier<'_>,
     files: LockFileSet,
     packages: BTreeMap<PackageId, Vec<Range<usize>>>,
 ) -> VerifyReport {
-    let run = LockCheckRun {
+    let run = LockVerifierRun {
         source: check.source,
         mirror: check.mirror,
         catalogs: SingleFlightCache::default(),
@@ -98,30 +98,30 @@ pub(crate) async fn verify_mirrored(
     VerifyReport::new(checked, findings, failures)
 }
 
-struct LockCheckRun<'a> {
+struct LockVerifierRun<'a> {
     source: &'a dyn PackageSource,
     mirror: Option<&'a Mirror>,
     catalogs: SingleFlightCache<CatalogId, CatalogSnapshot>,
     downloader: &'a ProviderDownloader<'a>,
     temp_dir: ConfinedPath,
     platforms: BTreeSet<Platform>,
-    hashes: SingleFlightCache<PackageId, CheckResult>,
+    hashes: SingleFlightCache<PackageId, HashOutcome>,
     results: Mutex<VerifyResults>,
 }
 
-/// A package to check.
-struct PackageCheck<'l> {
+/// A mirrored package, and the lock entries that it will be compared with.
+struct MirroredPackageToVerify<'l> {
     meta: Box<PackageMeta>,
     locks: PackageLocks<'l>,
 }
 
 /// The hashes of a package in a mirror.
-enum Hashes {
+enum PackageHashes {
     Archive { zh: PackageHash, contents: PackageContents },
     Directory(PackageHash),
 }
 
-impl Hashes {
+impl PackageHashes {
     fn all(&self) -> Vec<PackageHash> {
         match self {
             Self::Archive { zh, contents } => {
@@ -133,17 +133,17 @@ impl Hashes {
 }
 
 /// The result for a package: its hashes, size and verdict, or why it is not valid.
-enum CheckResult {
-    Hashes(Hashes, CheckedDetails),
+enum HashOutcome {
+    Hashes(PackageHashes, CheckedDetails),
     Invalid(FindingKind, String),
 }
 
-impl LockCheckRun<'_> {
+impl LockVerifierRun<'_> {
     async fn prepare<'l>(
         &self,
         id: PackageId,
         locks: PackageLocks<'l>,
-    ) -> PreparedWork<PackageCheck<'l>, ()> {
+    ) -> PreparedWork<MirroredPackageToVerify<'l>, ()> {
         let (kind, reason) = match self.source.package_meta(&id).await {
             Ok(_) if self.is_unlisted(&id).await => {
                 (FindingKind::Missing, "the mirror's index does not list the version".to_owned())
@@ -155,7 +155,7 @@ impl LockCheckRun<'_> {
                 let size = self.downloader.estimated_size(&meta).max(size_on_disk(&meta.location));
                 return PreparedWork::Work {
                     size,
-                    work: PackageCheck { meta: Box::new(meta), locks },
+                    work: MirroredPackageToVerify { meta: Box::new(meta), locks },
                 };
             }
             Err(error) if is_absent(&error) => (FindingKind::Missing, with_causes(&error)),
@@ -200,7 +200,7 @@ impl LockCheckRun<'_> {
         matches!(mirror.backend().size(&file).await, Ok(None))
     }
 
-    async fn examine(&self, work: PackageCheck<'_>, slot: WorkerSlot) {
+    async fn examine(&self, work: MirroredPackageToVerify<'_>, slot: WorkerSlot) {
         let id = work.meta.id.clone();
         let path = work.meta.location.to_string();
         let examined = match self.hashes(&work.meta, &slot).await {
@@ -210,11 +210,11 @@ impl LockCheckRun<'_> {
 
         let mut found = Vec::new();
         let known = match &*examined {
-            CheckResult::Invalid(kind, text) => {
+            HashOutcome::Invalid(kind, text) => {
                 found = for_each_lock(Finding::new(*kind, &id).actual(text), &work.locks);
                 CheckedDetails::default()
             }
-            CheckResult::Hashes(hashes, known) => {
+            HashOutcome::Hashes(hashes, known) => {
                 for (lock, locked) in &work.locks {
                     let Some(wrong) = compare(&id, hashes, locked, &path) else {
                         continue;
@@ -242,14 +242,14 @@ impl LockCheckRun<'_> {
     async fn locked_platforms(
         &self,
         id: &PackageId,
-        hashes: &Hashes,
+        hashes: &PackageHashes,
         lock: &ProviderLock,
         slot: &WorkerSlot,
     ) -> Option<BTreeSet<Platform>> {
         let source = CachedProviderFetcher { source: self.source, downloader: self.downloader };
         let hash = async |meta: &PackageMeta| match &*self.hashes(meta, slot).await? {
-            CheckResult::Hashes(hashes, _) => Ok(hashes.all()),
-            CheckResult::Invalid(_, reason) => {
+            HashOutcome::Hashes(hashes, _) => Ok(hashes.all()),
+            HashOutcome::Invalid(_, reason) => {
                 Err(PackageError::Other(ErrorKind::Verification.error(reason.clone())))
             }
         };
@@ -268,7 +268,7 @@ impl LockCheckRun<'_> {
         &self,
         meta: &PackageMeta,
         slot: &WorkerSlot,
-    ) -> Result<Arc<CheckResult>, PackageError> {
+    ) -> Result<Arc<HashOutcome>, PackageError> {
         let examine = || self.compute_hashes(meta, slot);
         self.hashes.get_or_try_init(meta.id.clone(), examine).await
     }
@@ -277,7 +277,7 @@ impl LockCheckRun<'_> {
         &self,
         meta: &PackageMeta,
         slot: &WorkerSlot,
-    ) -> Result<CheckResult, PackageError> {
+    ) -> Result<HashOutcome, PackageError> {
         let id = meta.id.clone();
         match &meta.location {
             PackageLocation::Url(_) | PackageLocation::Stored(_) => self.download(meta, slot).await,
@@ -297,7 +297,7 @@ impl LockCheckRun<'_> {
         &self,
         meta: &PackageMeta,
         slot: &WorkerSlot,
-    ) -> Result<CheckResult, PackageError> {
+    ) -> Result<HashOutcome, PackageError> {
         let dir = TempDir::create_private_in(&self.temp_dir)?;
         let target = dir.path().join("package.zip");
         let file = open_download_file(meta, &target)?;
@@ -320,7 +320,7 @@ impl LockCheckRun<'_> {
             contents
         });
         match contents.await {
-            Ok(contents) => Ok(CheckResult::Hashes(Hashes::Archive { zh, contents }, known)),
+            Ok(contents) => Ok(HashOutcome::Hashes(PackageHashes::Archive { zh, contents }, known)),
             Err(error) => invalid_or_error(error.into()),
         }
     }
@@ -362,17 +362,17 @@ fn size_on_disk(location: &PackageLocation) -> u64 {
     path.metadata().map_or(0, |metadata| metadata.len())
 }
 
-/// Turns a verification failure into [`CheckResult::Invalid`]. Any other failure, such as a failed
+/// Turns a verification failure into [`HashOutcome::Invalid`]. Any other failure, such as a failed
 /// download, stays an error.
-fn invalid_or_error(failure: PackageError) -> Result<CheckResult, PackageError> {
+fn invalid_or_error(failure: PackageError) -> Result<HashOutcome, PackageError> {
     if failure.kind() != ErrorKind::Verification {
         return Err(failure);
     }
 
-    Ok(CheckResult::Invalid(finding_kind(&failure), with_causes(&failure)))
+    Ok(HashOutcome::Invalid(finding_kind(&failure), with_causes(&failure)))
 }
 
-fn hash_archive(id: &PackageId, path: &Path) -> Result<CheckResult, PackageError> {
+fn hash_archive(id: &PackageId, path: &Path) -> Result<HashOutcome, PackageError> {
     let zh = PackageHash::zh(fs::sha256_file(path)?);
     let known = CheckedDetails {
         verdict: Some(Verdict::Unauthenticated),
@@ -380,29 +380,34 @@ fn hash_archive(id: &PackageId, path: &Path) -> Result<CheckResult, PackageError
     };
 
     match inspect(path, id.addr.ty()) {
-        Ok(contents) => Ok(CheckResult::Hashes(Hashes::Archive { zh, contents }, known)),
+        Ok(contents) => Ok(HashOutcome::Hashes(PackageHashes::Archive { zh, contents }, known)),
         Err(error) => invalid_or_error(error.into()),
     }
 }
 
-fn hash_unpacked(id: PackageId, path: PathBuf) -> Result<CheckResult, PackageError> {
+fn hash_unpacked(id: PackageId, path: PathBuf) -> Result<HashOutcome, PackageError> {
     match UnpackedPackage::open(id, path) {
         Ok(package) => {
-            let hashes = Hashes::Directory(package.h1().clone());
-            Ok(CheckResult::Hashes(hashes, CheckedDetails::default()))
+            let hashes = PackageHashes::Directory(package.h1().clone());
+            Ok(HashOutcome::Hashes(hashes, CheckedDetails::default()))
         }
         Err(error) => invalid_or_error(PackageError::Unpacked(error)),
     }
 }
 
 /// Compares the hashes of a package with its lock (facts/providers 3.12, 4.6).
-fn compare(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) -> Option<Finding> {
+fn compare(
+    id: &PackageId,
+    hashes: &PackageHashes,
+    lock: &ProviderLock,
+    path: &str,
+) -> Option<Finding> {
     let is_locked = |hash: &PackageHash| lock.hashes.contains(hash);
     let (got, scheme_fits): (Vec<&PackageHash>, fn(&PackageHash) -> bool) = match hashes {
-        Hashes::Archive { zh, contents } => {
+        PackageHashes::Archive { zh, contents } => {
             (vec![&contents.h1_zip, zh], |hash| hash.scheme() != HashScheme::Other)
         }
-        Hashes::Directory(h1) => (vec![h1], |hash| hash.scheme() == HashScheme::H1),
+        PackageHashes::Directory(h1) => (vec![h1], |hash| hash.scheme() == HashScheme::H1),
     };
     if got.iter().any(|hash| is_locked(hash)) {
         return None;
@@ -411,16 +416,16 @@ fn compare(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) -> 
     let finding = |kind| Finding::new(kind, id).actual(&format_hashes(&got));
     let known = comparable_hashes(lock, scheme_fits);
     Some(match hashes {
-        Hashes::Archive { contents, .. } if is_locked(&contents.h1_directory) => {
+        PackageHashes::Archive { contents, .. } if is_locked(&contents.h1_directory) => {
             finding(FindingKind::Incomparable)
                 .expected(&contents.h1_directory)
                 .because(OTHER_FORM_OF_ARCHIVE)
         }
-        Hashes::Archive { .. } | Hashes::Directory(_) if known.is_empty() => {
+        PackageHashes::Archive { .. } | PackageHashes::Directory(_) if known.is_empty() => {
             finding(FindingKind::Incomparable)
                 .because(format!("the lock file has no hash that `{path}` can be compared with"))
         }
-        Hashes::Archive { .. } | Hashes::Directory(_) => {
+        PackageHashes::Archive { .. } | PackageHashes::Directory(_) => {
             finding(FindingKind::Mismatch).expected(&format_hashes(&known))
         }
     })

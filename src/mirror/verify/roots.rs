@@ -14,22 +14,24 @@ use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Summary,
 };
-use provender_project::{CachedModuleLoader, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall};
+use provender_project::{
+    CachedPackageLoader, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall,
+};
 
-use crate::modules::{MirroredModules, ModuleOptions, ModuleRun};
+use crate::modules::{MirroredModules, ModuleMirrorRun, ModuleOptions};
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
     TargetGroups,
 };
 use crate::source::MirrorReader;
-use crate::verify::selection::StoredProviders;
+use crate::verify::selection::StoredProviderSelector;
 use crate::verify::unusable::{CandidateEntries, exact_version, note_unusable};
 use crate::{CatalogId, EntryId, MirrorContext, MirrorTargets};
 
 const VERB: &str = "verify";
 
 /// A mirror, and the targets that it must serve.
-pub(super) struct RequirementsCheck<'a> {
+pub(super) struct CoverageVerifier<'a> {
     pub(super) location: &'a MirrorLocation,
     pub(super) targets: MirrorTargets<'a>,
     pub(super) all: TargetGroups<'a>,
@@ -57,7 +59,7 @@ impl CheckedRequirements {
     /// Finds the required packages, and checks the modules among them. Asks no registry.
     pub(super) async fn find(
         context: &MirrorContext<'_>,
-        check: &RequirementsCheck<'_>,
+        check: &CoverageVerifier<'_>,
     ) -> Result<Self, Diagnostic> {
         let mut found = Self::default();
         found.summary.failures.clone_from(&check.all.unresolved);
@@ -72,19 +74,19 @@ impl CheckedRequirements {
     async fn add_group(
         &mut self,
         context: &MirrorContext<'_>,
-        check: &RequirementsCheck<'_>,
+        check: &CoverageVerifier<'_>,
         group: &TargetGroup<'_>,
     ) -> Result<(), Diagnostic> {
-        let RequirementsCheck { location, targets, .. } = *check;
+        let CoverageVerifier { location, targets, .. } = *check;
         let fetch_rules = FetchRules::only_from(location);
         let sources = group.context.package_sources(fetch_rules)?;
         let mut clients = group.context.clients(fetch_rules)?;
         clients.modules.mirror.get_or_insert_with(|| context.mirrors().modules(&sources, location));
 
         let jobs = context.settings.jobs;
-        let loader = CachedModuleLoader::new(&clients.modules, None, &context.temp_dir(), jobs);
+        let loader = CachedPackageLoader::new(&clients.modules, None, &context.temp_dir(), jobs);
         let module_options = ModuleOptions::new(group.context.tool, jobs, context.temp_dir());
-        let run = ModuleRun::for_client(&loader, &module_options);
+        let run = ModuleMirrorRun::for_client(&loader, &module_options);
 
         let options = RequirementOptions {
             providers_only: targets.providers_only,
@@ -114,7 +116,7 @@ impl CheckedRequirements {
         }
         self.add_named_modules(requirements.modules, &group.context, reader).await;
 
-        let stored = StoredProviders { check, group, source: &*clients.source, reader };
+        let stored = StoredProviderSelector { check, group, source: &*clients.source, reader };
         let selected = stored.select(&requirements.providers).await;
         self.findings.extend(selected.findings);
         self.summary.failures.extend(selected.failures);

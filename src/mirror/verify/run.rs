@@ -15,7 +15,7 @@ use provender_protocols::signature::Verdict;
 use crate::verify::catalog::verify_catalog;
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
-use crate::verify::uncataloged::UncatalogedCheck;
+use crate::verify::uncataloged::UncatalogedVerifier;
 
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no
 /// origin.
@@ -50,7 +50,7 @@ pub async fn verify_mirror(
         }
     }
 
-    Box::pin(UncatalogedCheck::new(request, &inventory, &mut results, &mut repairs).run()).await;
+    Box::pin(UncatalogedVerifier::new(request, &inventory, &mut results, &mut repairs).run()).await;
 
     if request.signatures == SignaturePolicy::Required {
         report_unsigned(&mut results);

@@ -20,13 +20,13 @@ use provender_packages::report::{Finding, FindingKind, FindingSubject};
 use crate::catalog::ProviderRelease;
 use crate::requirements::TargetGroup;
 use crate::source::MirrorReader;
-use crate::verify::roots::RequirementsCheck;
+use crate::verify::roots::CoverageVerifier;
 use crate::verify::unusable::{CandidateEntries, note_unusable};
 use crate::{Catalog, CatalogId};
 
 /// Selects, from the providers in a mirror, the packages that one target group requires.
-pub(super) struct StoredProviders<'a> {
-    pub(super) check: &'a RequirementsCheck<'a>,
+pub(super) struct StoredProviderSelector<'a> {
+    pub(super) check: &'a CoverageVerifier<'a>,
     pub(super) group: &'a TargetGroup<'a>,
     pub(super) source: &'a dyn PackageSource,
     pub(super) reader: &'a MirrorReader,
@@ -40,7 +40,7 @@ pub(super) struct SelectedPackages {
     pub(super) failures: Vec<Diagnostic>,
 }
 
-impl StoredProviders<'_> {
+impl StoredProviderSelector<'_> {
     pub(super) async fn select(&self, requirements: &[ProviderRequirement]) -> SelectedPackages {
         let mut selected = SelectedPackages::default();
         let releases = self.select_versions(requirements, &mut selected).await;
@@ -133,7 +133,7 @@ impl StoredProviders<'_> {
     /// Chooses the platforms to verify. If none are configured and the mirror cannot be listed,
     /// takes them from the catalogs of the required providers.
     async fn required_platforms(&self, requirements: &[ProviderRequirement]) -> PlatformChoice {
-        let RequirementsCheck { targets, all, mirrored, .. } = self.check;
+        let CoverageVerifier { targets, all, mirrored, .. } = self.check;
         let context = &self.group.context;
 
         let mut platforms = mirrored.clone().unwrap_or_default();

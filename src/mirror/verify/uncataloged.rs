@@ -19,14 +19,14 @@ use provender_packages::report::{CheckedDetails, Finding, FindingKind, FindingSu
 use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
-use crate::adopt::{Layout, MirrorInventory, MirrorScan, ReadArchive, UnindexedPackage};
+use crate::adopt::{HashedArchive, Layout, MirrorInventory, MirrorScan, UnindexedPackage};
 use crate::layout::{CATALOGS_DIR, is_os_metadata};
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
 use crate::{Catalog, CatalogId, MirrorPath};
 
 /// Verifies the files that no catalog records, and adds the findings to `results`.
-pub(super) struct UncatalogedCheck<'a> {
+pub(super) struct UncatalogedVerifier<'a> {
     request: &'a VerifyMirrorRequest,
     inventory: &'a MirrorInventory,
     results: &'a mut VerifyResults,
@@ -54,7 +54,7 @@ pub(super) fn cataloged_dirs<'i>(
     dirs.chain([root.join(CATALOGS_DIR)]).collect()
 }
 
-impl<'a> UncatalogedCheck<'a> {
+impl<'a> UncatalogedVerifier<'a> {
     pub(super) fn new(
         request: &'a VerifyMirrorRequest,
         inventory: &'a MirrorInventory,
@@ -156,8 +156,8 @@ impl<'a> UncatalogedCheck<'a> {
     }
 
     /// Compares an archive with every hash in its index. `catalog` has the archives beside it.
-    fn check_hashes(&mut self, archive: &ReadArchive, catalog: &Catalog) {
-        let ReadArchive { id, path, package, listed } = archive;
+    fn check_hashes(&mut self, archive: &HashedArchive, catalog: &Catalog) {
+        let HashedArchive { id, path, package, listed } = archive;
         let own = archive.own_hashes(catalog);
 
         if own.len() < listed.len() {

@@ -44,12 +44,12 @@ pub(crate) struct CacheGcOutcome {
     pub(crate) redundant_bytes: u64,
 }
 
-enum Entry {
+enum GcCandidate {
     Archive(CachedProvider),
     Module(CachedModule),
 }
 
-impl Entry {
+impl GcCandidate {
     fn bytes(&self) -> u64 {
         match self {
             Self::Archive(archive) => archive.bytes(),
@@ -185,21 +185,21 @@ fn evict(
     contents: CacheContents,
     request: &CacheGcRequest,
 ) -> Result<CacheGcOutcome, CacheError> {
-    let archives = contents.archives.into_iter().map(Entry::Archive);
-    let modules = contents.modules.into_iter().map(Entry::Module);
-    let mut entries: Vec<Entry> = archives.chain(modules).collect();
+    let archives = contents.archives.into_iter().map(GcCandidate::Archive);
+    let modules = contents.modules.into_iter().map(GcCandidate::Module);
+    let mut entries: Vec<GcCandidate> = archives.chain(modules).collect();
     // Entries of the same age stay in order.
-    entries.sort_by_key(Entry::last_used);
+    entries.sort_by_key(GcCandidate::last_used);
 
-    let mut bytes: u64 = entries.iter().map(Entry::bytes).sum();
-    let mut module_bytes: u64 = entries.iter().map(Entry::module_bytes).sum();
+    let mut bytes: u64 = entries.iter().map(GcCandidate::bytes).sum();
+    let mut module_bytes: u64 = entries.iter().map(GcCandidate::module_bytes).sum();
     let mut outcome = CacheGcOutcome::default();
     for entry in entries {
         let is_old = request.unused_for.is_some_and(|limit| {
             let age = request.now.duration_since(entry.last_used());
             age.unwrap_or_default() >= limit
         });
-        let is_module = matches!(entry, Entry::Module(_));
+        let is_module = matches!(entry, GcCandidate::Module(_));
         let is_over_limit = request.max_size.is_some_and(|limit| bytes > limit || limit == 0)
             || (is_module && request.max_module_size.is_some_and(|limit| module_bytes > limit));
 

@@ -13,7 +13,7 @@ use crate::cache::packages::PackageCache;
 /// The packages that this run has marked as used, so that each is marked once. Thousands of root
 /// modules may keep the same ones.
 #[derive(Debug, Default)]
-pub(crate) struct MarkedPackages {
+pub(crate) struct PackagesInUse {
     providers: BTreeSet<PackageId>,
     modules: BTreeSet<(ModuleSource, Option<ModuleVersion>, Option<PackageIdentity>)>,
 }

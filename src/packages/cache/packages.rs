@@ -35,7 +35,7 @@ use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
 
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::CacheError;
-use crate::cache::kept::MarkedPackages;
+use crate::cache::kept::PackagesInUse;
 use crate::cache::layout::{CacheLayout, parse_digest};
 use crate::cache::lifecycle::read_json;
 use crate::cache::limitation::CacheLimitation;
@@ -65,7 +65,7 @@ pub struct PackageCache {
     backend_host: Option<Hostname>,
     /// Whether this handle or a clone of it has added anything.
     has_grown: Arc<AtomicBool>,
-    kept: Arc<Mutex<MarkedPackages>>,
+    kept: Arc<Mutex<PackagesInUse>>,
     /// The directory of a temporary cache, which is deleted with the last handle.
     temporary: Option<Arc<TempDir>>,
 }
@@ -184,7 +184,7 @@ impl PackageCache {
         &self.revocations
     }
 
-    pub(crate) fn kept(&self) -> MutexGuard<'_, MarkedPackages> {
+    pub(crate) fn kept(&self) -> MutexGuard<'_, PackagesInUse> {
         self.kept.lock()
     }
 

@@ -30,7 +30,7 @@ pub use fetch::package_source::ModulePackageSource;
 pub use fetch::scratch_dir::ScratchDir;
 pub use install::by_address::{InstallModuleRequest, copy_module, install_module};
 pub use install::changes::{ChangeFinder, ModuleChanges};
-pub use install::check::ModuleCheck;
+pub use install::check::ModuleDrift;
 pub use install::decision::ChangedFiles;
 pub use install::installer::{
     InstalledModules, ModuleInstaller, ModulesTarget, install_modules, start_walk,
@@ -52,4 +52,4 @@ pub(crate) use resolve::resolver::ModuleVersionCache;
 pub use resolve::resolver::{FetchedRelease, ModuleResolver, prerelease_syntax};
 pub use resolve::tags::{GitModule, RefsCache};
 pub use resolve::versions::{list_module_versions, module_versions_error};
-pub use visitor::{ModuleVisit, ModuleVisitor, fetch_each, visit_modules};
+pub use visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};

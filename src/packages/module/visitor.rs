@@ -46,7 +46,7 @@ pub trait ModuleVisitor {
 }
 
 /// A visitor, and the sources of its packages.
-pub struct ModuleVisit<'v, V> {
+pub struct VisitDriver<'v, V> {
     pub visitor: &'v mut V,
     pub resolver: &'v ModuleResolver,
     pub offline: OfflineVersions<'v>,
@@ -56,7 +56,7 @@ pub struct ModuleVisit<'v, V> {
 type PackageCalls = BTreeMap<usize, Vec<ResolvedModuleJob>>;
 
 /// Follows the calls of all `visits` together, with up to `jobs` packages at once.
-pub async fn visit_modules<V: ModuleVisitor>(mut visits: Vec<ModuleVisit<'_, V>>, jobs: usize) {
+pub async fn visit_modules<V: ModuleVisitor>(mut visits: Vec<VisitDriver<'_, V>>, jobs: usize) {
     while !visits.is_empty() {
         let level = next_level(&mut visits).await;
         let packages = resolve_level(&mut visits, level, jobs).await;
@@ -75,7 +75,7 @@ pub async fn visit_modules<V: ModuleVisitor>(mut visits: Vec<ModuleVisit<'_, V>>
 /// Removes the visits that have ended. Returns the calls of the others, each with its visit's
 /// index.
 async fn next_level<V: ModuleVisitor>(
-    visits: &mut Vec<ModuleVisit<'_, V>>,
+    visits: &mut Vec<VisitDriver<'_, V>>,
 ) -> Vec<(usize, ModuleJob)> {
     let mut level = Vec::new();
     for visit in std::mem::take(visits) {
@@ -90,7 +90,7 @@ async fn next_level<V: ModuleVisitor>(
 
 /// Selects the versions of a level, and groups its calls by package. Records the failures.
 async fn resolve_level<V: ModuleVisitor>(
-    visits: &mut [ModuleVisit<'_, V>],
+    visits: &mut [VisitDriver<'_, V>],
     level: Vec<(usize, ModuleJob)>,
     jobs: usize,
 ) -> Vec<PackageCalls> {
@@ -101,7 +101,7 @@ async fn resolve_level<V: ModuleVisitor>(
     }
 
     let resolving = stream::iter(level).map(|(index, job)| {
-        let ModuleVisit { resolver, offline, .. } = visits[index];
+        let VisitDriver { resolver, offline, .. } = visits[index];
         let span = module_span(&job.call);
         async move { (index, resolver.resolve(job, offline).instrument(span).await) }
     });
@@ -124,7 +124,7 @@ async fn resolve_level<V: ModuleVisitor>(
 /// Passes one package to one visitor after another. The later ones reuse the download, and do not
 /// fail because of an earlier one's directory or lock entry.
 async fn fetch_package<V: ModuleVisitor>(
-    visits: &[ModuleVisit<'_, V>],
+    visits: &[VisitDriver<'_, V>],
     calls: PackageCalls,
 ) -> Vec<(usize, ModuleJob, Result<V::Module, V::Error>)> {
     // Calls that the user names go first, since they may use the user's credentials.

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use serde::de::IgnoredAny;
 
 use provender_configuration::{
-    GENERATED_UNITS_DIR, OriginalFiles, RootModule, RootModuleKind, STACK_MANIFEST_FILE,
+    GENERATED_UNITS_DIR, RootModule, RootModuleKind, STACK_MANIFEST_FILE, TemplateOriginals,
     UnitEnvironment,
 };
 use provender_foundation::diagnostic::Location;
@@ -87,7 +87,7 @@ pub(super) struct ConfigFiles {
     files: RefCell<BTreeMap<PathBuf, Rc<ConfigFile>>>,
     /// The generated copies through which each file was opened.
     copies: RefCell<BTreeMap<PathBuf, BTreeSet<PathBuf>>>,
-    originals: OriginalFiles,
+    originals: TemplateOriginals,
 }
 
 pub(super) struct ConfigFile {
@@ -199,9 +199,9 @@ impl ConfigFile {
 }
 
 /// `file`, followed by the template files that Terragrunt stacks have copied it from. See
-/// [`OriginalFiles::trace`].
+/// [`TemplateOriginals::trace`].
 pub(super) fn with_originals(
-    originals: &OriginalFiles,
+    originals: &TemplateOriginals,
     root: &RootModule,
     file: PathBuf,
 ) -> Vec<PathBuf> {

@@ -56,7 +56,7 @@ impl ReleaseLists {
     ) -> Result<Option<Release>, Diagnostic> {
         let releases = self.get(root, package).await?;
 
-        let selection = PackagePolicy { root, package, current }.newest_stable(&releases).await?;
+        let selection = ReleaseFilter { root, package, current }.newest_stable(&releases).await?;
         Ok(selection.newest().filter(|newest| Some(*newest) > current).cloned())
     }
 }
@@ -136,14 +136,14 @@ pub(super) fn denial(
 }
 
 /// The release policy of a root module for one package. It has no rules for git sources.
-pub(super) struct PackagePolicy<'p> {
+pub(super) struct ReleaseFilter<'p> {
     root: &'p ConfiguredRoot<'p>,
     package: &'p VersionedSource,
     /// The current release, which is exempt from the minimum age.
     current: Option<&'p Release>,
 }
 
-impl<'p> PackagePolicy<'p> {
+impl<'p> ReleaseFilter<'p> {
     pub(super) fn new(root: &'p ConfiguredRoot<'p>, dependency: &'p Dependency) -> Self {
         Self { root, package: &dependency.package, current: dependency.current.as_ref() }
     }
@@ -203,7 +203,7 @@ pub(super) async fn newest_releases(
     root: &ConfiguredRoot<'_>,
     dependency: &Dependency,
 ) -> Result<NewestReleases, Diagnostic> {
-    let policy = PackagePolicy::new(root, dependency);
+    let policy = ReleaseFilter::new(root, dependency);
     let releases = &dependency.releases;
     let requirement = dependency.requirement();
 

@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{DependencyGraph, OriginalFiles, RootModule};
+use provender_configuration::{DependencyGraph, RootModule, TemplateOriginals};
 use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::fs;
 use provender_packages::module::start_walk;
@@ -44,7 +44,7 @@ pub(super) struct ProtectedFiles<'r> {
     called_in_run: BTreeSet<PathBuf>,
     used_by_others: OnceCell<BTreeMap<PathBuf, String>>,
     used_by_failed: BTreeMap<PathBuf, String>,
-    originals: OriginalFiles,
+    originals: TemplateOriginals,
 }
 
 impl<'r> ProtectedFiles<'r> {
@@ -55,7 +55,7 @@ impl<'r> ProtectedFiles<'r> {
             called_in_run: BTreeSet::new(),
             used_by_others: OnceCell::new(),
             used_by_failed: BTreeMap::new(),
-            originals: OriginalFiles::default(),
+            originals: TemplateOriginals::default(),
         }
     }
 
@@ -131,7 +131,7 @@ fn describe_use(name: &str, file: &Path) -> String {
 
 /// The files of `root` and of its local modules that can have versions, as far as they are
 /// readable.
-fn used_files(root: &RootModule, originals: &OriginalFiles) -> Vec<PathBuf> {
+fn used_files(root: &RootModule, originals: &TemplateOriginals) -> Vec<PathBuf> {
     // Include all files of the directory, since they may be symlinks to shared files. The walk
     // finds them only if they are valid and, in a Terragrunt unit, if the source is local.
     let names = fs::file_names(&root.dir).unwrap_or_default();

@@ -7,12 +7,12 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::{ChangedFiles, ModuleCheck, ModuleInstaller, ModuleResolver};
+use provender_packages::module::{ChangedFiles, ModuleDrift, ModuleInstaller, ModuleResolver};
 use provender_packages::report::SilentReporter;
 
 /// How thoroughly a shim compares modules with the module lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum CheckMode {
+pub(super) enum ShimCheck {
     /// The tool loads the configuration from disk, so every locked module has to match.
     Full,
     /// The tool applies a saved plan, which has its own copy of the configuration, but may run the
@@ -30,8 +30,8 @@ pub(super) async fn check_modules(
     context: &RunContext<'_>,
     root: &RootModule,
     lock: Option<&ModuleLock>,
-    mode: CheckMode,
-) -> Result<ModuleCheck, Diagnostic> {
+    mode: ShimCheck,
+) -> Result<ModuleDrift, Diagnostic> {
     let no_lock = ModuleLock::default();
     let check = async |resolver: &ModuleResolver, cache: Option<PackageCache>| {
         let installer = ModuleInstaller::new(
@@ -49,11 +49,11 @@ pub(super) async fn check_modules(
     let offline = offline_resolver(context, root.tool);
     let mut result = match check(&offline, context.existing_cache()).await {
         // The tool may accept a data directory that we do not read, such as a symlink.
-        Err(_) if lock.is_none() => ModuleCheck::default(),
+        Err(_) if lock.is_none() => ModuleDrift::default(),
         result => result?,
     };
 
-    if mode == CheckMode::SavedPlan {
+    if mode == ShimCheck::SavedPlan {
         result.missing.clear();
         for (key, _) in result.uncompared.drain(..) {
             context.note(&format!(

@@ -26,7 +26,7 @@ use crate::exec::audit::{DependencySnapshot, StateUse};
 use crate::exec::checkpoint::InstallCheckpoint;
 use crate::exec::denied::denial_errors;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
-use crate::exec::gate::{CheckMode, check_modules};
+use crate::exec::gate::{ShimCheck, check_modules};
 use crate::exec::implied_mirror::create_implied_mirror;
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::DownloadRestriction;
@@ -232,7 +232,7 @@ impl<'a> CallInstaller<'a> {
         let mut modules = check().await?;
 
         // A saved plan may have been made with the installed modules, so they are not replaced.
-        if unit.is_some() && mode == CheckMode::Full && modules.needs_install() {
+        if unit.is_some() && mode == ShimCheck::Full && modules.needs_install() {
             let errors = self.refresh(DependencyScope::Modules, LockMode::Keep).await?;
             modules = check().await?;
             if modules.needs_install() && !errors.is_empty() {
@@ -249,12 +249,12 @@ impl<'a> CallInstaller<'a> {
 
         let hint: Hint = match (unit, mode) {
             (None, _) => hint!("run ", Suggestion::Install),
-            (Some(_), CheckMode::Full) => UPDATE_HINT.into(),
-            (Some(_), CheckMode::SavedPlan) => "run Terragrunt's `init` through `exec`".into(),
+            (Some(_), ShimCheck::Full) => UPDATE_HINT.into(),
+            (Some(_), ShimCheck::SavedPlan) => "run Terragrunt's `init` through `exec`".into(),
         };
         let mut errors = modules.into_errors(&match mode {
-            CheckMode::Full => hint,
-            CheckMode::SavedPlan => hint.and("then make the plan again"),
+            ShimCheck::Full => hint,
+            ShimCheck::SavedPlan => hint.and("then make the plan again"),
         });
         if errors.is_empty() {
             errors = denial_errors(&self.root, &self.context.policy().rules);

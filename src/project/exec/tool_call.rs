@@ -10,7 +10,7 @@ use provender_configuration::{
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
-use crate::exec::gate::CheckMode;
+use crate::exec::gate::ShimCheck;
 
 /// The commands that are known not to evaluate the modules of a root module. Any other one may,
 /// also one that a later version of the tools adds.
@@ -70,7 +70,7 @@ pub struct ToolCall {
     pub(super) command: ToolCommand,
     /// The value of `-chdir`; empty if the option is absent.
     pub dir: PathBuf,
-    pub(super) check_mode: CheckMode,
+    pub(super) check_mode: ShimCheck,
     /// The arguments of the command, after those from the environment.
     words: Vec<String>,
     parsed: ParsedFlags,
@@ -127,7 +127,7 @@ impl ToolCall {
 
         let applies_plan = name == "apply"
             && plan_argument(&words).is_some_and(|file| Path::new(dir).join(file).is_file());
-        let check_mode = if applies_plan { CheckMode::SavedPlan } else { CheckMode::Full };
+        let check_mode = if applies_plan { ShimCheck::SavedPlan } else { ShimCheck::Full };
 
         Some(Self { command, dir: dir.into(), check_mode, words, parsed, unreadable_variable })
     }

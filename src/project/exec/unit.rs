@@ -7,7 +7,7 @@ use provender_packages::context::RunContext;
 use provender_packages::report::{WarningMode, WriteMode};
 use provender_settings::home_dir;
 
-use crate::exec::gate::CheckMode;
+use crate::exec::gate::ShimCheck;
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit_source::check_unit_source;
 use crate::exec::working_dir::WorkingDir;
@@ -41,8 +41,8 @@ pub(super) async fn prepare_unit(
         if call.command == ToolCommand::Run { WarningMode::Hide } else { WarningMode::Show };
     if let Some(downloaded) = &dir.downloaded {
         let add_hint = |error: Diagnostic| match call.check_mode {
-            CheckMode::SavedPlan => error.hint("then make the plan again"),
-            CheckMode::Full => error,
+            ShimCheck::SavedPlan => error.hint("then make the plan again"),
+            ShimCheck::Full => error,
         };
         check_unit_source(context, unit, downloaded, &dir.path, call.check_mode, warnings)
             .await

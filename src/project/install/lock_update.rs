@@ -18,7 +18,7 @@ use provender_packages::report::{Summary, WriteMode};
 use crate::install::pending::{PendingInstall, difference};
 use crate::install::request::InstallRequest;
 use crate::lock::{
-    LockOptions, LockedPlatforms, NeededPackages, apply_module_changes, change_action,
+    LockOptions, NeededPackages, PlatformDetector, apply_module_changes, change_action,
     hash_packages, needed_packages,
 };
 use crate::resolve::{LockDiff, RejectedVersions, VersionOverrides};
@@ -111,7 +111,7 @@ impl<'a> OtherPlatforms<'a> {
             }
         }
 
-        let locked_platforms = LockedPlatforms::new(downloader, &options);
+        let locked_platforms = PlatformDetector::new(downloader, &options);
         let packages =
             needed_packages(changed, Some(&request.platform), &options, &locked_platforms).await;
         Self { packages, options }

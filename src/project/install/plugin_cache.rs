@@ -37,10 +37,10 @@ pub(super) async fn find_entry(
     write_mode: WriteMode,
 ) -> Option<PluginCacheEntry> {
     let cache = cache?.clone();
-    let filter = EntryFilter::for_locked_hashes(locked_hashes, &cache)?;
+    let filter = AcceptedHashes::for_locked_hashes(locked_hashes, &cache)?;
 
     // An entry with a matching hash is complete. Without a hash, wait for any writer.
-    let _lock = if matches!(filter, EntryFilter::Any) && write_mode == WriteMode::Write {
+    let _lock = if matches!(filter, AcceptedHashes::Any) && write_mode == WriteMode::Write {
         let lock = lock_entry(&cache, id).await;
         Some(lock.inspect_err(|error| warn_cache_unusable(CACHE_NAME, error)).ok()?)
     } else {
@@ -120,14 +120,14 @@ pub(crate) async fn install(
 }
 
 /// Which entries can be used.
-enum EntryFilter {
+enum AcceptedHashes {
     /// Entries whose files have one of these hashes.
     OneOf(Vec<PackageHash>),
     /// Any entry that contains a plugin.
     Any,
 }
 
-impl EntryFilter {
+impl AcceptedHashes {
     fn for_locked_hashes(locked_hashes: LockedHashes<'_>, cache: &PluginCache) -> Option<Self> {
         let is_known = |hash: &PackageHash| hash.scheme() != HashScheme::Other;
         let accepts_any = cache.unlocked_policy() == UnlockedEntryPolicy::Accept;

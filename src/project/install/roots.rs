@@ -23,7 +23,7 @@ use crate::install::packages::{InstallResolution, install_packages};
 use crate::install::pending::PendingInstall;
 use crate::install::request::InstallRequest;
 use crate::resolve::{
-    Batch, BatchDriver, KeptProviders, LockDiff, ParsePurpose, ProviderSelection, select_providers,
+    Batch, KeptProviders, LockDiff, ParsePurpose, ProviderSelection, RootBatcher, select_providers,
 };
 use crate::roots::{ConfiguredRoot, read_locks, warn_about_written_locks};
 
@@ -171,7 +171,7 @@ async fn prepare_roots<'a>(
         installs
     };
 
-    let driver = BatchDriver { scope: request.scope, purpose: ParsePurpose::Install, reporter };
+    let driver = RootBatcher { scope: request.scope, purpose: ParsePurpose::Install, reporter };
     driver.run(&request.roots, |root| &root.module, prepare).await
 }
 

@@ -25,7 +25,7 @@ pub(crate) use hasher::HashedPackage;
 pub use hasher::PackageHasher;
 pub(crate) use modules::{apply_module_changes, change_action};
 pub(crate) use plan::{LockPlan, apply_plans};
-pub(crate) use platforms::LockedPlatforms;
+pub(crate) use platforms::PlatformDetector;
 pub(crate) use providers::{NeededPackages, hash_packages, hash_providers, needed_packages};
 pub use request::LockOptions;
 pub(crate) use run::unlocked_provider_errors;

@@ -22,14 +22,14 @@ use crate::roots::{ConfiguredRoot, SourceId};
 
 /// Looks up the platforms of lock entries. One instance serves a run, and downloads each package at
 /// most once.
-pub(crate) struct LockedPlatforms<'a> {
+pub(crate) struct PlatformDetector<'a> {
     downloader: &'a ProviderDownloader<'a>,
     options: &'a LockOptions,
     downloads: Arc<Semaphore>,
     releases: SingleFlightCache<(SourceId, ProviderAddr, Version), Mutex<HashOwners>>,
 }
 
-impl<'a> LockedPlatforms<'a> {
+impl<'a> PlatformDetector<'a> {
     pub(crate) fn new(downloader: &'a ProviderDownloader<'a>, options: &'a LockOptions) -> Self {
         Self {
             downloader,

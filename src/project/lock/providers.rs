@@ -33,7 +33,7 @@ use provender_protocols::signature::Verdict;
 use crate::hash_owners::{HashOwners, LockCoverage};
 use crate::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
 use crate::lock::plan::LockPlan;
-use crate::lock::platforms::LockedPlatforms;
+use crate::lock::platforms::PlatformDetector;
 use crate::lock::request::LockOptions;
 use crate::roots::{
     LockingCommand, LockingState, SourceId, detect_replaced_release, hashes_after_install,
@@ -51,7 +51,7 @@ pub(crate) async fn hash_providers<'a>(
     plans: &[&'a LockPlan<'a>],
     downloader: &ProviderDownloader<'_>,
     options: &LockOptions,
-    locked_platforms: &LockedPlatforms<'_>,
+    locked_platforms: &PlatformDetector<'_>,
 ) {
     let mut selected = Vec::new();
     for state in plans.iter().map(|&plan| &plan.state) {
@@ -103,7 +103,7 @@ pub(crate) async fn needed_packages<'a>(
     selected: Vec<(&'a LockingState<'a>, &ProviderAddr, &Version)>,
     installed: Option<&Platform>,
     options: &LockOptions,
-    locked_platforms: &LockedPlatforms<'_>,
+    locked_platforms: &PlatformDetector<'_>,
 ) -> NeededPackages<'a> {
     let lookups = stream::iter(&selected)
         .map(|&(state, addr, version)| kept_platforms(state, addr, version, locked_platforms));
@@ -128,7 +128,7 @@ async fn kept_platforms(
     state: &LockingState<'_>,
     addr: &ProviderAddr,
     version: &Version,
-    locked_platforms: &LockedPlatforms<'_>,
+    locked_platforms: &PlatformDetector<'_>,
 ) -> BTreeSet<Platform> {
     match state.resolved.locks().usable.providers.get(addr) {
         Some(old) if old.version != *version => locked_platforms.find(state.root, addr, old).await,

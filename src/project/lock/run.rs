@@ -12,7 +12,7 @@ use provender_packages::report::{Reporter, update_locks_hint};
 
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
 use crate::lock::plan::{LockPlan, apply_plans};
-use crate::lock::platforms::LockedPlatforms;
+use crate::lock::platforms::PlatformDetector;
 use crate::lock::providers::hash_providers;
 use crate::lock::request::LockRequest;
 use crate::lock::tolerated::ToleratedFailures;
@@ -41,7 +41,7 @@ pub(super) async fn lock_roots(
     }
 
     let readable: Vec<_> = plans.iter().flatten().collect();
-    let locked_platforms = LockedPlatforms::new(downloader, &request.options);
+    let locked_platforms = PlatformDetector::new(downloader, &request.options);
     hash_providers(&readable, downloader, &request.options, &locked_platforms).await;
 
     apply_plans(&readable, request.options.write_mode).await;

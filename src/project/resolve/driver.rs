@@ -23,13 +23,13 @@ const BATCH_LEN: usize = 64;
 pub(crate) type Batch<'r, R> = Vec<(&'r R, Result<ParsedRoot, Diagnostic>)>;
 
 /// Reads root modules on all cores, and passes them to a command in batches.
-pub(crate) struct BatchDriver<'d> {
+pub(crate) struct RootBatcher<'d> {
     pub(crate) scope: DependencyScope,
     pub(crate) purpose: ParsePurpose,
     pub(crate) reporter: &'d dyn Reporter,
 }
 
-impl BatchDriver<'_> {
+impl RootBatcher<'_> {
     /// Returns the results of `follow_calls` for all batches, in the order of `roots`.
     pub(crate) async fn run<'r, R, T>(
         &self,

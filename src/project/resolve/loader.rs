@@ -18,9 +18,9 @@ pub type LoadedPackage = Result<Option<FetchedModulePackage>, ModuleInstallError
 /// Supplies the module packages that a resolution reads.
 ///
 /// The resolution selects the versions and checks each package against its lock entry, so a loader
-/// only obtains files. Commands on root modules use [`CachedModuleLoader`]. `mirror` has a loader
+/// only obtains files. Commands on root modules use [`CachedPackageLoader`]. `mirror` has a loader
 /// that also stores each package, so that no package is downloaded twice.
-pub trait ModuleLoader {
+pub trait PackageLoader {
     /// Lists the versions of modules, and has the release policy.
     fn resolver(&self) -> &ModuleResolver;
 
@@ -38,13 +38,13 @@ pub trait ModuleLoader {
 }
 
 /// Supplies packages as `install` gets them: from the cache, or else from the resolver's sources.
-pub struct CachedModuleLoader<'s> {
+pub struct CachedPackageLoader<'s> {
     pub(super) fetcher: CachedModuleFetcher<'s>,
     scratch: ScratchDir,
     jobs: usize,
 }
 
-impl<'s> CachedModuleLoader<'s> {
+impl<'s> CachedPackageLoader<'s> {
     /// Creates a loader whose downloads go to `temp_dir`, and stay there until it is dropped.
     pub fn new(
         resolver: &'s ModuleResolver,
@@ -57,7 +57,7 @@ impl<'s> CachedModuleLoader<'s> {
     }
 }
 
-impl ModuleLoader for CachedModuleLoader<'_> {
+impl PackageLoader for CachedPackageLoader<'_> {
     fn resolver(&self) -> &ModuleResolver {
         self.fetcher.resolver()
     }

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `resolver` | [`Resolver`]: turns a root module into a [`ResolvedRoot`] |
 //! | `options` | [`ResolveOptions`]: what differs between commands |
-//! | `driver` | [`BatchDriver`]: reads root modules ahead, and groups them into batches |
+//! | `driver` | [`RootBatcher`]: reads root modules ahead, and groups them into batches |
 //! | `modules` | the first step: follows the module calls; `loader` has their packages |
 //! | `providers` | the second step: selects provider versions; `conflict` explains failures |
 //! | `diff` | the pure comparison of a [`ResolvedRoot`] with its lock files |
@@ -31,8 +31,8 @@ mod unused;
 pub(crate) use conflict::contradiction_error;
 pub use diff::UnusedEntries;
 pub(crate) use diff::{KeptProviders, LockDiff, ModuleChange, ProviderChange};
-pub(crate) use driver::{Batch, BatchDriver};
-pub use loader::{CachedModuleLoader, LoadedPackage, ModuleLoader};
+pub(crate) use driver::{Batch, RootBatcher};
+pub use loader::{CachedPackageLoader, LoadedPackage, PackageLoader};
 pub(crate) use module_selector::ModuleSelector;
 pub use modules::ModuleReadOptions;
 pub use options::ModuleFiles;

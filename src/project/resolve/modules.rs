@@ -17,14 +17,14 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleVisit, ModuleVisitor,
-    ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, check_directory,
+    FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleVisitor, ModulesDir,
+    ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver, check_directory,
     check_downloaded, find_entry_of_source, find_lock_entry, pins_package, visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
 
-use crate::resolve::loader::ModuleLoader;
+use crate::resolve::loader::PackageLoader;
 use crate::resolve::options::ModuleFiles;
 use crate::resolve::overrides::VersionOverrides;
 use crate::resolve::parsed_root::ParsedRoot;
@@ -34,7 +34,7 @@ use crate::roots::{ConfigRequirements, DependencyScope};
 /// How module calls are followed.
 #[derive(Clone, Copy)]
 pub struct ModuleReadOptions<'r> {
-    pub loader: &'r dyn ModuleLoader,
+    pub loader: &'r dyn PackageLoader,
     pub files: ModuleFiles,
     /// The verb in "cannot VERB module `KEY`".
     pub verb: &'static str,
@@ -99,9 +99,9 @@ fn group_trees<'v, 't>(
 }
 
 impl<'r> ModuleReadOptions<'r> {
-    pub(super) fn visit<V>(self, visitor: &'r mut V) -> ModuleVisit<'r, V> {
+    pub(super) fn visit<V>(self, visitor: &'r mut V) -> VisitDriver<'r, V> {
         let loader = self.loader;
-        ModuleVisit { visitor, resolver: loader.resolver(), offline: loader.offline_versions() }
+        VisitDriver { visitor, resolver: loader.resolver(), offline: loader.offline_versions() }
     }
 
     /// Whether a mirror leaves out a module because of `direct`. A denied one fails as usual.

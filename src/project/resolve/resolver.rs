@@ -8,8 +8,8 @@ use provender_packages::context::RunContext;
 use provender_packages::module::CachedModuleFetcher;
 use provender_packages::report::WarningMode;
 
-use crate::resolve::driver::{Batch, BatchDriver};
-use crate::resolve::loader::CachedModuleLoader;
+use crate::resolve::driver::{Batch, RootBatcher};
+use crate::resolve::loader::CachedPackageLoader;
 use crate::resolve::modules::{ModuleReadOptions, ModuleTree, resolve_trees};
 use crate::resolve::options::{ModuleFiles, ResolveOptions};
 use crate::resolve::overrides::VersionOverrides;
@@ -27,7 +27,7 @@ use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirem
 pub(crate) struct Resolver<'r> {
     options: ResolveOptions<'r>,
     /// Root modules with the same sources share a loader, and so its downloads.
-    loaders: BTreeMap<SourceId, CachedModuleLoader<'r>>,
+    loaders: BTreeMap<SourceId, CachedPackageLoader<'r>>,
     packages: ParsedPackages,
 }
 
@@ -39,7 +39,7 @@ impl<'r> Resolver<'r> {
         let mut loaders = BTreeMap::new();
         for root in roots {
             loaders.entry(root.source_id).or_insert_with(|| {
-                CachedModuleLoader::new(root.module_resolver, cache, temp_dir, jobs)
+                CachedPackageLoader::new(root.module_resolver, cache, temp_dir, jobs)
             });
         }
 
@@ -74,7 +74,7 @@ impl<'r> Resolver<'r> {
         roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
         let ResolveOptions { scope, reporter, .. } = self.options;
-        let driver = BatchDriver { scope, purpose: ParsePurpose::Resolve, reporter };
+        let driver = RootBatcher { scope, purpose: ParsePurpose::Resolve, reporter };
         let follow_calls = async |batch| self.resolve_batch(batch).await;
         let mut results = driver.run(roots, |(root, _)| &root.module, follow_calls).await;
 

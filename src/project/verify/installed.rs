@@ -99,7 +99,7 @@ pub(crate) async fn verify_installed(
             .note("skipped the packages of units and stacks in which `init` has not run");
     }
 
-    let checked: Vec<_> = checks.iter().map(DirCheck::to_checked_package).collect();
+    let checked: Vec<_> = checks.iter().map(DirToVerify::to_checked_package).collect();
     let groups = stream::iter(group_by_dir(checks).into_values());
     let checking = groups.map(|group| run_blocking(move || check_group(group)));
 
@@ -112,7 +112,7 @@ pub(crate) async fn verify_installed(
 
     // A directory without a locked `h1:` hash may still match a locked archive.
     let prepare = async |work| PreparedWork::Work { work, size: 0 };
-    let compare = async |(check, h1): (DirCheck, PackageHash), slot| {
+    let compare = async |(check, h1): (DirToVerify, PackageHash), slot| {
         compare_by_archive(downloader, request, &check, &h1, &slot).await
     };
     let compared = run_largest_first(
@@ -132,14 +132,14 @@ pub(crate) async fn verify_installed(
 
 /// The packages of a root module, before their files are read.
 #[derive(Default)]
-struct CheckPlan {
-    checks: Vec<DirCheck>,
+struct VerifyPlan {
+    checks: Vec<DirToVerify>,
     findings: Vec<Finding>,
     failure: Option<Diagnostic>,
 }
 
 /// A directory to read, and the lock of its package.
-struct DirCheck {
+struct DirToVerify {
     id: PackageId,
     providers_dir: ProvidersDir,
     dir: PathBuf,
@@ -213,7 +213,7 @@ fn plan_checks(
     root: &ConfiguredRoot<'_>,
     platforms: &BTreeSet<Platform>,
     lacks_modules: bool,
-) -> Result<CheckPlan, Diagnostic> {
+) -> Result<VerifyPlan, Diagnostic> {
     let location = LockFileLocation::for_root(root.name.clone(), &root.module);
     let required = RequiredProviders::for_root(root);
     let has_module_lock = || root.module.lock_files.modules.exists();
@@ -224,7 +224,7 @@ fn plan_checks(
     let is_cache_only = root.module.is_cache_only();
     if !location.path.exists() && (needs_nothing || is_cache_only) {
         location.reject_unreadable_unit()?;
-        return Ok(CheckPlan::default());
+        return Ok(VerifyPlan::default());
     }
 
     let lock = ParsedLockFile::read(&location)?;
@@ -239,7 +239,7 @@ fn plan_checks(
     for (id, locked) in packages.filter(|(id, _)| !root.dev_overrides.contains_key(&id.addr)) {
         let dir = providers_dir.dir(&id).unchecked().to_owned();
         if dir.is_dir() {
-            checks.push(DirCheck {
+            checks.push(DirToVerify {
                 id,
                 providers_dir: providers_dir.clone(),
                 dir,
@@ -259,7 +259,7 @@ fn plan_checks(
 
     let failure = lock.locks.as_ref().and_then(|locks| required.check(locks).err());
     let findings = findings.into_iter().map(|finding| lock.label(finding));
-    Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect(), failure })
+    Ok(VerifyPlan { checks, findings: findings.chain(lock.findings.clone()).collect(), failure })
 }
 
 /// Reports the directories that `install` removes. Blocks.
@@ -293,8 +293,8 @@ fn unlocked_finding(addr: &ProviderAddr) -> Finding {
 }
 
 /// Groups checks of the same directory, which may belong to several root modules.
-fn group_by_dir(checks: Vec<DirCheck>) -> BTreeMap<PathBuf, Vec<DirCheck>> {
-    let mut groups: BTreeMap<PathBuf, Vec<DirCheck>> = BTreeMap::new();
+fn group_by_dir(checks: Vec<DirToVerify>) -> BTreeMap<PathBuf, Vec<DirToVerify>> {
+    let mut groups: BTreeMap<PathBuf, Vec<DirToVerify>> = BTreeMap::new();
     let mut seen: Vec<(BTreeMap<String, FileFingerprint>, PathBuf)> = Vec::new();
     for check in checks {
         let key = match fs::real_path(&check.dir) {
@@ -330,16 +330,16 @@ fn find_identical_dir(
 
 /// The result for the checks of one directory.
 #[derive(Default)]
-struct GroupResult {
+struct DirFindings {
     findings: Vec<Finding>,
     failure: Option<Diagnostic>,
     /// The checks whose lock does not have the hash of the directory, with that hash.
-    unmatched: Vec<(DirCheck, PackageHash)>,
+    unmatched: Vec<(DirToVerify, PackageHash)>,
 }
 
 /// Hashes the directory of a group, and compares it with the locks of each root module.
-fn check_group(group: Vec<DirCheck>) -> GroupResult {
-    let mut result = GroupResult::default();
+fn check_group(group: Vec<DirToVerify>) -> DirFindings {
+    let mut result = DirFindings::default();
     match group.first().map(|first| hash_directory(&first.dir)) {
         None => {}
         Some(Ok(h1)) => {
@@ -353,7 +353,7 @@ fn check_group(group: Vec<DirCheck>) -> GroupResult {
         }
         Some(Err(error)) if is_corruption(&error) => {
             let text = with_causes(&error);
-            let damaged = |check: &DirCheck| check.finding(FindingKind::Damaged).actual(&text);
+            let damaged = |check: &DirToVerify| check.finding(FindingKind::Damaged).actual(&text);
             result.findings.extend(group.iter().map(damaged));
         }
         Some(Err(error)) => result.failure = Some(error.into()),
@@ -373,7 +373,7 @@ fn is_corruption(error: &DirectoryHashError) -> bool {
     }
 }
 
-impl DirCheck {
+impl DirToVerify {
     fn to_checked_package(&self) -> CheckedPackage {
         CheckedPackage {
             id: self.id.clone(),
@@ -388,7 +388,7 @@ impl DirCheck {
 }
 
 /// Reports a package whose files are correct but whose plugin is not executable.
-fn check_executable(check: &DirCheck) -> Option<Finding> {
+fn check_executable(check: &DirToVerify) -> Option<Finding> {
     let plugin = check.providers_dir.non_executable_plugin(&check.id)?;
     let finding = check.finding(FindingKind::NotExecutable).at(plugin.unchecked());
     Some(finding.because("the files are correct, but the tools cannot start the plugin"))
@@ -399,7 +399,7 @@ fn check_executable(check: &DirCheck) -> Option<Finding> {
 async fn compare_by_archive(
     downloader: &ProviderDownloader<'_>,
     request: &VerifyInstalledRequest<'_>,
-    check: &DirCheck,
+    check: &DirToVerify,
     h1: &PackageHash,
     slot: &WorkerSlot,
 ) -> Option<Finding> {
@@ -437,7 +437,7 @@ async fn compare_by_archive(
 /// The hashes of the package, from the cache or its source.
 async fn lookup_or_hash(
     hasher: PackageHasher<'_>,
-    check: &DirCheck,
+    check: &DirToVerify,
     slot: &WorkerSlot,
 ) -> Result<HashedPackage, PackageError> {
     if let Some(cached) = hasher.lookup_cached(&check.id, &check.lock.hashes).await? {

@@ -153,7 +153,7 @@ fn verify_local_calls(root: &RootModule) -> Result<ModuleVerification, Diagnosti
         return Ok(ModuleVerification::default());
     }
 
-    let installed = ModuleTreeCheck {
+    let installed = TreeVerifier {
         root,
         lock: &ModuleLock::default(),
         manifest: &manifest,
@@ -161,7 +161,7 @@ fn verify_local_calls(root: &RootModule) -> Result<ModuleVerification, Diagnosti
     };
 
     // Without a lock, a call that cannot be followed leaves nothing unverified.
-    let WalkResult { findings, has_unlocked: has_unchecked, .. } = installed.walk()?;
+    let TreeFindings { findings, has_unlocked: has_unchecked, .. } = installed.walk()?;
     Ok(ModuleVerification { findings, has_unchecked, ..ModuleVerification::default() })
 }
 
@@ -175,14 +175,14 @@ impl ModuleVerification {
     ) -> Result<(), Diagnostic> {
         let ChangeFinder { modules_dir, lock, .. } = finder;
         let manifest = modules_dir.read_manifest(root.tool)?;
-        let mut calls = ModuleTreeCheck { root, lock, manifest: &manifest, modules_dir }.walk()?;
+        let mut calls = TreeVerifier { root, lock, manifest: &manifest, modules_dir }.walk()?;
 
         self.has_unchecked = calls.has_unlocked;
         self.findings.append(&mut calls.findings);
         self.failures.append(&mut calls.failures);
 
         let entries = lock.calls.iter().filter(|(key, _)| calls.uses_entry(key));
-        let checks = entries.map(|(key, locked)| CallCheck {
+        let checks = entries.map(|(key, locked)| CallVerifier {
             key,
             call: calls.locked.get(key),
             locked,
@@ -224,7 +224,7 @@ impl ModuleVerification {
 }
 
 /// A locked call, and its record in the manifest.
-struct CallCheck<'c> {
+struct CallVerifier<'c> {
     key: &'c CallKey,
     /// `None` if the module that calls it cannot be read.
     call: Option<&'c UnresolvedCall>,
@@ -235,7 +235,7 @@ struct CallCheck<'c> {
     reporter: &'c dyn Reporter,
 }
 
-impl CallCheck<'_> {
+impl CallVerifier<'_> {
     /// Returns the problem, if there is one.
     async fn verify_call(&self) -> Result<Option<Finding>, Diagnostic> {
         let package_dir = self.modules_dir.package_dir(self.key);
@@ -353,7 +353,7 @@ impl CallCheck<'_> {
 }
 
 /// The installed and the locked modules of a root module.
-struct ModuleTreeCheck<'i> {
+struct TreeVerifier<'i> {
     root: &'i RootModule,
     lock: &'i ModuleLock,
     manifest: &'i ModulesManifest,
@@ -362,7 +362,7 @@ struct ModuleTreeCheck<'i> {
 
 /// The result of walking the calls of a root module.
 #[derive(Default)]
-struct WalkResult {
+struct TreeFindings {
     /// The calls that match their lock entries.
     locked: BTreeMap<CallKey, UnresolvedCall>,
     /// The calls whose modules could not be read, each with a final `.`.
@@ -377,7 +377,7 @@ struct WalkResult {
     failures: Vec<Diagnostic>,
 }
 
-impl WalkResult {
+impl TreeFindings {
     /// Whether `install` would use the lock entry with this key.
     fn uses_entry(&self, key: &CallKey) -> bool {
         self.locked.contains_key(key)
@@ -386,10 +386,10 @@ impl WalkResult {
     }
 }
 
-impl ModuleTreeCheck<'_> {
+impl TreeVerifier<'_> {
     /// Follows the calls, and checks the records of local ones.
-    fn walk(&self) -> Result<WalkResult, Diagnostic> {
-        let mut calls = WalkResult::default();
+    fn walk(&self) -> Result<TreeFindings, Diagnostic> {
+        let mut calls = TreeFindings::default();
         let mut walk = start_walk(self.root)?;
         walk.run(|call| {
             let record = self.modules_dir.installed_record(self.manifest, call);

@@ -34,7 +34,7 @@ use crate::verify::registry_modules::verify_published_modules;
 use crate::verify::results::{VerifyResults, finding_kind};
 
 /// The lock files of one tool, and the registries as that tool sees them.
-pub(crate) struct PublishedProviders<'s> {
+pub(crate) struct RegistryVerifier<'s> {
     pub(crate) source: &'s dyn PackageSource,
     /// `None` under `--offline` and `--mirror`.
     pub(crate) discovery: Option<&'s DiscoveryClient>,
@@ -45,13 +45,13 @@ pub(crate) struct PublishedProviders<'s> {
 /// Compares the hashes in lock files with those of the published packages, and module locks with
 /// the sources of their modules.
 pub(crate) async fn verify_published(
-    providers: &[PublishedProviders<'_>],
+    providers: &[RegistryVerifier<'_>],
     modules: &[ConfiguredRoot<'_>],
     jobs: usize,
     temp_dir: &Path,
 ) -> VerifyReport {
     let mut results = VerifyResults::default();
-    for PublishedProviders { source, discovery, downloader, request } in providers {
+    for RegistryVerifier { source, discovery, downloader, request } in providers {
         let hasher = PackageHasher::new(*source, downloader, temp_dir);
 
         let verified = verify_providers(hasher, *discovery, request).await;

@@ -21,7 +21,7 @@ use crate::verify::hints::{add_repair_hints, merge_missing_lock_files};
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::lock_file_set::VerifyLocksRequest;
-use crate::verify::registry::{PublishedProviders, verify_published};
+use crate::verify::registry::{RegistryVerifier, verify_published};
 use crate::verify::repair::Reinstaller;
 use crate::verify::targets::{PublishedTargets, RootToVerify, named_roots};
 
@@ -173,7 +173,7 @@ async fn check_published(
     let mut providers = Vec::new();
     for (locks, clients) in &clients {
         let registry = clients.modules.registry.as_ref().filter(|_| mirror.is_none());
-        providers.push(PublishedProviders {
+        providers.push(RegistryVerifier {
             source: &*clients.source,
             discovery: registry.map(ModuleRegistryClient::discovery),
             downloader: clients.downloader(&*reporter, cache.as_ref()),

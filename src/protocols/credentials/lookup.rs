@@ -52,7 +52,7 @@ pub struct HostCredentials {
 /// exact host and port. Clones share the cache of lookups.
 #[derive(Debug, Clone, Default)]
 pub struct Credentials {
-    entries: BTreeMap<Hostname, Entry>,
+    entries: BTreeMap<Hostname, HostToken>,
     /// The location of each host's `credentials` block, even if a variable overrides the block.
     blocks: BTreeMap<Hostname, SettingLocation>,
     /// By host, the file with a token that is ignored because `TF_CLI_CONFIG_FILE` is set. The
@@ -65,7 +65,7 @@ pub struct Credentials {
 /// A host's token from the variable or `credentials` block that takes precedence. The token is not
 /// yet trimmed or validated.
 #[derive(Debug, Clone)]
-struct Entry {
+struct HostToken {
     token: Option<Secret>,
     source: CredentialsSource,
 }
@@ -77,11 +77,14 @@ impl Credentials {
     pub fn new(environment: &Environment, config: &CliConfig) -> Self {
         let blocks = config.credentials.iter().map(|(host, entry)| {
             let source = CredentialsSource::File(entry.location.clone());
-            (host.clone(), Entry { token: entry.token.clone(), source })
+            (host.clone(), HostToken { token: entry.token.clone(), source })
         });
         let variables = environment.iter().filter_map(|(name, value)| {
             let source = CredentialsSource::Variable(name.to_owned());
-            Some((parse_token_variable(name)?, Entry { token: Some(Secret::new(value)), source }))
+            Some((
+                parse_token_variable(name)?,
+                HostToken { token: Some(Secret::new(value)), source },
+            ))
         });
 
         let ignored_token_files = config.ignored_token_files.clone();
@@ -112,7 +115,7 @@ impl Credentials {
     }
 
     async fn look_up(&self, host: &Hostname) -> Option<HostCredentials> {
-        if let Some(Entry { token, source }) = self.entries.get(host) {
+        if let Some(HostToken { token, source }) = self.entries.get(host) {
             if token.as_ref().is_some_and(|token| token.expose().trim().contains(char::is_control))
             {
                 tracing::warn!("not using the token in {source}: it contains a control character");

@@ -32,7 +32,7 @@ use crate::git::error::GitError;
 use crate::git::prompt::{PROMPT_TIMEOUT, PromptMonitor};
 use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials};
 use crate::git::stderr::Stderr;
-use crate::git::trace::{LoginFacts, Trace};
+use crate::git::trace::{GitLoginState, Trace};
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 const BASE_CONFIG: [&str; 16] = [
@@ -500,7 +500,7 @@ impl GitWorkspace {
 
         let login_hint = match kind {
             CommandKind::Local => None,
-            CommandKind::Remote => self.trace().login_hint(LoginFacts {
+            CommandKind::Remote => self.trace().login_hint(GitLoginState {
                 is_in_address: Url::parse(self.address())
                     .is_ok_and(|url| url.authority().contains('@')),
                 may_prompt: self.may_prompt(),

@@ -122,7 +122,7 @@ impl Trace {
 
     /// The hint about credentials if a web server or a proxy has refused git; `None` for other
     /// failures.
-    pub(super) fn login_hint(&self, login: LoginFacts) -> Option<String> {
+    pub(super) fn login_hint(&self, login: GitLoginState) -> Option<String> {
         let exchange = self.last_exchange();
         let source = self.login_source(&exchange, login);
 
@@ -137,7 +137,7 @@ impl Trace {
     }
 
     /// Names the source of the login that git sent, as the words after "the login from" in a hint.
-    fn login_source(&self, exchange: &HttpExchange, login: LoginFacts) -> String {
+    fn login_source(&self, exchange: &HttpExchange, login: GitLoginState) -> String {
         if !exchange.has_login {
             return "git's `http.extraHeader`".to_owned();
         }
@@ -155,7 +155,7 @@ impl Trace {
 
 /// The facts about a failed git login that a hint needs and that git's traces do not show.
 #[derive(Clone, Copy)]
-pub(super) struct LoginFacts {
+pub(super) struct GitLoginState {
     pub(super) is_in_address: bool,
     pub(super) may_prompt: bool,
     /// Whether git has asked for a login, and got none.

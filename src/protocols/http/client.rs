@@ -37,7 +37,7 @@ const MEMORY_PERMITS: usize = 16;
 /// third party.
 #[derive(Debug, Clone)]
 pub struct Client {
-    inner: Arc<Inner>,
+    inner: Arc<ClientState>,
     /// Who chose the URLs of the requests.
     specified_by: SpecifiedBy,
     /// The server that will receive the responses, such as the OCI registry for which a token is
@@ -48,7 +48,7 @@ pub struct Client {
 }
 
 #[derive(Debug)]
-struct Inner {
+struct ClientState {
     document_pool: Pool,
     package_pool: Pool,
     rate_limiters: HostRateLimiters,
@@ -150,7 +150,7 @@ impl Client {
     /// Fails if a CA file, the client certificate or the user agent suffix is invalid.
     pub fn new(options: ClientOptions) -> Result<Self, HttpError> {
         let certificates = Arc::default();
-        let inner = Inner {
+        let inner = ClientState {
             document_pool: Pool::new(Protocol::Any, &certificates),
             package_pool: Pool::new(Protocol::Http1Only, &certificates),
             rate_limiters: HostRateLimiters::default(),

@@ -226,7 +226,7 @@ impl SignerSearch {
         &mut self,
         signature: &Signature,
         certificates: &'a [Certificate],
-    ) -> Vec<Candidate<'a>> {
+    ) -> Vec<CandidateKey<'a>> {
         let mut candidates = Vec::new();
         for certificate in certificates {
             let components = certificate.find_issuers(signature);
@@ -252,7 +252,7 @@ impl SignerSearch {
                     certificate.validate_signing_key(component, self_signature, &self.work_limit)
                 }) {
                     Ok(signing_key) => {
-                        candidates.push(Candidate { certificate, component, signing_key });
+                        candidates.push(CandidateKey { certificate, component, signing_key });
                     }
                     Err(reason) => self.invalid_keys.push((certificate.key_id(), reason)),
                 }
@@ -281,13 +281,13 @@ impl SignerSearch {
     }
 }
 
-struct Candidate<'a> {
+struct CandidateKey<'a> {
     certificate: &'a Certificate,
     component: ComponentKey<'a>,
     signing_key: ValidSigningKey<'a>,
 }
 
-impl Candidate<'_> {
+impl CandidateKey<'_> {
     fn verify_signature(
         &self,
         signature: &Signature,
@@ -346,7 +346,7 @@ impl Candidate<'_> {
 fn verify_with_candidates(
     document: &[u8],
     signature: &Signature,
-    candidates: &[Candidate<'_>],
+    candidates: &[CandidateKey<'_>],
     now: SystemTime,
     work_limit: &WorkLimit,
 ) -> Result<Signer, SignatureError> {

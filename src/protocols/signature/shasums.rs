@@ -33,14 +33,14 @@ const MAX_LINES: usize = 4096;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shasums {
     /// Maps each file name to the first line that lists it.
-    files: BTreeMap<Box<[u8]>, Line>,
+    files: BTreeMap<Box<[u8]>, ShasumsLine>,
     /// The digests of all lines in order; `None` if any line is malformed.
     digests: Option<Vec<Sha256Digest>>,
 }
 
 /// The line of one file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Line {
+struct ShasumsLine {
     /// The position among the lines that are not blank, from 0.
     number: usize,
     /// The first field as a digest, or as text if it is not one.
@@ -121,7 +121,7 @@ impl Shasums {
 
         if let Some(name) = name.filter(|name| !self.files.contains_key(*name)) {
             let digest = digest.ok_or_else(|| shorten(&String::from_utf8_lossy(first)).into());
-            self.files.insert(name.into(), Line { number, digest });
+            self.files.insert(name.into(), ShasumsLine { number, digest });
         }
     }
 

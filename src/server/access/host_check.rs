@@ -22,13 +22,13 @@ use crate::state::ServerState;
 
 /// The values of the `Host` header that a server accepts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum HostCheck {
+pub(crate) enum HostPolicy {
     AnyName,
     /// Loopback names, and the name in the public URL.
     OwnNames,
 }
 
-impl HostCheck {
+impl HostPolicy {
     pub(crate) fn accepts(self, request: &Parts, public_url: Option<&BaseUrl>) -> bool {
         // Accept a request without `Host`. Browsers always send the header, but some health checks
         // do not.

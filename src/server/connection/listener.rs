@@ -43,13 +43,13 @@ const MAX_BUFFER_LEN: usize = 64 << 10;
 pub(crate) struct Server {
     listener: TcpListener,
     url: BaseUrl,
-    service: Service,
+    service: HttpService,
     state: Arc<ServerState>,
 }
 
 /// The router and settings that each connection gets a copy of.
 #[derive(Clone)]
-struct Service {
+struct HttpService {
     router: Router,
     tls: Option<Reloadable<ServerConfig>>,
     timeout: Duration,
@@ -74,7 +74,7 @@ impl Server {
         let state = Arc::new(ServerState::new(mirror, options, address.port()));
         let router = router(Arc::clone(&state), timeout);
 
-        Ok(Self { listener, url, state, service: Service { router, tls, timeout } })
+        Ok(Self { listener, url, state, service: HttpService { router, tls, timeout } })
     }
 
     /// Where a client on this machine reaches the server.
@@ -123,7 +123,7 @@ impl Server {
     }
 }
 
-impl Service {
+impl HttpService {
     /// Serves a connection in a new task. The TLS handshake runs there too, so that a slow client
     /// delays no other.
     fn spawn(&self, socket: TcpStream, peer: IpAddr, watcher: Watcher) {

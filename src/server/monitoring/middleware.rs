@@ -39,7 +39,8 @@ pub(crate) async fn around_request(
     let cache = CacheResult::from_response(&method, uri.path(), &response);
     state.metrics.response(status, cache);
 
-    let transfer = Transfer { metrics: state.metrics.clone(), began, log, status, cache, bytes: 0 };
+    let transfer =
+        ResponseMeter { metrics: state.metrics.clone(), began, log, status, cache, bytes: 0 };
     if method == Method::HEAD {
         // Use a body of unknown size. For an empty body, the router would add `Content-Length: 0`
         // to a response that has no length (facts/serving 2.4).
@@ -49,7 +50,7 @@ pub(crate) async fn around_request(
 }
 
 /// A response that is being sent. It is logged when dropped, also if the client has hung up.
-struct Transfer {
+struct ResponseMeter {
     metrics: Metrics,
     began: Instant,
     log: Option<LogEntry>,
@@ -58,7 +59,7 @@ struct Transfer {
     bytes: u64,
 }
 
-impl Transfer {
+impl ResponseMeter {
     fn measure(mut self, body: Body) -> Body {
         // A body of known size is in memory, and wrapping it would lose its `Content-Length`.
         if let Some(len) = body.size_hint().exact() {
@@ -78,7 +79,7 @@ impl Transfer {
     }
 }
 
-impl Drop for Transfer {
+impl Drop for ResponseMeter {
     fn drop(&mut self) {
         let duration = self.began.elapsed();
         self.metrics.duration(duration, self.cache);

@@ -44,7 +44,7 @@ pub(crate) struct OperatorNotices(Arc<NoticeState>);
 struct NoticeState {
     /// The pulls that have failed. At the limit, the one that expires first is dropped, so that
     /// many brief failures do not displace a lasting one.
-    failures: Mutex<HashMap<(CatalogId, EntryId), Failure>>,
+    failures: Mutex<HashMap<(CatalogId, EntryId), FailureNotice>>,
     /// The upstream changes that each catalog records. No list is empty.
     changes: Mutex<HashMap<CatalogId, Vec<Notice>>>,
     logged: Mutex<LruCache<String, Instant>>,
@@ -61,7 +61,7 @@ impl Default for NoticeState {
 }
 
 #[derive(Debug)]
-struct Failure {
+struct FailureNotice {
     notice: Notice,
     expires: Instant,
     /// How many packages the entry had when the pull failed. A higher count clears the failure.
@@ -126,7 +126,8 @@ impl OperatorNotices {
         }
 
         let stored_files = count_files(catalog, entry);
-        failures.insert(key, Failure { notice, expires: Instant::now() + period, stored_files });
+        failures
+            .insert(key, FailureNotice { notice, expires: Instant::now() + period, stored_files });
 
         if failures.len() > MAX_FAILURES {
             let first = failures.iter().min_by_key(|(_, failure)| failure.expires);

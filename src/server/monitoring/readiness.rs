@@ -19,11 +19,11 @@ const REMOTE_MAX_AGE: Duration = Duration::from_secs(1);
 /// Tests the storage. Concurrent requests share one probe.
 #[derive(Debug, Default)]
 pub(crate) struct Readiness {
-    last: Mutex<Option<Probe>>,
+    last: Mutex<Option<ReadinessProbe>>,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Probe {
+struct ReadinessProbe {
     is_ready: bool,
     /// Requests that arrive before this time get this result.
     expires: Instant,
@@ -55,7 +55,7 @@ impl Readiness {
         let is_ready = failure.is_none();
         let is_local = mirror.backend().local_dir().is_some();
         let max_age = if is_local { Duration::ZERO } else { REMOTE_MAX_AGE };
-        *last = Some(Probe { is_ready, expires: Instant::now() + max_age });
+        *last = Some(ReadinessProbe { is_ready, expires: Instant::now() + max_age });
         is_ready
     }
 }

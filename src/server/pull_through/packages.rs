@@ -47,7 +47,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The state of a download.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Progress {
+pub(super) struct PullProgress {
     /// The download's file. The handle stays readable after the file is moved or removed.
     file: Option<Arc<Mutex<File>>>,
     /// How often the download has started over with an empty file.
@@ -62,7 +62,7 @@ pub(super) struct Progress {
     result: Option<Result<u64, RequestError>>,
 }
 
-type Download = watch::Receiver<Option<Progress>>;
+type Download = watch::Receiver<Option<PullProgress>>;
 
 /// The response to `HEAD`, which starts no download (facts/serving 2.4).
 pub(super) fn head(size: Option<u64>) -> Response {
@@ -86,16 +86,16 @@ pub(super) async fn send(
     }
 
     let mut download = join_download(provider, id)?;
-    let can_respond = |progress: &Progress| {
+    let can_respond = |progress: &PullProgress| {
         progress.result.is_some() || progress.file.is_some() && progress.readable() > 0
     };
-    let Progress { result, restarts, total, .. } = wait_for(&mut download, can_respond).await?;
+    let PullProgress { result, restarts, total, .. } = wait_for(&mut download, can_respond).await?;
 
     let response = if result.transpose()?.is_some() {
         send_stored(provider, id, request).await?
     } else {
-        let reader = Reader { download, restarts, offset: 0 };
-        let chunks = stream::try_unfold(reader, Reader::next_chunk);
+        let reader = DownloadReader { download, restarts, offset: 0 };
+        let chunks = stream::try_unfold(reader, DownloadReader::next_chunk);
         response(total, Body::from_stream(in_use.attach(chunks)))
     };
 
@@ -134,11 +134,11 @@ fn join_download(provider: &Provider<'_>, id: &PackageId) -> Result<Download, Re
     let state = Arc::clone(state);
     let key = id.clone();
     pull.providers.downloads.join(id.clone(), |sender| async move {
-        sender.send_replace(Some(Progress::default()));
+        sender.send_replace(Some(PullProgress::default()));
         let reporter = ProgressSender(sender);
         let result = Some(download(&state, &key, &reporter).await);
         let last = reporter.0.borrow().clone().unwrap_or_default();
-        Progress { result, ..last }
+        PullProgress { result, ..last }
     })
 }
 
@@ -184,7 +184,7 @@ async fn download(
     }
 }
 
-impl Progress {
+impl PullProgress {
     /// How many bytes clients may get.
     fn readable(&self) -> u64 {
         match &self.result {
@@ -197,14 +197,14 @@ impl Progress {
 }
 
 /// The position of one client in a download.
-struct Reader {
+struct DownloadReader {
     download: Download,
-    /// The value of `Progress::restarts` when the client began to read.
+    /// The value of `PullProgress::restarts` when the client began to read.
     restarts: u32,
     offset: u64,
 }
 
-impl Reader {
+impl DownloadReader {
     async fn next_chunk(mut self) -> io::Result<Option<(Bytes, Self)>> {
         loop {
             let progress = self.current()?;
@@ -233,7 +233,7 @@ impl Reader {
     }
 
     /// Waits until the file may have grown. After the end of the download, fails instead.
-    async fn wait_for_write(&mut self, progress: &Progress) -> io::Result<()> {
+    async fn wait_for_write(&mut self, progress: &PullProgress) -> io::Result<()> {
         let unwritten = (progress.resumed + progress.received).saturating_sub(self.offset);
         let is_writer_behind = unwritten > MAX_BUFFERED_BYTES;
 
@@ -244,13 +244,13 @@ impl Reader {
         }
     }
 
-    fn current(&mut self) -> io::Result<Progress> {
+    fn current(&mut self) -> io::Result<PullProgress> {
         let progress = self.download.borrow_and_update().clone();
         self.check(progress.as_ref())?;
         Ok(progress.unwrap_or_default())
     }
 
-    fn check(&self, progress: Option<&Progress>) -> io::Result<()> {
+    fn check(&self, progress: Option<&PullProgress>) -> io::Result<()> {
         match progress {
             Some(progress)
                 if progress.restarts == self.restarts
@@ -272,10 +272,10 @@ fn read_at(file: &Mutex<File>, offset: u64, len: u64) -> io::Result<Vec<u8>> {
 }
 
 /// Passes the events of a download on to its clients.
-struct ProgressSender(watch::Sender<Option<Progress>>);
+struct ProgressSender(watch::Sender<Option<PullProgress>>);
 
 impl ProgressSender {
-    fn update(&self, change: impl FnOnce(&mut Progress)) {
+    fn update(&self, change: impl FnOnce(&mut PullProgress)) {
         self.0.send_modify(|progress| change(progress.get_or_insert_default()));
     }
 }
@@ -306,10 +306,10 @@ impl Reporter for ProgressSender {
 
     fn on_download_restart(&self, _: &PackageId) {
         self.update(|progress| {
-            *progress = Progress {
+            *progress = PullProgress {
                 file: progress.file.take(),
                 restarts: progress.restarts + 1,
-                ..Progress::default()
+                ..PullProgress::default()
             };
         });
     }
@@ -337,9 +337,9 @@ mod tests {
     fn client_gets_bytes_that_are_written_after_the_last_event() {
         let target = tempfile::NamedTempFile::new().unwrap();
         let file = Some(Arc::new(Mutex::new(target.reopen().unwrap())));
-        let progress = Progress { file, received: 1 << 20, ..Progress::default() };
+        let progress = PullProgress { file, received: 1 << 20, ..PullProgress::default() };
         let (_sender, download) = watch::channel(Some(progress));
-        let reader = Reader { download, restarts: 0, offset: 0 };
+        let reader = DownloadReader { download, restarts: 0, offset: 0 };
 
         // With one blocking thread, the write comes after the client has found the file empty.
         let mut builder = tokio::runtime::Builder::new_current_thread();

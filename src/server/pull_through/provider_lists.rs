@@ -36,14 +36,14 @@ pub(super) struct RecentLists(Mutex<HashMap<(ProviderAddr, ProviderList), Recent
 
 #[derive(Debug)]
 struct RecentList {
-    inputs: ListInputs,
+    inputs: ListCacheKey,
     expires: Instant,
     body: Bytes,
 }
 
 /// The inputs of a rendered version list, apart from the current time and the release dates.
 #[derive(Debug)]
-struct ListInputs {
+struct ListCacheKey {
     upstream: Arc<AvailableVersions>,
     catalog: Arc<Catalog>,
     rules: Arc<Rules>,
@@ -62,7 +62,7 @@ impl RecentLists {
             upstream => upstream?,
         };
 
-        let inputs = ListInputs {
+        let inputs = ListCacheKey {
             upstream,
             catalog: Arc::clone(&provider.catalog),
             rules: provider.state.policy.current(),
@@ -91,7 +91,7 @@ impl RecentLists {
 }
 
 impl RecentList {
-    fn is_valid_for(&self, inputs: &ListInputs) -> bool {
+    fn is_valid_for(&self, inputs: &ListCacheKey) -> bool {
         Arc::ptr_eq(&self.inputs.upstream, &inputs.upstream)
             && Arc::ptr_eq(&self.inputs.catalog, &inputs.catalog)
             && Arc::ptr_eq(&self.inputs.rules, &inputs.rules)

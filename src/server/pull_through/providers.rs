@@ -31,7 +31,7 @@ use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::checksums::{find_checksums, has_digest};
 use crate::pull_through::health::RequestKind;
 use crate::pull_through::monitor::UpstreamMonitor;
-use crate::pull_through::packages::{self, Progress};
+use crate::pull_through::packages::{self, PullProgress};
 use crate::pull_through::provider_lists::RecentLists;
 use crate::pull_through::tasks::SharedTasks;
 use crate::pull_through::version_lists::VersionLists;
@@ -57,7 +57,7 @@ pub(super) struct ProviderUpstream {
     pub(super) versions: VersionLists<AvailableVersions>,
     lists: RecentLists,
     metas: ResponseCache<PackageId, PackageMeta>,
-    pub(super) downloads: SharedTasks<PackageId, Progress>,
+    pub(super) downloads: SharedTasks<PackageId, PullProgress>,
 }
 
 /// A provider whose registry is an upstream.

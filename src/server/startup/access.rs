@@ -24,7 +24,7 @@ const MIN_SIGNING_SECRET_LEN: usize = 32;
 
 /// The options that decide who may use a server. Paths are absolute.
 #[derive(Clone)]
-pub struct AccessRequest {
+pub struct AccessOptions {
     pub token_file: Option<PathBuf>,
     pub signing_secret_file: Option<PathBuf>,
     pub client_secret_file: Option<PathBuf>,
@@ -32,7 +32,7 @@ pub struct AccessRequest {
     pub opens_public_packages: bool,
 }
 
-impl AccessRequest {
+impl AccessOptions {
     pub(super) fn requires_token(&self) -> bool {
         self.token_file.is_some() || self.sign_in.is_some()
     }
@@ -48,7 +48,7 @@ struct SecretSource {
 /// secret.
 pub(super) fn load_access(
     context: &RunContext<'_>,
-    request: AccessRequest,
+    request: AccessOptions,
 ) -> Result<ReloadableAccess, Diagnostic> {
     let source = |file, name| SecretSource {
         file,

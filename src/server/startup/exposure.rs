@@ -6,7 +6,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::RunContext;
 use provender_protocols::http::{is_https_or_loopback, is_loopback, is_private_ip, resolve_host};
 
-use crate::access::host_check::HostCheck;
+use crate::access::host_check::HostPolicy;
 use crate::pull_through::Upstreams;
 use crate::settings::BaseUrl;
 use crate::startup::request::ServeRequest;
@@ -18,7 +18,7 @@ pub(super) async fn check_exposure(
     context: &RunContext<'_>,
     request: &ServeRequest,
     pulls: bool,
-) -> Result<HostCheck, Diagnostic> {
+) -> Result<HostPolicy, Diagnostic> {
     let public_url = request.public_url.as_ref().map(BaseUrl::as_url);
     let listens_locally = request.listen.ip().to_canonical().is_loopback();
 
@@ -32,12 +32,12 @@ pub(super) async fn check_exposure(
 
         // Packages that need no token are pulled without access to private sources; see
         // `open_origin_factory`.
-        return Ok(HostCheck::AnyName);
+        return Ok(HostPolicy::AnyName);
     }
 
     let private_access = if pulls { find_private_access(context, request).await } else { None };
     let Some(private_access) = private_access else {
-        return Ok(HostCheck::AnyName);
+        return Ok(HostPolicy::AnyName);
     };
 
     if !listens_locally || !public_url.is_none_or(is_loopback) {
@@ -47,7 +47,7 @@ pub(super) async fn check_exposure(
     }
 
     // A web page could otherwise read private sources through a server on loopback.
-    Ok(HostCheck::OwnNames)
+    Ok(HostPolicy::OwnNames)
 }
 
 /// Describes the first private source that clients could read through the server.

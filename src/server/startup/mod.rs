@@ -9,7 +9,7 @@ mod request;
 
 use std::path::{Path, PathBuf};
 
-pub use access::AccessRequest;
+pub use access::AccessOptions;
 pub use request::{PullThroughRequest, ServeRequest};
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -21,7 +21,7 @@ use crate::startup::checks::{check_own_hosts, check_pulling, check_serving};
 use crate::startup::options::resolve_options;
 
 /// Describes a server that has begun to accept connections.
-pub struct ServerStart {
+pub struct StartupReport {
     /// The location of the mirror.
     pub mirror: String,
     /// Where a client on this machine reaches the server.
@@ -41,7 +41,7 @@ pub async fn serve(
     context: &MirrorContext<'_>,
     request: ServeRequest,
     stop: impl Future<Output = ()>,
-    on_start: &dyn Fn(&ServerStart),
+    on_start: &dyn Fn(&StartupReport),
 ) -> Result<(), Diagnostic> {
     let (mirror, options) = resolve_options(context, request).await?;
     let pulls = options.pull_through.is_some();
@@ -80,7 +80,7 @@ pub async fn serve(
     }
 
     let setup = ClientSetup::new(url, &access);
-    let start = ServerStart {
+    let start = StartupReport {
         mirror: location,
         url: server.url().clone(),
         upstreams,

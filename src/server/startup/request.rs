@@ -9,7 +9,7 @@ use provender_foundation::address::Hostname;
 use crate::connection::tls::TlsFiles;
 use crate::monitoring::access_log::LogFormat;
 use crate::settings::BaseUrl;
-use crate::startup::access::AccessRequest;
+use crate::startup::access::AccessOptions;
 
 /// The arguments of `serve`.
 pub struct ServeRequest {
@@ -19,7 +19,7 @@ pub struct ServeRequest {
     pub tls: Option<TlsFiles>,
     /// Where clients reach the proxy in front of the server.
     pub public_url: Option<BaseUrl>,
-    pub access: AccessRequest,
+    pub access: AccessOptions,
     pub access_log: Option<LogFormat>,
     /// The file with the signing keys of providers, relative to `--chdir`.
     pub keys: Option<PathBuf>,

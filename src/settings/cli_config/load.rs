@@ -70,7 +70,7 @@ impl CliConfig {
         let search = CliConfigSearch { tool, os: OsFamily::current(), environment, home, cwd };
         let location = search.locate(Path::exists);
 
-        let mut loader = Loader { tool, environment, config: Self::default() };
+        let mut loader = ConfigLoader { tool, environment, config: Self::default() };
         if let Some(main) = &location.main_file {
             loader.load_file(main, location.is_explicit);
         }
@@ -85,7 +85,7 @@ impl CliConfig {
 
         let unread = credentials_file(tool, environment, home);
         let unread = unread.filter(|file| !config.files.contains(file));
-        let mut other = Loader { tool, environment, config: Self::default() };
+        let mut other = ConfigLoader { tool, environment, config: Self::default() };
         if let Some(file) = unread {
             other.load_file(&file, false);
         }
@@ -104,7 +104,7 @@ impl CliConfig {
             return self;
         }
 
-        let mut loader = Loader { tool, environment, config: Self::default() };
+        let mut loader = ConfigLoader { tool, environment, config: Self::default() };
         for file in self.files.iter().filter(|file| !is_server_settings(file)) {
             loader.load_file(file, false);
         }
@@ -129,13 +129,13 @@ fn is_server_settings(file: &Path) -> bool {
         || fs::read_capped(file, hcl1::MAX_BYTES).is_ok_and(|content| content.starts_with(header))
 }
 
-struct Loader<'e> {
+struct ConfigLoader<'e> {
     tool: Tool,
     environment: &'e Environment,
     config: CliConfig,
 }
 
-impl<'e> Loader<'e> {
+impl<'e> ConfigLoader<'e> {
     fn warn(&mut self, file: &Path, position: Option<Position>, problem: CliConfigProblem) {
         self.config.warnings.push(CliConfigWarning { file: file.to_owned(), position, problem });
     }

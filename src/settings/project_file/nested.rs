@@ -78,11 +78,12 @@ impl ProjectSettings {
         excluded
     }
 
-    /// Combines the rules of all files. A release is allowed only if every file allows it. If
-    /// `min_age` is given, it replaces the top-level `min_age` of the files.
+    /// Combines the release rules of these project files: a release is allowed only if every file
+    /// allows it. `min_age`, from `--min-age`, replaces each file's top-level `min_age`.
     ///
-    /// Only the files in `run` decide the status of versions in a mirror. The others only select
-    /// versions.
+    /// `run` holds the outer project files, which apply to the whole command. Only their rules can
+    /// mark a version as denied or deprecated in a mirror. A file nested below them only limits
+    /// which versions its own root modules select.
     pub fn rules(&self, min_age: Option<Duration>, run: &Self) -> ReleaseRules {
         let mut combined = ReleaseRules::none();
 

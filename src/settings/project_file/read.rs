@@ -55,7 +55,7 @@ impl ProjectFile {
             "resolve the conflict by keeping one side or both".into(),
             |body, problems| {
                 let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::none() };
-                let mut reader = Reader { file: Self::default(), rules, problems };
+                let mut reader = ProjectReader { file: Self::default(), rules, problems };
 
                 for argument in &body.attributes {
                     reader.read_argument(argument);
@@ -70,7 +70,7 @@ impl ProjectFile {
     }
 }
 
-struct Reader<'r> {
+struct ProjectReader<'r> {
     file: ProjectFile,
     rules: ReleaseRules,
     problems: &'r mut HclDecoder,
@@ -99,7 +99,7 @@ impl<C> PackageArguments<C> {
     }
 }
 
-impl Reader<'_> {
+impl ProjectReader<'_> {
     fn read_argument(&mut self, argument: &Attribute<'_>) {
         let Self { file, rules, problems, .. } = self;
         match argument.name {

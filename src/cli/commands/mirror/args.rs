@@ -13,7 +13,7 @@ use provender_packages::context::Recursion;
 use provender_packages::provider::SignaturePolicy;
 
 use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
-use crate::run_arguments::CommandArguments;
+use crate::run_arguments::HintArguments;
 use crate::session::CommandOptions;
 
 // Selects the packages that `mirror` stores, `mirror verify` requires and `mirror prune` keeps.
@@ -68,7 +68,7 @@ impl TargetArgs {
 
     pub(super) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: CommandArguments::for_mirror(&self.root),
+            own: HintArguments::for_mirror(&self.root),
             variables: &self.variables.variables,
             allowed_env: &self.variables.allowed_env,
             recursion: Recursion::on_if(self.recursive),

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueEnum};
 
-use provender_server::{AccessRequest, BaseUrl, LogFormat};
+use provender_server::{AccessOptions, BaseUrl, LogFormat};
 
 use crate::commands::serve::sign_in::SignInArgs;
 use crate::session::Session;
@@ -62,10 +62,10 @@ impl AccessArgs {
         })
     }
 
-    pub(super) fn request(&self, session: &Session<'_>) -> AccessRequest {
+    pub(super) fn request(&self, session: &Session<'_>) -> AccessOptions {
         let resolve = |file: &PathBuf| session.resolve_path(file);
 
-        AccessRequest {
+        AccessOptions {
             token_file: self.token_file.as_ref().map(resolve),
             signing_secret_file: self.signing_secret_file.as_ref().map(resolve),
             client_secret_file: self.sign_in.oidc_client_secret_file.as_ref().map(resolve),

@@ -1,10 +1,10 @@
 //! The message that `serve` prints once it is listening.
 
-use provender_server::ServerStart;
+use provender_server::StartupReport;
 
 use crate::output::{Lines, Printer};
 
-pub(crate) fn print_server_start(printer: &Printer, start: &ServerStart) {
+pub(crate) fn print_server_start(printer: &Printer, start: &StartupReport) {
     printer.output(format!("Serving {} at {}", start.mirror, start.url));
 
     let upstreams = match start.upstreams.as_slice() {

@@ -38,10 +38,10 @@ fn yamldecode(arguments: &Arguments<'_>) -> EvalResult {
 
     let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
     let root = parse(text)?;
-    let converter = Converter { text, limit: arguments.limit };
+    let converter = YamlConverter { text, limit: arguments.limit };
 
     // The parser returns null both for an empty document and for none. Only `---` tells them apart.
-    let is_empty = matches!(root.0.value, Content::Null) && converter.source(&root).is_empty();
+    let is_empty = matches!(root.0.value, YamlNode::Null) && converter.source(&root).is_empty();
     if is_empty && !text.lines().any(|line| line.starts_with("---")) {
         return Err(EvalError::invalid("the text has no YAML document"));
     }
@@ -72,9 +72,9 @@ fn parse(text: &str) -> Result<Node, EvalError> {
 }
 
 /// A value with its tag and its position in the text.
-type Node = Tagged<Spanned<Content>>;
+type Node = Tagged<Spanned<YamlNode>>;
 
-enum Content {
+enum YamlNode {
     Null,
     /// A boolean or number according to the parser. The tools may disagree.
     Literal,
@@ -83,7 +83,7 @@ enum Content {
     Mapping(Vec<(Node, Node)>),
 }
 
-impl<'de> Deserialize<'de> for Content {
+impl<'de> Deserialize<'de> for YamlNode {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(ContentVisitor)
     }
@@ -93,14 +93,14 @@ struct ContentVisitor;
 
 macro_rules! visit_literals {
     ($($method:ident($type:ty))*) => {$(
-        fn $method<E>(self, _: $type) -> Result<Content, E> {
-            Ok(Content::Literal)
+        fn $method<E>(self, _: $type) -> Result<YamlNode, E> {
+            Ok(YamlNode::Literal)
         }
     )*};
 }
 
 impl<'de> Visitor<'de> for ContentVisitor {
-    type Value = Content;
+    type Value = YamlNode;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a YAML value")
@@ -110,31 +110,31 @@ impl<'de> Visitor<'de> for ContentVisitor {
         visit_bool(bool) visit_i64(i64) visit_u64(u64) visit_i128(i128) visit_u128(u128) visit_f64(f64)
     }
 
-    fn visit_unit<E>(self) -> Result<Content, E> {
-        Ok(Content::Null)
+    fn visit_unit<E>(self) -> Result<YamlNode, E> {
+        Ok(YamlNode::Null)
     }
 
-    fn visit_str<E>(self, text: &str) -> Result<Content, E> {
-        Ok(Content::Text(text.to_owned()))
+    fn visit_str<E>(self, text: &str) -> Result<YamlNode, E> {
+        Ok(YamlNode::Text(text.to_owned()))
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Content, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<YamlNode, A::Error> {
         let items = std::iter::from_fn(|| items.next_element().transpose());
-        items.collect::<Result<_, _>>().map(Content::Sequence)
+        items.collect::<Result<_, _>>().map(YamlNode::Sequence)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Content, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<YamlNode, A::Error> {
         let members = std::iter::from_fn(|| members.next_entry().transpose());
-        members.collect::<Result<_, _>>().map(Content::Mapping)
+        members.collect::<Result<_, _>>().map(YamlNode::Mapping)
     }
 }
 
-struct Converter<'t> {
+struct YamlConverter<'t> {
     text: &'t str,
     limit: &'t CostLimit,
 }
 
-impl Converter<'_> {
+impl YamlConverter<'_> {
     /// The text of a scalar as written, with its quotes.
     fn source(&self, node: &Node) -> &str {
         let span = node.0.defined.span();
@@ -155,17 +155,17 @@ impl Converter<'_> {
         }
 
         match &node.0.value {
-            Content::Null if !source.eq_ignore_ascii_case("null") => Ok(Value::Null),
-            Content::Null | Content::Literal => parse_plain_scalar(source),
-            Content::Text(text) if source.starts_with(['"', '\'']) => Ok(text.as_str().into()),
+            YamlNode::Null if !source.eq_ignore_ascii_case("null") => Ok(Value::Null),
+            YamlNode::Null | YamlNode::Literal => parse_plain_scalar(source),
+            YamlNode::Text(text) if source.starts_with(['"', '\'']) => Ok(text.as_str().into()),
             // The tools also read a YAML block scalar as a number or null if its text looks like
             // one.
-            Content::Text(text) => parse_plain_scalar(text),
-            Content::Sequence(items) => {
+            YamlNode::Text(text) => parse_plain_scalar(text),
+            YamlNode::Sequence(items) => {
                 let items: Result<Vec<_>, _> = items.iter().map(|item| self.value(item)).collect();
                 items.map(Value::tuple)
             }
-            Content::Mapping(members) => self.object(members),
+            YamlNode::Mapping(members) => self.object(members),
         }
     }
 
@@ -280,7 +280,7 @@ mod tests {
             ("# é\n- &a 1.10 # b", "1.1"),
         ] {
             let list =
-                Converter { text, limit: &CostLimit::default() }.value(&parse(text).unwrap());
+                YamlConverter { text, limit: &CostLimit::default() }.value(&parse(text).unwrap());
             let first = list.unwrap().as_sequence().unwrap().1[0].to_text().unwrap();
             assert_eq!(&*first, expected, "{text}");
         }

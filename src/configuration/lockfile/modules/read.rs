@@ -35,7 +35,8 @@ impl ModuleLock {
     /// argument.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(MODULE_LOCK_NAME), |body, problems| {
-            let mut reader = Reader { lock: Self::default(), seen_keys: BTreeSet::new(), problems };
+            let mut reader =
+                LockReader { lock: Self::default(), seen_keys: BTreeSet::new(), problems };
 
             for attribute in &body.attributes {
                 reader.reject_unknown("argument", attribute.name, attribute.offset);
@@ -52,7 +53,7 @@ impl ModuleLock {
     }
 }
 
-struct Reader<'r> {
+struct LockReader<'r> {
     lock: ModuleLock,
     /// The labels of all `module` blocks so far, including invalid blocks, to detect duplicates.
     seen_keys: BTreeSet<CallKey>,
@@ -71,7 +72,7 @@ struct ModuleArguments {
     directory: Option<PackageDir>,
 }
 
-impl Reader<'_> {
+impl LockReader<'_> {
     fn reject_unknown(&mut self, what: &str, name: &str, offset: usize) {
         let message = HclMessage::from(format!("unknown {what} `{}`", name.escape_debug()));
         let hint = "if the file was written by a newer version of `provender`, use that version";

@@ -17,18 +17,18 @@ const HEADER: &str = "\
 impl ModuleLock {
     /// The text of the file, with its header comment.
     pub fn render(&self) -> String {
-        let blocks = self.calls.iter().map(|(key, module)| Block { key, module }.to_string());
+        let blocks = self.calls.iter().map(|(key, module)| LockBlock { key, module }.to_string());
         HEADER.to_owned() + &blocks.collect::<String>()
     }
 }
 
 /// A block with the blank line before it.
-struct Block<'l> {
+struct LockBlock<'l> {
     key: &'l str,
     module: &'l LockedModule,
 }
 
-impl Display for Block<'_> {
+impl Display for LockBlock<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let arguments = arguments(self.module);
         let width = arguments.iter().map(|(name, _)| name.len()).max().unwrap_or_default();

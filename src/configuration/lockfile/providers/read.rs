@@ -54,7 +54,7 @@ impl Locks {
         non_canonical: NonCanonicalConstraints,
     ) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(LOCK_FILE_NAME), |body, problems| {
-            let mut reader = Reader { tool, non_canonical, locks: Self::default(), problems };
+            let mut reader = LockReader { tool, non_canonical, locks: Self::default(), problems };
 
             for attribute in &body.attributes {
                 reader.reject_argument(attribute);
@@ -71,7 +71,7 @@ impl Locks {
     }
 }
 
-struct Reader<'r> {
+struct LockReader<'r> {
     tool: Tool,
     non_canonical: NonCanonicalConstraints,
     locks: Locks,
@@ -91,7 +91,7 @@ struct ProviderArguments {
     unknown: String,
 }
 
-impl Reader<'_> {
+impl LockReader<'_> {
     fn reject_argument(&mut self, attribute: &Attribute<'_>) {
         self.problems.add(attribute.offset, format!("unexpected argument `{}`", attribute.name));
     }

@@ -25,7 +25,7 @@ impl Locks {
             let nested = self.other_blocks.nested.get(addr);
             let nested = nested.filter(|(version, _)| *version == lock.version);
             let nested = nested.map_or("", |(_, text)| text);
-            text.push_str(&Block { addr, lock, nested }.to_string());
+            text.push_str(&LockBlock { addr, lock, nested }.to_string());
         }
 
         text + &self.other_blocks.after
@@ -49,14 +49,14 @@ pub fn parse_header_tool(text: &str) -> Option<Tool> {
 
 /// A block with the blank line before it. The equals signs of `version` and `constraints` are
 /// aligned.
-struct Block<'l> {
+struct LockBlock<'l> {
     addr: &'l ProviderAddr,
     lock: &'l ProviderLock,
     /// The unknown arguments and nested blocks, which are written back unchanged.
     nested: &'l str,
 }
 
-impl Display for Block<'_> {
+impl Display for LockBlock<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let version = HclString(self.lock.version.to_string());
         writeln!(f, "\nprovider {} {{", HclString(self.addr.to_string()))?;

@@ -42,10 +42,10 @@ const TOFU_BUILT_IN_HOST: &str = "opentofu.org";
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct ProviderAddr(Arc<Parts>);
+pub struct ProviderAddr(Arc<AddrParts>);
 
 #[derive(Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-struct Parts {
+struct AddrParts {
     hostname: Hostname,
     namespace: String,
     ty: String,
@@ -67,7 +67,7 @@ impl Ord for ProviderAddr {
 impl ProviderAddr {
     /// Joins parts that are already normalised.
     pub(crate) fn from_normalized_parts(hostname: Hostname, namespace: String, ty: String) -> Self {
-        Self(Arc::new(Parts { hostname, namespace, ty }))
+        Self(Arc::new(AddrParts { hostname, namespace, ty }))
     }
 
     /// The origin registry, which is the tool's default if the source names none.

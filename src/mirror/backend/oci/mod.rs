@@ -34,7 +34,7 @@ use crate::backend::oci::tags::{CATALOG_PREFIX, catalog_tag, package_manifest, p
 use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision};
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};
-use crate::plan::{IndexCheck, MirrorPlan};
+use crate::plan::{IndexScope, MirrorPlan};
 
 #[derive(Debug)]
 pub(crate) struct OciBackend {
@@ -172,7 +172,7 @@ impl MirrorWrite for OciBackend {
     async fn plan(
         &self,
         catalog: &Arc<Catalog>,
-        check: &IndexCheck,
+        check: &IndexScope,
     ) -> Result<MirrorPlan, Diagnostic> {
         plan::plan(&self.packages(&catalog.id)?, catalog, check).await
     }

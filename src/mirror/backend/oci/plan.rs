@@ -12,12 +12,12 @@ use crate::backend::oci::tags::{
 };
 use crate::catalog::{Catalog, ReservationState};
 use crate::layout::{MirrorPath, PackageFile};
-use crate::plan::{IndexChange, IndexCheck, MirrorPlan, ObservedFile};
+use crate::plan::{IndexChange, IndexScope, MirrorPlan, ObservedFile};
 
 pub(super) async fn plan(
     repository: &Repository<'_>,
     catalog: &Catalog,
-    check: &IndexCheck,
+    check: &IndexScope,
 ) -> Result<MirrorPlan, Diagnostic> {
     let mut planner = TagPlanner { repository, catalog, check, tags: repository.tags().await? };
     let mut plan = MirrorPlan::default();
@@ -53,7 +53,7 @@ fn tag_name(path: &MirrorPath) -> &str {
 struct TagPlanner<'a> {
     repository: &'a Repository<'a>,
     catalog: &'a Catalog,
-    check: &'a IndexCheck,
+    check: &'a IndexScope,
     /// The repository's tags that have not been matched to a package yet.
     tags: BTreeSet<String>,
 }

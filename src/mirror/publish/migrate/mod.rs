@@ -31,7 +31,7 @@ use provender_packages::report::{WriteMode, deny_hint, is_broken_release, plural
 use crate::catalog::ReleaseSource;
 use crate::publish::error::invalid;
 use crate::publish::id::ReleaseAddress;
-use crate::publish::release::LocalFiles;
+use crate::publish::release::ReleaseFiles;
 use crate::publish::target::PublishTarget;
 use crate::publish::{PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
@@ -413,10 +413,10 @@ impl<'a> Migration<'a> {
     async fn publish(
         &self,
         id: ReleaseId,
-        files: LocalFiles,
+        files: ReleaseFiles,
         scratch: TempDir,
     ) -> Result<Option<PublishAction>, Diagnostic> {
-        let LocalFiles { manifest, archives, source, .. } = files;
+        let ReleaseFiles { manifest, archives, source, .. } = files;
         let source = ReleaseSource { moved_from: Some(self.from.to_string()), ..source };
         let release = Release { id, manifest, archives, source, token: None, scratch };
 

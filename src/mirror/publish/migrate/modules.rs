@@ -13,7 +13,7 @@ use provender_packages::module::{ModuleDownloadError, module_versions_error};
 use crate::OmissionReason;
 use crate::modules::fetch_release;
 use crate::publish::migrate::{MigratedPackage, Migration, unfit};
-use crate::publish::release::LocalFiles;
+use crate::publish::release::ReleaseFiles;
 use crate::publish::{PublishAction, ReleaseId};
 
 impl Migration<'_> {
@@ -78,7 +78,7 @@ impl Migration<'_> {
                     "the symlink `{link}` leads to no file of the package"
                 )));
             }
-            LocalFiles::from_module(&files, &subdir, &archive_dir)
+            ReleaseFiles::from_module(&files, &subdir, &archive_dir)
         })
         .await?;
 

@@ -21,7 +21,7 @@ use crate::providers::pinned_key;
 use crate::publish::error::invalid;
 use crate::publish::migrate::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
-use crate::publish::release::{LocalFiles, ReleaseManifest};
+use crate::publish::release::{ReleaseFiles, ReleaseManifest};
 use crate::publish::target::PublishTarget;
 use crate::publish::{PublishAction, ReleaseId};
 use crate::{Catalog, Entry, OmissionReason};
@@ -200,7 +200,7 @@ impl Migration<'_> {
         let downloads: Vec<TempFile> =
             downloads.buffered(self.run.context.settings.jobs).try_collect().await?;
 
-        let files = LocalFiles {
+        let files = ReleaseFiles {
             manifest: ReleaseManifest::Provider(manifest),
             archives: downloads.iter().map(|file| PathBuf::from(file.path())).collect(),
             names: Vec::new(),

@@ -39,7 +39,7 @@ struct PackageCopy {
 }
 
 /// A package that was just restored or downloaded.
-struct NewPackage {
+struct FreshPackage {
     fetched: ModuleDownload,
     /// See [`PackageCopy::is_current`].
     is_current: bool,
@@ -49,7 +49,7 @@ struct NewPackage {
     renewed: Option<ModulePackageSource>,
 }
 
-impl NewPackage {
+impl FreshPackage {
     fn from_cache(identity: PackageIdentity) -> Self {
         Self { fetched: ModuleDownload::Files(identity), is_current: false, renewed: None }
     }
@@ -275,8 +275,8 @@ impl<'g> CachedModuleFetcher<'g> {
         let has_locked_commit = resolved.job.locked_commit().is_some();
         let current = find_copy(&copies, target, None)
             .filter(|copy| !has_locked_commit || copy.downloaded.identity.commit().is_none());
-        let NewPackage { fetched, is_current, renewed } = match (restored, current) {
-            (Some(identity), _) => NewPackage::from_cache(identity),
+        let FreshPackage { fetched, is_current, renewed } = match (restored, current) {
+            (Some(identity), _) => FreshPackage::from_cache(identity),
             (None, Some(current)) => return Ok(current),
             (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
         };
@@ -305,7 +305,7 @@ impl<'g> CachedModuleFetcher<'g> {
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         content: &ConfinedPath,
-    ) -> Result<NewPackage, ModuleInstallError> {
+    ) -> Result<FreshPackage, ModuleInstallError> {
         let is_from_mirror = matches!(
             &resolved.package,
             ModulePackage::Remote(module) if self.resolver.mirror_for(module).is_some()
@@ -324,7 +324,7 @@ impl<'g> CachedModuleFetcher<'g> {
         if let Some(identity) = cached {
             // Calls that are not locked must not get a copy from an untrusted cache.
             let is_current = self.cache.is_trusted();
-            return Ok(NewPackage { is_current, ..NewPackage::from_cache(identity) });
+            return Ok(FreshPackage { is_current, ..FreshPackage::from_cache(identity) });
         }
 
         let located;
@@ -357,7 +357,7 @@ impl<'g> CachedModuleFetcher<'g> {
             self.cache.insert(resolved, origin, identity, content.unchecked()).await;
         }
 
-        Ok(NewPackage { fetched, is_current, renewed })
+        Ok(FreshPackage { fetched, is_current, renewed })
     }
 
     /// Downloads a package into `content`. Also returns the registry's new location, if the first

@@ -26,7 +26,7 @@ use crate::report::WriteMode;
 
 /// How the installed modules of a root module compare with their lock entries and pinned commits.
 #[derive(Debug, Default)]
-pub struct ModuleCheck {
+pub struct ModuleDrift {
     /// One error for each module that `install` would replace.
     pub outdated: Vec<Diagnostic>,
     /// One error for each module that is not installed.
@@ -42,7 +42,7 @@ pub struct ModuleCheck {
     pub unmatched: Vec<CallKey>,
 }
 
-impl ModuleCheck {
+impl ModuleDrift {
     /// Whether `install` would add or replace a module.
     pub fn needs_install(&self) -> bool {
         !self.outdated.is_empty() || !self.missing.is_empty()
@@ -69,7 +69,7 @@ impl ModuleInstaller<'_> {
         &self,
         root: &RootModule,
         lock: &ModuleLock,
-    ) -> Result<ModuleCheck, Diagnostic> {
+    ) -> Result<ModuleDrift, Diagnostic> {
         let modules_dir = ModulesDir::for_root(root);
         let mut checker = TreeChecker {
             root,
@@ -77,7 +77,7 @@ impl ModuleInstaller<'_> {
             fixed: Vec::new(),
             unresolved: Vec::new(),
             changed: Vec::new(),
-            result: ModuleCheck::default(),
+            result: ModuleDrift::default(),
         };
 
         if lock.calls.is_empty() && !checker.lists_pinned_commit() {
@@ -105,7 +105,7 @@ struct TreeChecker<'c> {
     /// The keys of the calls that could not be followed.
     unresolved: Vec<String>,
     changed: Vec<(CallKey, ModuleChanges)>,
-    result: ModuleCheck,
+    result: ModuleDrift,
 }
 
 impl TreeChecker<'_> {

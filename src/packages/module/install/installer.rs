@@ -40,7 +40,7 @@ use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock::entries::{ModuleLockCheck, find_entry_of_source};
 use crate::module::lock::verify::{check_directory, check_package};
 use crate::module::resolve::resolver::ModuleResolver;
-use crate::module::visitor::{ModuleVisit, ModuleVisitor, fetch_each, visit_modules};
+use crate::module::visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};
 use crate::provider::LockMode;
 use crate::report::{Action, ModuleOutcome, Reporter, WriteMode, module_span};
 
@@ -360,10 +360,10 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
 }
 
 impl TreeInstaller<'_, '_> {
-    fn visit(&mut self) -> ModuleVisit<'_, Self> {
+    fn visit(&mut self) -> VisitDriver<'_, Self> {
         let fetcher = &self.installer.module_fetcher;
         let offline = fetcher.offline_versions();
-        ModuleVisit { visitor: self, resolver: fetcher.resolver(), offline }
+        VisitDriver { visitor: self, resolver: fetcher.resolver(), offline }
     }
 
     /// Runs a further pass for each changed module that a walk reads, and returns the result.

@@ -7,24 +7,24 @@ use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
 use crate::candidates::dependency::Dependency;
 use crate::candidates::planner::root::{CheckedReleases, UpgradePlan};
 use crate::candidates::release::{Release, VersionedSource};
-use crate::candidates::sources::{PackagePolicy, missing_platform, required_platforms};
-use crate::lock::LockedPlatforms;
+use crate::candidates::sources::{ReleaseFilter, missing_platform, required_platforms};
+use crate::lock::PlatformDetector;
 
 /// How many releases in a row may fail before the older ones are given up.
 const MAX_REJECTED: usize = 100;
 
-pub(super) struct ReleaseChecks<'c> {
-    pub(super) locked_platforms: &'c LockedPlatforms<'c>,
+pub(super) struct UpgradeVetter<'c> {
+    pub(super) locked_platforms: &'c PlatformDetector<'c>,
 }
 
-impl ReleaseChecks<'_> {
+impl UpgradeVetter<'_> {
     /// Checks the acceptable releases of `choice`, from the newest down to the first that passes.
     pub(super) async fn run(
         &self,
         plan: &UpgradePlan<'_>,
         choice: &UpgradeChoice,
     ) -> Result<CheckedReleases, Diagnostic> {
-        let policy = PackagePolicy::new(plan.root, &choice.dependency);
+        let policy = ReleaseFilter::new(plan.root, &choice.dependency);
         let releases = choice.acceptable(&choice.constraints);
 
         let mut checked = CheckedReleases::default();

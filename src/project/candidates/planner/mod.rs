@@ -20,10 +20,10 @@ use crate::candidates::choice::choose_all;
 use crate::candidates::conflicts::ConflictSearch;
 use crate::candidates::files::{ConfigFiles, EditedFile};
 use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::planner::checks::ReleaseChecks;
+use crate::candidates::planner::checks::UpgradeVetter;
 use crate::candidates::resolution::VersionLookup;
 use crate::candidates::unselected_roots::{ProtectedFiles, UnselectedRoots};
-use crate::lock::{LockOptions, LockedPlatforms};
+use crate::lock::{LockOptions, PlatformDetector};
 use crate::resolve::{ModuleFiles, ResolveOptions, Resolver, VersionOverrides};
 use crate::roots::{ConfiguredRoot, DependencyScope};
 
@@ -46,7 +46,7 @@ pub(crate) struct UpgradeRequest<'r> {
 pub(crate) struct UpgradePlanner<'r> {
     /// The plan for each root module, in the order of the request.
     pub(crate) roots: Vec<UpgradePlan<'r>>,
-    pub(crate) locked_platforms: LockedPlatforms<'r>,
+    pub(crate) locked_platforms: PlatformDetector<'r>,
     request: &'r UpgradeRequest<'r>,
     resolver: Resolver<'r>,
     files: ConfigFiles,
@@ -74,7 +74,7 @@ impl<'r> UpgradePlanner<'r> {
         };
         let mut planner = Self {
             roots: request.roots.iter().map(UpgradePlan::new).collect(),
-            locked_platforms: LockedPlatforms::new(downloader, &request.options),
+            locked_platforms: PlatformDetector::new(downloader, &request.options),
             request,
             resolver: Resolver::new(request.roots, options),
             files: ConfigFiles::default(),
@@ -178,7 +178,7 @@ impl<'r> UpgradePlanner<'r> {
     /// Returns whether a chosen release was rejected.
     async fn check_releases(&mut self) -> bool {
         let options = &self.request.options;
-        let checks = ReleaseChecks { locked_platforms: &self.locked_platforms };
+        let checks = UpgradeVetter { locked_platforms: &self.locked_platforms };
 
         let mut pending = Vec::new();
         for (index, plan) in self.roots.iter().enumerate() {

@@ -18,11 +18,11 @@ use provender_packages::module::{
 use provender_protocols::git::checked_out_commit;
 
 use crate::ConfiguredRoot;
-use crate::exec::gate::{CheckMode, offline_resolver};
+use crate::exec::gate::{ShimCheck, offline_resolver};
 use crate::exec::unit_source::decision::{
-    DownloadFacts, FileChange, FileKind, UnitSourceDecision, decide,
+    DownloadEvidence, FileChange, FileKind, UnitSourceDecision, decide,
 };
-use crate::exec::unit_source::files::{DownloadFiles, FileDifference, VerificationRecord};
+use crate::exec::unit_source::files::{FileDifference, UnitDownloadDiffer, VerificationRecord};
 use crate::exec::unit_source::loaded::LoadedModules;
 use crate::roots::UnpinnedSource;
 
@@ -30,7 +30,7 @@ pub(crate) const UPDATE_HINT: &str =
     "run Terragrunt with `--source-update`; it deletes the download, and any local state in it";
 
 /// The download of a unit, and the lock entry that it has to match.
-pub(super) struct UnitSourceCheck<'c> {
+pub(super) struct UnitSourceVerifier<'c> {
     pub(super) context: &'c RunContext<'c>,
     pub(super) unit: &'c RootModule,
     pub(super) downloaded: &'c DownloadedSource,
@@ -38,15 +38,15 @@ pub(super) struct UnitSourceCheck<'c> {
     pub(super) call: &'c UnresolvedCall,
     pub(super) lock: &'c ModuleLock,
     pub(super) locked: &'c LockedModule,
-    pub(super) mode: CheckMode,
+    pub(super) mode: ShimCheck,
 }
 
-impl UnitSourceCheck<'_> {
+impl UnitSourceVerifier<'_> {
     /// Compares the download with the locked package. Warns about harmless differences, and fails
     /// if the tool must not start. Without `loaded`, every module in the package counts as loaded.
     pub(super) async fn run(self, loaded: Option<&LoadedModules>) -> Result<(), Diagnostic> {
         let facts = self.check_commit().await?;
-        let files = DownloadFiles { loaded, ..self.files() };
+        let files = UnitDownloadDiffer { loaded, ..self.files() };
 
         let mut record = files.read_record();
         let earlier = record.take_if(|record| !record.package.matches(&self.locked.hash.all));
@@ -61,26 +61,27 @@ impl UnitSourceCheck<'_> {
         let expected = files.downloaded_part(&record.package);
         let fingerprint = files.fingerprint(&expected);
         if fingerprint.is_some() && fingerprint == record.fingerprint {
-            return self.report(&files.find_added(&expected), DownloadFacts::Locked, &expected);
+            return self.report(&files.find_added(&expected), DownloadEvidence::Locked, &expected);
         }
 
         let differences = files.compare(&expected).map_err(unreadable)?;
         let facts = match facts {
             Some(facts) => facts,
-            None if differences.is_empty() => DownloadFacts::Locked,
+            None if differences.is_empty() => DownloadEvidence::Locked,
             None => self.ask_source(&describe(&differences, &expected).to_string()).await?,
         };
         if let Some(earlier) = earlier {
             self.reject_earlier_package(&files, &earlier, &differences)?;
         }
-        if self.mode == CheckMode::SavedPlan {
+        if self.mode == ShimCheck::SavedPlan {
             // The source was not asked, so assume that `plan` wrote the added files, and write no
             // record.
-            return self.report(&differences, DownloadFacts::Locked, &expected);
+            return self.report(&differences, DownloadEvidence::Locked, &expected);
         }
         self.report(&differences, facts, &expected)?;
 
-        let is_intact = facts != DownloadFacts::Missing && !differences.iter().any(is_package_file);
+        let is_intact =
+            facts != DownloadEvidence::Missing && !differences.iter().any(is_package_file);
         files.write_record(&VerificationRecord {
             fingerprint: fingerprint.filter(|_| is_intact),
             ..record
@@ -113,10 +114,10 @@ impl UnitSourceCheck<'_> {
             return Err(self.mismatch(&changed.to_string()).hint(UPDATE_HINT));
         }
 
-        self.report(&differences, DownloadFacts::Locked, &expected)
+        self.report(&differences, DownloadEvidence::Locked, &expected)
     }
 
-    fn files(&self) -> DownloadFiles<'_> {
+    fn files(&self) -> UnitDownloadDiffer<'_> {
         let Self { download, locked, .. } = *self;
         let dir = &self.downloaded.dir;
 
@@ -126,7 +127,7 @@ impl UnitSourceCheck<'_> {
         let data_dir = fs::normalize_path(&module_dir.join(data_dir(self.context.environment)));
 
         let unit_dir = &self.unit.dir;
-        DownloadFiles {
+        UnitDownloadDiffer {
             dir,
             subdir,
             module_dir,
@@ -140,7 +141,7 @@ impl UnitSourceCheck<'_> {
 
     /// Fails if the download is a git clone at another commit than the locked one. Returns `None`
     /// if no commit can identify the download.
-    async fn check_commit(&self) -> Result<Option<DownloadFacts>, Diagnostic> {
+    async fn check_commit(&self) -> Result<Option<DownloadEvidence>, Diagnostic> {
         let Some(locked) = self.locked.identity.commit() else { return Ok(None) };
         let Some(commit) = checked_out_commit(&self.downloaded.dir) else { return Ok(None) };
         if commit != *locked {
@@ -152,21 +153,21 @@ impl UnitSourceCheck<'_> {
 
         // Trust `.git` only for a git source. An archive from a registry could contain a forged
         // `.git`.
-        Ok(GitModule::from_call(self.call).map(|_| DownloadFacts::Locked))
+        Ok(GitModule::from_call(self.call).map(|_| DownloadEvidence::Locked))
     }
 
     /// Lists the locked package from the download, or else from the cache or the source.
     async fn locked_files(
         &self,
-        files: &DownloadFiles<'_>,
+        files: &UnitDownloadDiffer<'_>,
     ) -> Result<FileList, ModuleInstallError> {
         if let Some(package) = files.read_package() {
             return Ok(package);
         }
 
         let resolver = match self.mode {
-            CheckMode::Full => &self.context.clients(FetchRules::INSTALL)?.modules,
-            CheckMode::SavedPlan => &offline_resolver(self.context, self.unit.tool),
+            ShimCheck::Full => &self.context.clients(FetchRules::INSTALL)?.modules,
+            ShimCheck::SavedPlan => &offline_resolver(self.context, self.unit.tool),
         };
         let cache = self.context.writable_cache();
         let finder = ChangeFinder {
@@ -185,9 +186,9 @@ impl UnitSourceCheck<'_> {
     fn without_files(
         &self,
         error: ModuleInstallError,
-        facts: Option<DownloadFacts>,
+        facts: Option<DownloadEvidence>,
     ) -> Result<(), Diagnostic> {
-        if self.mode == CheckMode::SavedPlan {
+        if self.mode == ShimCheck::SavedPlan {
             self.context.note(
                 "note: the files of the unit's source are not compared, because its package is not in the cache",
             );
@@ -214,15 +215,15 @@ impl UnitSourceCheck<'_> {
     }
 
     /// Fails if Terragrunt would not get the locked package now. The cache cannot tell that.
-    async fn ask_source(&self, difference: &str) -> Result<DownloadFacts, Diagnostic> {
-        if self.mode == CheckMode::SavedPlan {
-            return Ok(DownloadFacts::Missing);
+    async fn ask_source(&self, difference: &str) -> Result<DownloadEvidence, Diagnostic> {
+        if self.mode == ShimCheck::SavedPlan {
+            return Ok(DownloadEvidence::Missing);
         }
 
         let clients = self.context.clients(FetchRules::INSTALL)?;
         let root = ConfiguredRoot::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root).await else {
-            return Ok(DownloadFacts::SourceAgrees);
+            return Ok(DownloadEvidence::SourceAgrees);
         };
 
         let is_mirrored =
@@ -236,7 +237,7 @@ impl UnitSourceCheck<'_> {
         if self.context.is_online() {
             tracing::warn!("cannot check the unit's source for changes: {}", with_causes(&error));
         }
-        Ok(DownloadFacts::Missing)
+        Ok(DownloadEvidence::Missing)
     }
 
     async fn check_source(&self, root: &ConfiguredRoot<'_>) -> Result<(), Diagnostic> {
@@ -253,7 +254,7 @@ impl UnitSourceCheck<'_> {
     /// Fails if a file differs because it is still that of the package that was locked `earlier`.
     fn reject_earlier_package(
         &self,
-        files: &DownloadFiles<'_>,
+        files: &UnitDownloadDiffer<'_>,
         earlier: &VerificationRecord,
         differences: &[FileDifference],
     ) -> Result<(), Diagnostic> {
@@ -270,7 +271,7 @@ impl UnitSourceCheck<'_> {
     fn report(
         &self,
         differences: &[FileDifference],
-        facts: DownloadFacts,
+        facts: DownloadEvidence,
         expected: &FileList,
     ) -> Result<(), Diagnostic> {
         let [refused, named] =

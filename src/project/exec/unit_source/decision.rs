@@ -4,7 +4,7 @@
 /// The evidence that Terragrunt has downloaded the locked package. A download that is known to be
 /// another package has failed earlier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum DownloadFacts {
+pub(super) enum DownloadEvidence {
     /// The download is the locked package, as its commit or an earlier check shows.
     Locked,
     /// The source serves the locked package now. The download may be older.
@@ -48,15 +48,15 @@ pub(super) enum UnitSourceDecision {
 pub(super) fn decide(
     kind: FileKind,
     change: FileChange,
-    facts: DownloadFacts,
+    facts: DownloadEvidence,
 ) -> UnitSourceDecision {
     match kind {
         FileKind::Configuration => UnitSourceDecision::Stop,
         FileKind::OtherModule => UnitSourceDecision::Pass,
-        FileKind::Tool | FileKind::Generated if facts != DownloadFacts::Missing => {
+        FileKind::Tool | FileKind::Generated if facts != DownloadEvidence::Missing => {
             UnitSourceDecision::Pass
         }
-        FileKind::Data if change == FileChange::Added && facts == DownloadFacts::Locked => {
+        FileKind::Data if change == FileChange::Added && facts == DownloadEvidence::Locked => {
             UnitSourceDecision::Pass
         }
         FileKind::EditableConfiguration | FileKind::Generated | FileKind::Tool | FileKind::Data => {
@@ -82,7 +82,11 @@ mod tests {
             (FileKind::Generated, FileChange::Added, [Pass, Pass, Name]),
             (FileKind::Tool, FileChange::Added, [Pass, Pass, Name]),
         ] {
-            let all = [DownloadFacts::Locked, DownloadFacts::SourceAgrees, DownloadFacts::Missing];
+            let all = [
+                DownloadEvidence::Locked,
+                DownloadEvidence::SourceAgrees,
+                DownloadEvidence::Missing,
+            ];
             let decisions = all.map(|facts| decide(kind, change, facts));
 
             assert_eq!(decisions, expected, "{kind:?}, {change:?}");

@@ -39,7 +39,7 @@ const NULL_INPUTS_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
 pub(super) struct VerificationRecord {
     /// The files of the package that was locked.
     pub(super) package: FileList,
-    /// From [`DownloadFiles::fingerprint`], if the download had all of these files.
+    /// From [`UnitDownloadDiffer::fingerprint`], if the download had all of these files.
     pub(super) fingerprint: Option<String>,
 }
 
@@ -50,9 +50,9 @@ pub(super) struct FileDifference {
     pub(super) kind: FileKind,
 }
 
-/// The directory into which Terragrunt has downloaded a unit's source, with the paths that
-/// Terragrunt and the tool write there.
-pub(super) struct DownloadFiles<'d> {
+/// Compares Terragrunt's download of a unit's source with the locked package, allowing for the
+/// files that Terragrunt and the tool write there.
+pub(super) struct UnitDownloadDiffer<'d> {
     pub(super) dir: &'d Path,
     /// The module's directory in `dir`, as the source names it.
     pub(super) subdir: PackageDir,
@@ -66,7 +66,7 @@ pub(super) struct DownloadFiles<'d> {
     pub(super) loaded: Option<&'d LoadedModules>,
 }
 
-impl DownloadFiles<'_> {
+impl UnitDownloadDiffer<'_> {
     pub(super) fn read_record(&self) -> Option<VerificationRecord> {
         let bytes = fs::read_capped(self.record_path().checked().ok()?, MAX_RECORD_BYTES).ok()?;
         let (package, fingerprint): (Value, _) = serde_json::from_slice(&bytes).ok()?;

@@ -25,9 +25,9 @@ use provender_packages::module::{find_lock_entry, read_module_lock};
 use provender_packages::report::WarningMode;
 
 use crate::exec::denied::check_source_rules;
-use crate::exec::gate::CheckMode;
+use crate::exec::gate::ShimCheck;
 pub(super) use comparison::UPDATE_HINT;
-use comparison::UnitSourceCheck;
+use comparison::UnitSourceVerifier;
 use loaded::LoadedModules;
 
 /// Fails if the source of `unit` is denied, or if it is locked and `downloaded` is another one or
@@ -38,7 +38,7 @@ pub(super) async fn check_unit_source(
     unit: &RootModule,
     downloaded: &DownloadedSource,
     working_dir: &Path,
-    mode: CheckMode,
+    mode: ShimCheck,
     warnings: WarningMode,
 ) -> Result<(), Diagnostic> {
     let lock = read_module_lock(unit)?;
@@ -54,7 +54,7 @@ pub(super) async fn check_unit_source(
     let compare = async |call: &UnresolvedCall, locked: &LockedModule| {
         let loaded = LoadedModules::read(context, working_dir);
         let comparison =
-            UnitSourceCheck { context, unit, downloaded, download, call, lock, locked, mode };
+            UnitSourceVerifier { context, unit, downloaded, download, call, lock, locked, mode };
         Box::pin(comparison.run(loaded.as_ref())).await
     };
 
@@ -116,9 +116,10 @@ pub(crate) async fn verify_unit_source(
     }
 
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
-    let mode = CheckMode::Full;
+    let mode = ShimCheck::Full;
     Box::pin(
-        UnitSourceCheck { context, unit, downloaded, download, call, lock, locked, mode }.verify(),
+        UnitSourceVerifier { context, unit, downloaded, download, call, lock, locked, mode }
+            .verify(),
     )
     .await
 }

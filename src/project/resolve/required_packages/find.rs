@@ -8,7 +8,7 @@ use provender_packages::module::{
 };
 use provender_packages::report::SilentReporter;
 
-use crate::resolve::driver::{Batch, BatchDriver};
+use crate::resolve::driver::{Batch, RootBatcher};
 use crate::resolve::modules::{
     HashedModule, ModuleReadOptions, ModuleResult, ModuleTree, resolve_trees,
 };
@@ -87,7 +87,7 @@ pub async fn find_required_packages(
     }
 
     let mut entries =
-        LockedModuleLoader { required_packages: &mut all, jobs: Some(unreached), reading };
+        LockedPackageLoader { required_packages: &mut all, jobs: Some(unreached), reading };
     Box::pin(visit_modules(vec![reading.visit(&mut entries)], reading.jobs)).await;
     all
 }
@@ -114,7 +114,7 @@ async fn resolve(
         resolve_trees(trees.collect(), scope, reading.jobs).await
     };
 
-    let driver = BatchDriver { scope, purpose: ParsePurpose::Mirror, reporter: &SilentReporter };
+    let driver = RootBatcher { scope, purpose: ParsePurpose::Mirror, reporter: &SilentReporter };
     driver.run(roots, |root| &root.module, follow_calls).await
 }
 
@@ -250,13 +250,13 @@ fn parse_source(text: &str, has_version: bool, tool: Tool) -> Option<ModuleSourc
 
 /// Asks the loader for the packages of lock entries. They need not be read, since the lock files
 /// list what they call and require.
-struct LockedModuleLoader<'v> {
+struct LockedPackageLoader<'v> {
     required_packages: &'v mut [RequiredPackages],
     jobs: Option<Vec<ModuleJob>>,
     reading: ModuleReadOptions<'v>,
 }
 
-impl ModuleVisitor for LockedModuleLoader<'_> {
+impl ModuleVisitor for LockedPackageLoader<'_> {
     type Module = Option<HashedModule>;
     type Error = ModuleInstallError;
 

@@ -33,7 +33,7 @@ impl HostRateLimiters {
 
 #[derive(Debug, Default)]
 pub(crate) struct RateLimiter {
-    state: Mutex<State>,
+    state: Mutex<LimiterState>,
     changed: Notify,
 }
 
@@ -41,7 +41,7 @@ pub(crate) struct RateLimiter {
 const MAX_THRESHOLD: usize = 64;
 
 #[derive(Debug)]
-struct State {
+struct LimiterState {
     max_in_flight: usize,
     in_flight: usize,
     not_before: Option<Instant>,
@@ -53,7 +53,7 @@ struct State {
     supports_ranges: bool,
 }
 
-impl Default for State {
+impl Default for LimiterState {
     fn default() -> Self {
         Self {
             max_in_flight: usize::MAX,
@@ -118,7 +118,7 @@ impl RateLimiter {
     }
 }
 
-impl State {
+impl LimiterState {
     fn record_rate_limit(&mut self, now: Instant, until: Instant) {
         self.max_in_flight = (self.max_in_flight.min(self.in_flight) / 2).max(1);
         self.successes = 0;
@@ -171,7 +171,7 @@ mod tests {
 
     #[test]
     fn rate_limited_host_waits_for_retry_after() {
-        let mut state = State::default();
+        let mut state = LimiterState::default();
         let now = Instant::now();
         let seconds = |count| now + Duration::from_secs(count);
 
@@ -216,10 +216,10 @@ mod tests {
 
     #[test]
     fn repeated_rate_limits_slow_down_recovery() {
-        let mut state = State::default();
+        let mut state = LimiterState::default();
         let now = Instant::now();
         let wait = Duration::from_secs(1);
-        let successes_until_raise = |state: &mut State| {
+        let successes_until_raise = |state: &mut LimiterState| {
             let before = state.max_in_flight;
             (1..=1000).find(|_| {
                 state.record_success();

@@ -97,7 +97,7 @@ impl PagedListing<'_> {
     /// entries, the gap is requested too. That tells a registry that hides entries from one whose
     /// paging skips them, which is an error.
     async fn read_once(&self, first: Page) -> Result<BTreeSet<ListedName>, Diagnostic> {
-        let mut cursor = Cursor::default();
+        let mut cursor = PageCursor::default();
         let mut names_in_gaps = BTreeSet::new();
         let mut page = first;
 
@@ -188,7 +188,7 @@ enum PagingError {
 
 /// The position in a paged listing, with the names and pages that have been read so far.
 #[derive(Default)]
-struct Cursor {
+struct PageCursor {
     offset: usize,
     names: BTreeSet<ListedName>,
     pages: usize,
@@ -200,7 +200,7 @@ struct Cursor {
     hasher: RandomState,
 }
 
-impl Cursor {
+impl PageCursor {
     /// Adds the page at the current offset, and returns the next offset unless it is the last page.
     fn advance(&mut self, page: &Page) -> Result<Option<usize>, PagingError> {
         let offset = self.offset;
@@ -258,7 +258,7 @@ mod tests {
                 internal: None,
             };
 
-            let mut cursor = Cursor::default();
+            let mut cursor = PageCursor::default();
             let error = (0..=MAX_PAGES).find_map(|number| {
                 let offset = number * 100;
                 let meta = PageMeta { next_offset: Some(offset + 100), ..PageMeta::default() };

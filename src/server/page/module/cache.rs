@@ -29,7 +29,7 @@ type Outcome = Result<Arc<Documentation>, NoDocumentationReason>;
 
 /// Identifies a directory by the digest of its package, so cached entries never become stale.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Key {
+struct DocsKey {
     package: Sha256Digest,
     /// The module's version, which appears in the links of the rendered README.
     version: String,
@@ -41,8 +41,8 @@ struct Key {
 /// package shows at once.
 #[derive(Debug)]
 pub(crate) struct DocumentationCache {
-    entries: Mutex<LruCache<Key, Arc<Documentation>>>,
-    reads: SharedTasks<Key, Outcome>,
+    entries: Mutex<LruCache<DocsKey, Arc<Documentation>>>,
+    reads: SharedTasks<DocsKey, Outcome>,
 }
 
 impl Default for DocumentationCache {
@@ -55,11 +55,11 @@ impl Default for DocumentationCache {
 }
 
 impl DocumentationCache {
-    fn get(&self, key: &Key) -> Option<Arc<Documentation>> {
+    fn get(&self, key: &DocsKey) -> Option<Arc<Documentation>> {
         self.entries.lock().get(key).cloned()
     }
 
-    fn insert(&self, key: Key, documentation: Arc<Documentation>) {
+    fn insert(&self, key: DocsKey, documentation: Arc<Documentation>) {
         let mut entries = self.entries.lock();
         entries.put(key, documentation);
 
@@ -80,7 +80,7 @@ pub(super) async fn get(
         return Err(NoDocumentationReason::TooLarge);
     }
 
-    let key = Key {
+    let key = DocsKey {
         package: file.sha256,
         version: file.entry.version().unwrap_or_default(),
         subdir: subdir.to_owned(),
@@ -94,7 +94,7 @@ pub(super) async fn get(
     state.documentation.reads.run(key, work).await.unwrap_or(Err(NoDocumentationReason::Unreadable))
 }
 
-async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: Key) -> Outcome {
+async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: DocsKey) -> Outcome {
     match read(&state, &file, key.clone()).await {
         Ok(documentation) => {
             let documentation = Arc::new(documentation);
@@ -112,7 +112,7 @@ async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: Key) -> 
 async fn read(
     state: &ServerState,
     file: &PackageFile,
-    key: Key,
+    key: DocsKey,
 ) -> Result<Documentation, Diagnostic> {
     let _in_use = state.capacity.protect(&file.catalog, &file.entry);
     let archive = state.mirror.fetch_verified(file).await?;
@@ -128,8 +128,8 @@ async fn read(
 mod tests {
     use super::*;
 
-    fn key(number: usize) -> Key {
-        Key {
+    fn key(number: usize) -> DocsKey {
+        DocsKey {
             package: Sha256Digest([0; 32]),
             version: String::new(),
             subdir: number.to_string(),
