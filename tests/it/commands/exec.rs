@@ -76,7 +76,7 @@ fn no_mirror_reaches_the_shim() {
     let mut fixture = fixture();
     fixture.root([("acme/net", "")]);
     fixture.cx.env("PROVENDER_MIRROR", "missing");
-    exec(&fixture, "terraform init").expect_code(1);
+    exec(&fixture, "terraform init").expect_failure(1, "`missing` is not a directory");
 
     let outcome = exec(&fixture, "--no-mirror terraform init").expect_code(0);
 
@@ -211,7 +211,7 @@ fn shim_files_work_alone_and_behind_a_wrapper() {
     let mut fixture = fixture();
     fixture.root([("acme/net", "")]);
 
-    exec(&fixture, "--shims .").expect_code(1);
+    exec(&fixture, "--shims .").expect_failure(1, "is not empty");
     for _ in 0..2 {
         exec(&fixture, "--shims files").expect_code(0);
     }

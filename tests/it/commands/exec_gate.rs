@@ -94,7 +94,7 @@ fn call_that_cannot_be_read_is_checked_by_the_manifest() {
         tool(&modules, "apply").expect_code(0);
 
         fs::write(modules.installed("a", "x/main.tf"), "# edited").unwrap();
-        tool(&modules, "apply").expect_code(1);
+        tool(&modules, "apply").expect_failure(1, "is not installed as locked");
     }
 }
 

@@ -45,8 +45,8 @@ fn module_that_is_locked_and_installed_is_denied_too() {
 
     modules.base.cx.write("provender.hcl", DENY_ALL);
 
-    modules.install(".", ["--locked"]).expect_code(12);
-    modules.base.run(["lock", "--check"]).expect_code(12);
+    modules.install(".", ["--locked"]).expect_failure(12, "is denied");
+    modules.base.run(["lock", "--check"]).expect_failure(12, "is denied");
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn registry_module_and_provider_are_judged_by_their_addresses() {
     fixture.install(["--modules-only"]).expect_code(0);
 
     fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
-    fixture.install([]).expect_code(12);
+    fixture.install([]).expect_failure(12, "is denied");
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn mirror_withholds_a_repository_that_it_has_stored() {
     fixture.mirror(["--root", "app"]).expect_code(0);
 
     fixture.cx.write("provender.hcl", DENY_ALL);
-    fixture.mirror(["--root", "app", CONFIG]).expect_code(12);
+    fixture.mirror(["--root", "app", CONFIG]).expect_failure(12, "is denied");
 
     fixture.cx.write("provender.hcl", "");
     let outcome = modules.install("app", ["--mirror", "../mirror", "--no-cache"]).expect_code(12);

@@ -205,7 +205,7 @@ fn number_of_requests_is_bounded() {
     thread::scope(|scope| {
         let runs = [(); 8].map(|()| scope.spawn(|| fixture.cx.run(mirror_net_arguments())));
         for run in runs {
-            run.join().expect("no panic").expect_code(13);
+            run.join().expect("no panic").expect_failure(13, "status 503");
         }
     });
 

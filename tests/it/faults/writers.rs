@@ -150,7 +150,7 @@ fn slower_run_does_not_replace_the_module_of_a_faster_one() {
     let first = fs::read(&path).unwrap();
 
     fixture.registry.resume_stalled();
-    slower.wait().expect_code(10);
+    slower.wait().expect_failure(10, "differs from the package of its origin");
     assert_eq!(fs::read(&path).unwrap(), first);
     fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }

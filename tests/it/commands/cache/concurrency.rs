@@ -100,6 +100,6 @@ fn waits_for_the_cache_are_announced_and_can_be_interrupted() {
         let waiting = fixture.cx.spawn_interactive(arguments);
         waiting.wait_for_line(|line| line.contains("waiting for another process"));
         waiting.interrupt();
-        waiting.wait().expect_code(130);
+        waiting.wait().expect_failure(130, "error: interrupted");
     }
 }

@@ -220,7 +220,7 @@ fn silent_corruption_is_found_and_removed_by_verify() {
         let file = if in_archive { archive } else { unpacked.join(EXECUTABLE) };
         corrupt_silently(&file);
 
-        fixture.run(["cache", "verify"]).expect_code(10);
+        fixture.run(["cache", "verify"]).expect_failure(10, "mismatch: ");
         assert_installs_original(&fixture);
     }
 }

@@ -32,7 +32,8 @@ fn check_copies_no_locked_module() {
     fixture.cx.env("TMPDIR", not_a_directory);
 
     run_lock(&fixture, &["--check", "--modules-only"]).expect_code(0);
-    run_lock(&fixture, &["--check", "--modules-only", "--no-cache"]).expect_code(1);
+    run_lock(&fixture, &["--check", "--modules-only", "--no-cache"])
+        .expect_failure(1, "cannot create the directory");
 }
 
 #[test]

@@ -340,7 +340,9 @@ fn command_that_needs_a_deleted_archive_downloads_it() {
     job.base.mirror([&format!("{HOST}/acme/net@1.0.0")]).expect_code(0);
     job.assert_downloads(1);
 
-    job.base.run(["install", "--platform", FOREIGN, "--offline"]).expect_code(12);
+    job.base
+        .run(["install", "--platform", FOREIGN, "--offline"])
+        .expect_failure(12, "it is not in the package cache");
     job.base.run(["install", "--platform", FOREIGN]).expect_code(0);
     job.assert_downloads(1);
 }

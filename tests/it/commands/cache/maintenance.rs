@@ -74,7 +74,9 @@ fn empty_and_absent_caches_are_no_failure() {
     fixture.run(["cache", "verify"]).expect_code(0);
     fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
     assert_eq!(tree::names(&fixture.cx.cache()), [""; 0]);
-    fixture.run(["cache", "info", "--no-cache"]).expect_code(2);
+    fixture
+        .run(["cache", "info", "--no-cache"])
+        .expect_failure(2, "unexpected argument '--no-cache'");
 }
 
 #[test]
@@ -133,7 +135,7 @@ fn verify_prints_findings_as_json() {
 fn missing_archive_alone_is_a_difference() {
     let fixture = with_filled_cache();
     fs::remove_file(fixture.cached("2.0.0").0).unwrap();
-    fixture.run(["cache", "verify"]).expect_code(11);
+    fixture.run(["cache", "verify"]).expect_failure(11, "is missing or cannot be hashed");
 }
 
 #[test]
@@ -224,7 +226,9 @@ fn gc_without_limits_deletes_no_package() {
     let fixture = with_filled_cache();
     fixture.run(["cache", "gc"]).expect_code(0);
     assert_eq!(versions(&fixture).len(), 3);
-    fixture.run(["cache", "gc", "--max-size", "much"]).expect_code(2);
+    fixture
+        .run(["cache", "gc", "--max-size", "much"])
+        .expect_failure(2, "a whole number with a unit");
 }
 
 #[test]

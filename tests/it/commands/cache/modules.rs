@@ -89,10 +89,12 @@ fn full_commit_makes_no_request_and_offline_uses_the_last_fetch() {
 
     let unknown = repository.source("?ref=v2");
     fixture.root("e", [("x", &unknown)]);
-    fixture.install("e", ["--offline"]).expect_code(12);
+    fixture.install("e", ["--offline"]).expect_failure(12, "`--offline` forbids");
 
     fixture.root("f", [("commit", &commit)]);
-    fixture.install("f", ["--offline", "--no-cache"]).expect_code(12);
+    fixture
+        .install("f", ["--offline", "--no-cache"])
+        .expect_failure(12, "turns the package cache off");
 }
 
 #[test]
@@ -115,7 +117,7 @@ fn modified_cache_entry_is_never_installed() {
 
         damage(cached_tree(&fixture));
         fixture.root("b", [("x", &source)]);
-        fixture.install("b", ["--offline"]).expect_code(12);
+        fixture.install("b", ["--offline"]).expect_failure(12, "`--offline` forbids");
         assert!(!fixture.installed("b", "x").exists());
 
         fixture.install("b", []).expect_code(0);
@@ -207,7 +209,7 @@ fn modules_of_registries_come_from_the_cache_offline() {
     }
 
     fixture.base.cx.write("e/main.tf", call(">= 2"));
-    fixture.install("e", ["--offline"]).expect_code(12);
+    fixture.install("e", ["--offline"]).expect_failure(12, "`--offline` forbids");
     assert_eq!(fixture.requests(), [""; 0]);
 }
 
@@ -229,7 +231,7 @@ fn newly_signed_address_adds_nothing_to_the_cache() {
     assert_eq!(names(&fixture.cx.cache()), first);
 
     // An address that fails does not hide the cached package.
-    install_from("./expired.zip").expect_code(12);
+    install_from("./expired.zip").expect_failure(12, "the server answered 404");
     fixture.install(["--modules-only", "--offline"]).expect_code(0);
 }
 
@@ -266,7 +268,7 @@ fn source_cannot_claim_the_commit_of_another() {
     public.commit([("main.tf", "# public\n")], "v1");
     fixture.root("b", [("x", &public.source(&query))]);
 
-    fixture.install("b", []).expect_code(12);
+    fixture.install("b", []).expect_failure(12, "has no branch, tag or commit");
 }
 
 #[test]

@@ -84,7 +84,7 @@ fn installed_and_mirrored_packages_are_kept() {
 fn other_commands_report_missing_packages() {
     let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net");
-    fixture.run(["versions", &address, "--offline"]).expect_code(12);
+    fixture.run(["versions", &address, "--offline"]).expect_failure(12, "the list is never cached");
     let outcome = fixture.mirror([&address, "--offline"]).expect_code(12);
     assert!(outcome.stderr.contains("has to ask the source"), "{outcome}");
 

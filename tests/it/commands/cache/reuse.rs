@@ -276,7 +276,7 @@ fn verification_of_one_address_does_not_cover_another_with_the_same_bytes() {
     fixture.cx.write("b/.terraform.lock.hcl", lock_file.replace("acme/", "other/"));
 
     // The package was never verified for this address, so the lock file's hash does not suffice.
-    fixture.install_in("b", ["--offline"]).expect_code(12);
+    fixture.install_in("b", ["--offline"]).expect_failure(12, "it is not in the package cache");
     fixture.registry.clear_requests();
     fixture.install_in("b", []).expect_code(0);
     assert!(!fixture.registry.request_lines().is_empty());
@@ -290,7 +290,7 @@ fn verification_of_one_address_does_not_cover_another_with_the_same_bytes() {
 
     fixture.root_in("c", [("third/net", "1.0.0")]);
     fixture.cx.write("c/.terraform.lock.hcl", lock_file.replace("acme/", "third/"));
-    fixture.install_in("c", ["--offline"]).expect_code(12);
+    fixture.install_in("c", ["--offline"]).expect_failure(12, "it is not in the package cache");
 }
 
 #[test]

@@ -95,7 +95,7 @@ fn host_without_discovery_offers_nothing() {
     let fixture = Fixture::standard();
     let server = TestServer::empty();
     let address = format!("{}/acme/net", server.host());
-    fixture.run(["versions", &address]).expect_code(12);
+    fixture.run(["versions", &address]).expect_failure(12, "does not offer a registry");
 }
 
 #[test]

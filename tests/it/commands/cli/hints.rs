@@ -44,8 +44,8 @@ fn lock_repairs_constraints_as_the_hint_says() {
     for (constraint, command) in [(">= 1.0", "lock"), (">=1.0.0", "lock --upgrade"), ("^1", "lock")]
     {
         fixture.cx.write(".terraform.lock.hcl", canonical.replace(">= 1.0.0", constraint));
-        fixture.install([]).expect_code(1);
-        fixture.run(["lock", "--check"]).expect_code(11);
+        fixture.install([]).expect_failure(1, "cannot use the lock file");
+        fixture.run(["lock", "--check"]).expect_failure(11, "in a `constraints` line");
 
         fixture.cx.run(command.split(' ')).expect_code(0);
         assert_eq!(fixture.lock_file().unwrap(), canonical, "{constraint}");

@@ -45,7 +45,7 @@ fn paths_select_root_modules_even_in_a_recursive_project() {
     run_line(&fixture, "install ./envs/dev --locked").expect_code(0);
     let absolute = fixture.cx.work_dir().join("envs/dev");
     fixture.run(["verify", absolute.to_str().unwrap()]).expect_code(0);
-    run_line(&fixture, "verify ./envs/dev ./other").expect_code(11);
+    run_line(&fixture, "verify ./envs/dev ./other").expect_failure(11, "missing");
 }
 
 #[test]
@@ -178,7 +178,9 @@ fn refused_mirror_is_named_without_the_token_in_its_path() {
         let url = format!("{scheme}://m.test/{token}/p/");
 
         let mut outcomes = Vec::new();
-        for command in ["mirror -r --to", "mirror ./a --to", "mirror prune -r --mirror", "verify"] {
+        for command in
+            ["mirror -r --to", "mirror ./a --to", "mirror prune -r --yes --mirror", "verify"]
+        {
             outcomes.push(run_line(&fixture, &format!("{command} {url}")));
         }
         fixture.cx.env("PROVENDER_MIRROR", &url);
@@ -186,6 +188,7 @@ fn refused_mirror_is_named_without_the_token_in_its_path() {
 
         for outcome in outcomes {
             assert!(outcome.code != 0 && !outcome.stderr.contains(token), "{outcome}");
+            assert!(outcome.stderr.contains("m.test/***/p/"), "{outcome}");
         }
     }
 }

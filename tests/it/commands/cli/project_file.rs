@@ -95,11 +95,13 @@ fn project_file_is_searched_up_to_the_repository_root_unless_named() {
     fixture.run(list).expect_code(0);
 
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
-    fixture.run(list).expect_code(2);
+    fixture.run(list).expect_failure(2, "unknown argument `tol`");
 
     fixture.cx.write("other.hcl", "");
     fixture.run(["-C", "infra/prod", "--config", "../../other.hcl", "list"]).expect_code(0);
-    fixture.run(["-C", "infra/prod", "--config", "other.hcl", "list"]).expect_code(1);
+    fixture
+        .run(["-C", "infra/prod", "--config", "other.hcl", "list"])
+        .expect_failure(1, "cannot read `infra/prod/other.hcl`");
 
     fixture.cx.env("PROVENDER_CONFIG", "other.hcl");
     fixture.run(list).expect_code(0);
@@ -149,7 +151,7 @@ fn platform_option_overrides_the_project_file() {
 
     fs::remove_file(fixture.mirrored("net").join("terraform-provider-net_1.0.0_darwin_arm64.zip"))
         .unwrap();
-    fixture.run(lock).expect_code(11);
+    fixture.run(lock).expect_failure(11, "its file is missing");
 
     // A root module is installed for this machine alone.
     fixture.run(["install", "--platform", LINUX]).expect_code(0);

@@ -120,7 +120,9 @@ fn each_root_module_treats_expired_keys_as_its_tool_does() {
         fixture.cx.env_remove("PROVENDER_TOOL");
         fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
 
-        fixture.run([command, "--recursive", "--platform", LINUX]).expect_code(10);
+        fixture
+            .run([command, "--recursive", "--platform", LINUX])
+            .expect_failure(10, "which has expired");
 
         assert!(lock_file(&fixture, "app").contains("\"1.0.0\""), "{command}");
         assert!(!fixture.cx.work_dir().join("team/db/.terraform.lock.hcl").exists(), "{command}");
@@ -132,7 +134,7 @@ fn recursive_setting_applies_to_commands_for_root_modules() {
     let fixture = repository(Fixture::standard(), "recursive = true\n", "");
 
     fixture.run(["lock", "--exclude", "team"]).expect_code(0);
-    fixture.run(["lock", "--check"]).expect_code(11);
+    fixture.run(["lock", "--check"]).expect_failure(11, "out of date in `team/db`");
     fixture.install([]).expect_code(0);
     fixture.run(["lock", "--check"]).expect_code(0);
     fixture.run(["verify", "--platform", LINUX]).expect_code(0);

@@ -165,7 +165,7 @@ fn mirror_is_an_argument_or_an_option() {
 
         let outcome = run(&["mirror"]).expect_code(0);
         assert_eq!(outcome.stdout, run(&["--mirror", "mirror"]).stdout);
-        run(&["mirror", "--mirror", "other"]).expect_code(2);
+        run(&["mirror", "--mirror", "other"]).expect_failure(2, "cannot be used with '--mirror");
     }
 }
 

@@ -194,8 +194,8 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     assert!(older["signed"].is_string() && newer["requested"].is_string(), "{document}");
 
     fixture.cx.write("other/file", "");
-    fixture.run(["mirror", "list", "--mirror", "other"]).expect_code(1);
-    fixture.run(["mirror", "list", "--mirror", "nowhere"]).expect_code(1);
+    fixture.run(["mirror", "list", "--mirror", "other"]).expect_failure(1, "is not a mirror");
+    fixture.run(["mirror", "list", "--mirror", "nowhere"]).expect_failure(1, "is not a directory");
 }
 
 #[test]

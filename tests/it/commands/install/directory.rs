@@ -141,9 +141,13 @@ fn files_that_differ_from_the_package_are_replaced() {
 fn root_module_options_conflict_with_addresses() {
     let fixture = Fixture::standard();
     let address = "registry.example.test/acme/net";
-    fixture.install(["--upgrade", address]).expect_code(2);
-    fixture.install(["--locked", address]).expect_code(2);
-    fixture.install(["--dir", "plugins"]).expect_code(2);
+    fixture
+        .install(["--upgrade", address, "--dir", "plugins"])
+        .expect_failure(2, "cannot be used with '--dir");
+    fixture
+        .install(["--locked", address, "--dir", "plugins"])
+        .expect_failure(2, "cannot be used with '--dir");
+    fixture.install(["--dir", "plugins"]).expect_failure(2, "required arguments were not provided");
 
     fixture.root([("acme/net", "")]);
     assert_snapshot!(fixture.install(["--platform", "darwin_arm64"]), @"

@@ -125,7 +125,9 @@ fn signed_provider_is_locked_as_from_its_registry_but_only_for_users_of_the_mirr
     }
 
     fixture.uninstall_in(".");
-    fixture.install(["--offline", "--no-mirror"]).expect_code(12);
+    fixture
+        .install(["--offline", "--no-mirror"])
+        .expect_failure(12, "it is not in the package cache");
 }
 
 #[test]

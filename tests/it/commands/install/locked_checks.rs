@@ -88,7 +88,7 @@ fn providers_in_the_state_are_checked() {
         fixture.cx.write(&format!("{dir}terraform.tfstate"), &state);
         let backend = format!("terraform {{\n  backend \"local\" {{\n    {backend}\n  }}\n}}\n");
         fixture.cx.write("main.tf", backend);
-        fixture.install(["--locked"]).expect_code(11);
+        fixture.install(["--locked"]).expect_failure(11, "acme/net` is not locked");
     }
 }
 
@@ -131,11 +131,11 @@ fn state_is_located_as_by_the_tools() {
 
 #[test]
 fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
-    for (link, target) in [
-        ("x.tf", "/proc/self/cwd/decoy"),
-        ("x.tf", "missing"),
-        ("terraform.tfstate", ".terraform/modules/m/later"),
-        ("tests", ".terraform/modules/m/later"),
+    for (link, target, reason) in [
+        ("x.tf", "/proc/self/cwd/decoy", "x.tf"),
+        ("x.tf", "missing", "cannot read the file"),
+        ("terraform.tfstate", ".terraform/modules/m/later", "cannot read the state file"),
+        ("tests", ".terraform/modules/m/later", "cannot follow the link `tests`"),
     ] {
         let fixture = registry_with_remote_module();
         for file in [".git/HEAD", "main.tf", "decoy", ".terraform/modules/m/main.tf"] {
@@ -144,7 +144,7 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
         fixture.install(["--locked", "--recursive"]).expect_code(0);
 
         symlink(target, fixture.cx.work_dir().join(link)).unwrap();
-        assert_eq!(fixture.install(["--locked", "--recursive"]).code, 1, "{link} -> {target}");
+        fixture.install(["--locked", "--recursive"]).expect_failure(1, reason);
     }
 
     let fixture = registry_with_remote_module();

@@ -126,7 +126,9 @@ fn providers_and_modules_can_be_installed_separately() {
 
     fixture.install(["--providers-only"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
-    fixture.install(["--providers-only", "--modules-only"]).expect_code(2);
+    fixture
+        .install(["--providers-only", "--modules-only"])
+        .expect_failure(2, "cannot be used with '--modules-only'");
 }
 
 #[test]
@@ -254,8 +256,8 @@ fn versions_of_modules_are_listed_with_the_newest_first() {
 
     let json = fixture.run(["versions", "--json", &format!("{far}@~>0")]).expect_code(0).result();
     assert_eq!(json["versions"][0]["version"], "1.0.0");
-    fixture.run(["versions", &format!("{far}@>=3")]).expect_code(12);
-    fixture.run(["versions", "--offline", &far]).expect_code(12);
+    fixture.run(["versions", &format!("{far}@>=3")]).expect_failure(12, "matches `>=3`");
+    fixture.run(["versions", "--offline", &far]).expect_failure(12, "`--offline` forbids");
 }
 
 #[test]

@@ -87,7 +87,7 @@ fn preview_names_files_that_would_change_without_a_new_package() {
         fixture.install(["--dry-run"]).expect_code(0).stdout.replace('`', ""),
         "modules.json would change\n.terraform.lock.hcl would change\n"
     );
-    fixture.install(["--check"]).expect_code(11);
+    fixture.install(["--check"]).expect_failure(11, "`modules.json` would change");
 
     fixture.install([]).expect_code(0);
     fixture.install(["--check"]).expect_code(0);
@@ -97,7 +97,7 @@ fn preview_names_files_that_would_change_without_a_new_package() {
 fn dry_run_follows_locked_and_upgrade() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
-    fixture.install(["--dry-run", "--locked"]).expect_code(11);
+    fixture.install(["--dry-run", "--locked"]).expect_failure(11, "acme/net` is not locked");
     fixture.install([]).expect_code(0);
     let lock = fixture.lock_file();
 

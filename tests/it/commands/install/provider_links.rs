@@ -56,7 +56,7 @@ fn provider_is_not_linked_if_a_failure_prevents_the_lock_file() {
     fixture.root_in("a", [("acme/net", ""), ("acme/dns", "")]);
     fixture.cx.write("a/.terraform/providers/registry.example.test/acme/dns", "not a directory");
 
-    fixture.install_in("a", []).expect_code(1);
+    fixture.install_in("a", []).expect_failure(1, "cannot create the directory");
 
     assert!(!is_shared(&fixture, "a"));
 }

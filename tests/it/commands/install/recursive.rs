@@ -504,7 +504,8 @@ fn root_modules_are_counted_if_their_names_are_long() {
 #[test]
 fn addresses_and_recursive_exclude_each_other() {
     let fixture = Fixture::standard();
-    recursive(&fixture, ["acme/net"]).expect_code(2);
+    recursive(&fixture, ["acme/net", "--dir", "plugins"])
+        .expect_failure(2, "cannot be used with '--dir");
 }
 
 #[test]
@@ -525,7 +526,7 @@ fn excluded_directories_are_skipped() {
     assert!(outcome.stdout.starts_with("a: installed 1 provider"), "{outcome}");
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
 
-    fixture.install(["--exclude", "c"]).expect_code(2);
+    fixture.install(["--exclude", "c"]).expect_failure(2, "works only with `--recursive`");
     let outcome = recursive(&fixture, ["--exclude", "d,c", "-v"]).expect_code(0);
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
     assert!(outcome.stderr.contains("note: `--exclude d` matches no directory\n"), "{outcome}");

@@ -141,8 +141,14 @@ fn web_server_without_the_header_for_modules_is_reported() {
 #[test]
 fn failed_download_leaves_no_directory() {
     let fixture = fixture();
-    for (rest, code) in [("@>= 3", 12), ("//nope", 12), ("//..", 10), ("//../x", 10)] {
-        install(&fixture, [&remote_module_source(rest), "--dir", "new"]).expect_code(code);
+    for (rest, code, reason) in [
+        ("@>= 3", 12, "matches `>= 3`"),
+        ("//nope", 12, "has no directory"),
+        ("//..", 10, "is outside the package"),
+        ("//../x", 10, "is outside the package"),
+    ] {
+        install(&fixture, [&remote_module_source(rest), "--dir", "new"])
+            .expect_failure(code, reason);
         assert_eq!(names(&fixture.base.cx.work_dir()), [""; 0], "{rest}");
     }
 }

@@ -137,7 +137,7 @@ fn locked_commit_survives_a_force_push_until_the_server_drops_it() {
 
     force_push(&net);
     assert_eq!(install(&fixture, "a", ""), "# one");
-    run(&fixture, "-C a verify --registry").expect_code(10);
+    run(&fixture, "-C a verify --registry").expect_failure(10, "has changed since it was locked");
     run(&fixture, "mirror --root a --to mirror").expect_code(0);
 
     // A branch with the name of the commit does not replace it.

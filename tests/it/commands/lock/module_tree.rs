@@ -92,10 +92,14 @@ fn locked_module_with_a_corrupt_cache_entry_is_downloaded() {
     uninstall(&fixture);
 
     corrupt();
-    fixture.install(["--offline", "--modules-only", "--locked"]).expect_code(12);
+    fixture
+        .install(["--offline", "--modules-only", "--locked"])
+        .expect_failure(12, "`--offline` forbids");
 
     change_archive(&fixture);
-    fixture.install(["--modules-only", "--locked"]).expect_code(10);
+    fixture
+        .install(["--modules-only", "--locked"])
+        .expect_failure(10, "has changed since it was locked");
 }
 
 #[test]
@@ -168,7 +172,7 @@ fn lock_without_nested_calls_is_completed() {
         let outcome = lock_in(&fixture, "a", &["--check"]).expect_code(11);
         assert!(outcome.stderr.contains("/leaf` v1 is not locked"), "{outcome}");
         assert_eq!(fixture.base.cx.read(&path), half);
-        fixture.install("a", ["--locked"]).expect_code(11);
+        fixture.install("a", ["--locked"]).expect_failure(11, "leaf` v1 is not locked");
 
         let outcome = lock_in(&fixture, "a", &[]).expect_code(0);
         assert_eq!(outcome.stdout, "wrote .provender.lock.hcl\nlocked 1 module, kept 1 module\n");
@@ -311,7 +315,7 @@ fn lock_that_does_not_identify_the_package_is_incomplete() {
     // The remaining arguments of the entry are still enforced.
     remove_argument(&fixture, "archive");
     change_archive(&fixture);
-    run_lock(&fixture, &["--modules-only"]).expect_code(10);
+    run_lock(&fixture, &["--modules-only"]).expect_failure(10, "has changed since it was locked");
 }
 
 #[test]

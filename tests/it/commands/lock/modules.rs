@@ -64,7 +64,7 @@ fn subdirectory_pattern_must_match_the_locked_directory() {
 
     uninstall(&fixture);
     fixture.cx.write(MODULE_LOCK, module_lock(&fixture).unwrap().replace("\"a\"", "\"b\""));
-    fixture.install(["--locked"]).expect_code(10);
+    fixture.install(["--locked"]).expect_failure(10, "but `b` is locked");
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
     }
 
     let before = module_lock(&fixture);
-    run_lock(&fixture, &["--no-cache"]).expect_code(10);
+    run_lock(&fixture, &["--no-cache"]).expect_failure(10, "has changed since it was locked");
     assert_eq!(module_lock(&fixture), before);
 
     // The cache still has the original package, which matches the lock.
@@ -301,7 +301,7 @@ fn root_module_without_remote_calls_gets_no_module_lock() {
     assert_eq!(module_lock(&fixture), None);
 
     fixture.cx.write("main.tf", remote_module_call());
-    run_lock(&fixture, &["--providers-only"]).expect_code(1);
+    run_lock(&fixture, &["--providers-only"]).expect_failure(1, "it may require providers");
     assert_eq!((module_lock(&fixture), download_count(&fixture)), (None, 0));
 
     // The module may have constraints for the provider, so it is read.
@@ -501,7 +501,7 @@ fn invalid_module_lock_is_reported_with_line_and_column() {
 
     hint: if the file was written by a newer version of `provender`, use that version
     ");
-    run_lock(&fixture, &[]).expect_code(1);
+    run_lock(&fixture, &[]).expect_failure(1, "unknown argument `signed_by`");
 }
 
 #[test]
@@ -532,7 +532,9 @@ fn local_directory_is_locked_by_its_hash() {
     fixture.install(["--locked", "--offline"]).expect_code(0);
 
     fixture.cx.write("../elsewhere/main.tf", "# two\n");
-    fixture.install(["--locked", "--offline"]).expect_code(10);
+    fixture
+        .install(["--locked", "--offline"])
+        .expect_failure(10, "has changed since it was locked");
     assert!(dir.join("main.tf").is_file());
 }
 
@@ -634,7 +636,10 @@ fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
 fn failed_lock_leaves_no_empty_lock_file() {
     let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
-    fixture.cx.run(["lock", "--platform", "plan9_arm"]).expect_code(12);
+    fixture
+        .cx
+        .run(["lock", "--platform", "plan9_arm"])
+        .expect_failure(12, "is not published for `plan9_arm`");
     assert!(!fixture.cx.work_dir().join(".terraform.lock.hcl").exists());
 }
 

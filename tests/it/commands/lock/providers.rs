@@ -139,7 +139,7 @@ fn root_module_that_failed_is_not_taken_for_a_library_afterwards() {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.root_in("b", [("acme/net", "9.0.0")]);
-    fixture.run(["lock", "--recursive"]).expect_code(12);
+    fixture.run(["lock", "--recursive"]).expect_failure(12, "matches `9.0.0`");
 
     fixture.root_in("b", [("acme/net", "1.0.0")]);
     fixture.run(["lock", "--recursive"]).expect_code(0);
@@ -201,7 +201,7 @@ fn failed_download_writes_no_lock_file() {
     let down = paths::archive("acme/net", "1.0.0", LINUX);
     fixture.registry.fault(&down, Fault::status(500));
     let named = format!("{HOST}/acme/net");
-    lock(&fixture, ["--no-cache", &named]).expect_code(13);
+    lock(&fixture, ["--no-cache", &named]).expect_failure(13, "status 500");
     assert_eq!(fixture.lock_file(), None);
 }
 
@@ -220,7 +220,8 @@ fn only_named_providers_are_locked() {
         "{refused}"
     );
     assert_eq!(fixture.lock_file(), None);
-    lock(&fixture, [&format!("{net}@1.0.0")]).expect_code(2);
+    lock(&fixture, [&format!("{net}@1.0.0")])
+        .expect_failure(2, "takes versions from the configuration");
 
     lock(&fixture, [&net]).expect_code(0);
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.0.0", "");
@@ -241,7 +242,8 @@ fn root_modules_without_a_named_provider_stay_untouched() {
 
     let refused = lock(&fixture, ["--recursive", "./b"]).expect_code(2);
     assert!(refused.stderr.contains("`./b` cannot be used with `--recursive`"), "{refused}");
-    lock(&fixture, ["--recursive", &format!("{HOST}/acme/other")]).expect_code(12);
+    lock(&fixture, ["--recursive", &format!("{HOST}/acme/other")])
+        .expect_failure(12, "does not require");
     assert_eq!(locked(), [false; 3]);
 
     lock(&fixture, ["--recursive", &format!("{HOST}/acme/net")]).expect_code(0);

@@ -48,7 +48,7 @@ fn unknown_value_with_other_content_fails_until_it_is_locked() {
     modules.root(".", [("m", &publish(&modules, "build=2", "second"))]);
 
     for command in ["verify", "verify --registry", "mirror --to mirror"] {
-        run(&modules, command).expect_code(10);
+        run(&modules, command).expect_failure(10, "has changed since it was locked");
     }
     for command in ["lock", "install", "install", "install --locked", "lock"] {
         let outcome = run(&modules, command).expect_code(10);
@@ -70,7 +70,7 @@ fn package_that_the_tool_installed_for_another_value_is_not_kept() {
     fs::write(modules.installed(".", "m/data.txt"), "second").unwrap();
 
     for _ in 0..2 {
-        run(&modules, "install").expect_code(10);
+        run(&modules, "install").expect_failure(10, "has changed since it was locked");
     }
 }
 

@@ -58,7 +58,7 @@ fn replaced_provider_keeps_the_module_lock_from_being_written() {
 
     fixture.registry.publish(&net_for_two_platforms().payload_size(99));
     fixture.cx.write("far.tf", remote_module_call());
-    lock(&fixture, LINUX).expect_code(10);
+    lock(&fixture, LINUX).expect_failure(10, "was replaced after it was locked");
 
     assert!(!fixture.cx.work_dir().join(".provender.lock.hcl").exists());
 }
@@ -75,7 +75,7 @@ fn unchanged_package_does_not_bring_in_the_replacement_of_another_platform() {
         assert!(outcome.stderr.contains("was replaced after it was locked"), "{outcome}");
     }
 
-    lock(&fixture, MACOS).expect_code(10);
+    lock(&fixture, MACOS).expect_failure(10, "was replaced after it was locked");
     assert_eq!(fixture.lock_file(), before);
 }
 
@@ -117,7 +117,7 @@ fn failed_download_of_another_platform_does_not_admit_a_replacement() {
     fixture.registry.publish(&net_for_two_platforms().payload_size(99));
     fixture.registry.fault(&paths::archive("acme/net", "1.0.0", MACOS), Fault::status(400));
 
-    lock(&fixture, LINUX).expect_code(13);
+    lock(&fixture, LINUX).expect_failure(13, "whether it has replaced a locked package");
 
     assert_eq!(fixture.lock_file(), before);
 }
@@ -151,7 +151,9 @@ fn checksums_beside_the_hash_of_a_replaced_package_are_added_with_a_warning() {
         assert!(
             fixture.cx.read(LOCK_FILE).contains(&fixture.registry.zh("acme/net", "1.0.0", MACOS))
         );
-        fixture.run(["verify", "--registry", "--platform", LINUX]).expect_code(10);
+        fixture
+            .run(["verify", "--registry", "--platform", LINUX])
+            .expect_failure(10, "unpublished-hash");
     }
 }
 

@@ -31,8 +31,8 @@ fn state() -> String {
 #[test]
 fn lock_removes_and_names_an_unused_provider() {
     let fixture = fixture_with_unused_provider();
-    run_lock(&fixture, &["--check"]).expect_code(11);
-    fixture.install(["--locked"]).expect_code(11);
+    run_lock(&fixture, &["--check"]).expect_failure(11, "no longer required");
+    fixture.install(["--locked"]).expect_failure(11, "no longer required");
 
     let outcome = run_lock(&fixture, &[]).expect_code(0);
     assert!(outcome.stderr.contains(&format!("removed `{HOST}/acme/dns`")), "{outcome}");

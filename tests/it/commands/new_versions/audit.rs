@@ -74,7 +74,7 @@ fn minimum_age_alone_does_not_stop_a_configuration_that_cannot_be_read() {
     fixture.cx.write("new.tf", "future syntax ?\n");
 
     assert_eq!(init(&fixture, "echo started").expect_code(0).stdout, "started\n");
-    init(&fixture, &add_provider()).expect_code(1);
+    init(&fixture, &add_provider()).expect_failure(1, "it is too new");
     assert_eq!(fixture.lock_file(), None);
 
     fixture.cx.write("provender.hcl", "deny \"acme/other\" {}\n");
@@ -86,7 +86,7 @@ fn too_new_provider_that_only_a_remote_state_needs_stays() {
     let fixture = fixture("min_age = \"7d\"\n");
     fixture.cx.write("backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     write_program(&fixture, "bin/terraform", &add_provider());
-    fixture.run(["exec", "terraform", "init", "-backend=false"]).expect_code(1);
+    fixture.run(["exec", "terraform", "init", "-backend=false"]).expect_failure(1, "it is too new");
 
     let outcome = init(&fixture, &add_provider()).expect_code(0);
 
@@ -113,8 +113,8 @@ fn nothing_is_removed_through_a_link_or_a_key() {
     fs::create_dir_all(fixture.cx.work_dir().join(".terraform/modules")).unwrap();
 
     let link = "ln -s ../../kept .terraform/modules/far";
-    init(&fixture, &format!("{link}\n{}", add_module("far"))).expect_code(1);
-    init(&fixture, &add_module("../../kept")).expect_code(1);
+    init(&fixture, &format!("{link}\n{}", add_module("far"))).expect_failure(1, "is denied");
+    init(&fixture, &add_module("../../kept")).expect_failure(1, "is denied");
 
     assert!(kept.exists() && !exists(&fixture, ".terraform/modules/far"));
 }
@@ -172,7 +172,7 @@ fn denied_module_stops_a_plan_only_while_it_is_called() {
     write_program(&fixture, "bin/terraform", "");
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/far/any\" {{}}\n"));
-    fixture.run(["exec", "terraform", "plan"]).expect_code(1);
+    fixture.run(["exec", "terraform", "plan"]).expect_failure(1, "is denied");
 
     fixture.cx.write("far.tf", "");
     fixture.run(["exec", "terraform", "plan"]).expect_code(0);

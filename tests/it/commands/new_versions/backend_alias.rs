@@ -108,7 +108,7 @@ fn rule_may_name_the_real_host_or_the_alias() {
         assert!(outcome.code != 0 && outcome.stderr.contains("denied"), "{outcome}");
 
         fixture.cx.write("provender.hcl", format!("deny \"{ALIAS}/{package}\" {{}}\n"));
-        fixture.install(["--root", "a"]).expect_code(12);
+        fixture.install(["--root", "a"]).expect_failure(12, "is denied");
     }
 }
 
@@ -120,7 +120,7 @@ fn rule_for_the_alias_does_not_allow_a_denied_host() {
         let rules = format!("deny \"{OTHER_HOST}/{package}\" {{}}\nallow \"{ALIAS}/**\" {{}}\n");
         fixture.cx.write("provender.hcl", rules);
 
-        fixture.install(["--root", "b"]).expect_code(12);
+        fixture.install(["--root", "b"]).expect_failure(12, "is denied");
     }
 }
 
@@ -130,7 +130,7 @@ fn cache_does_not_supply_the_provider_of_another_host() {
     fixture.install(["--root", "b"]).expect_code(0);
 
     fixture.cx.write("a/.terraform.lock.hcl", fixture.cx.read("b/.terraform.lock.hcl"));
-    fixture.install(["--root", "a"]).expect_code(10);
+    fixture.install(["--root", "a"]).expect_failure(10, "but the lock file allows");
 
     fixture.uninstall_in("b");
     fixture.install(["--root", "b", "--offline"]).expect_code(0);

@@ -189,7 +189,7 @@ fn deny_rule_lets_the_tool_use_what_it_has_installed_unless_that_is_denied() {
     );
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/names/any\" {{}}\n"));
-    fixture.run(["exec", "terraform", "init"]).expect_code(1);
+    fixture.run(["exec", "terraform", "init"]).expect_failure(1, "is denied");
 }
 
 #[test]
@@ -215,7 +215,9 @@ fn unknown_flag_may_have_a_separate_value() {
     let outcome = fixture.run(["exec", "terraform", "get", "-region", "eu"]).expect_code(0);
     assert_eq!((&*outcome.stdout, &*outcome.stderr), ("started\n", ""));
 
-    fixture.run(["exec", "terraform", "get", "-update", "dir"]).expect_code(1);
+    fixture
+        .run(["exec", "terraform", "get", "-update", "dir"])
+        .expect_failure(1, "an argument is not an option");
 }
 
 #[test]

@@ -58,7 +58,7 @@ fn requirement_takes_values_from_the_environment_only_if_the_tool_is_named() {
         assert!(outcome.stderr.contains("--tool terraform"), "{outcome}");
         assert_eq!(fixture.lock_file(), None);
     }
-    fixture.mirror(["--root", "."]).expect_code(12);
+    fixture.mirror(["--root", "."]).expect_failure(12, "depends on `TF_VAR_pin`");
 
     fixture.install(["--tool", "terraform"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));

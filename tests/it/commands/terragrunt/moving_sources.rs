@@ -45,5 +45,5 @@ fn registry_source_without_an_exact_version_is_checked_against_the_newest() {
 
     let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"1.1.0"}]}]}"#;
     fixture.registry.route("/v1/modules/acme/far/any/versions", Reply::body(versions));
-    run_line(&fixture, "verify --registry").expect_code(11);
+    run_line(&fixture, "verify --registry").expect_failure(11, "moved-source");
 }

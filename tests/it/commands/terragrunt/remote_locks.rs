@@ -67,13 +67,16 @@ fn mirror_and_cache_get_the_versions_of_the_source() {
 fn release_policy_applies_to_the_versions_of_the_source() {
     let fixture = repository();
 
-    for rule in ["min_age = \"7d\"".to_owned(), format!("deny \"{HOST}/acme/net@1.0.0\" {{}}")] {
+    for (rule, reason) in [
+        ("min_age = \"7d\"".to_owned(), "it is too new"),
+        (format!("deny \"{HOST}/acme/net@1.0.0\" {{}}"), "is denied"),
+    ] {
         fixture.cx.write("provender.hcl", rule);
 
         let outcome = run_line(&fixture, "lock -C live").expect_code(12);
         assert!(outcome.stderr.contains("the unit's source locks"), "{outcome}");
         assert_eq!(versions_in_lock_file(&fixture, "live"), None);
-        run_line(&fixture, "mirror --root live --to mirror").expect_code(12);
+        run_line(&fixture, "mirror --root live --to mirror").expect_failure(12, reason);
     }
 }
 
@@ -81,7 +84,8 @@ fn release_policy_applies_to_the_versions_of_the_source() {
 fn registry_check_fails_until_the_unit_has_its_own_file() {
     let fixture = repository();
     run_line(&fixture, "lock --modules-only -C live").expect_code(0);
-    run_line(&fixture, "verify --registry -C live").expect_code(11);
+    run_line(&fixture, "verify --registry -C live")
+        .expect_failure(11, "has no dependency lock file");
 
     run_line(&fixture, "lock -C live").expect_code(0);
     run_line(&fixture, "verify --registry -C live").expect_code(0);

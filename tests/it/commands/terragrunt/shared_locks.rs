@@ -47,7 +47,7 @@ fn one_file_serves_the_source_and_its_units() {
     assert_eq!(all_versions(&fixture), ["1.1.0", "", ""]);
 
     fixture.root_in("app", [("acme/net", ">= 2.0.0")]);
-    run_line(&fixture, "lock --check -C live/a").expect_code(11);
+    run_line(&fixture, "lock --check -C live/a").expect_failure(11, "1.1.0 -> 2.0.0");
     run_line(&fixture, "lock -r").expect_code(0);
     assert_eq!(all_versions(&fixture), ["2.0.0", "", ""]);
 

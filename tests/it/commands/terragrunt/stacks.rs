@@ -82,7 +82,8 @@ fn file_of_a_generated_unit_is_taken_over() {
         .cx
         .write(&format!("{UNIT}/{LOCK_FILE}"), fixture.cx.read(&format!("plain/{LOCK_FILE}")));
 
-    run_line(&fixture, "lock --check -r").expect_code(11);
+    run_line(&fixture, "lock --check -r")
+        .expect_failure(11, "`.terraform.lock.hcl` does not exist");
     run_line(&fixture, "lock -r").expect_code(0);
 
     assert_eq!(versions_in_lock_file(&fixture, KEPT).unwrap(), "1.1.0");
@@ -152,7 +153,8 @@ fn registry_check_reads_the_kept_file_and_its_copy() {
         fixture
             .cx
             .write(&format!("{dir}/{LOCK_FILE}"), honest.replace(&hash("1.0.0"), &hash("2.0.0")));
-        run_line(&fixture, "verify --registry -r --platform linux_amd64").expect_code(10);
+        run_line(&fixture, "verify --registry -r --platform linux_amd64")
+            .expect_failure(10, "unpublished-hash");
         fixture.cx.write(&format!("{dir}/{LOCK_FILE}"), &honest);
     }
 }
@@ -189,12 +191,12 @@ fn registry_check_fails_for_kept_files_that_it_cannot_verify() {
     let excluding = "verify --registry -r --exclude prod/.provender-locks/us";
 
     fixture.cx.write("prod/.provender-locks/us/.provender.lock.hcl", "");
-    run_line(&fixture, "verify --registry -r").expect_code(11);
+    run_line(&fixture, "verify --registry -r").expect_failure(11, "its unit is not generated");
     run_line(&fixture, excluding).expect_code(0);
 
     let link = fixture.cx.work_dir().join("prod/.provender-locks/asia");
     std::os::unix::fs::symlink("us", link).unwrap();
-    run_line(&fixture, excluding).expect_code(1);
+    run_line(&fixture, excluding).expect_failure(1, "may hide lock files");
 }
 
 #[test]

@@ -104,12 +104,12 @@ fn lock_file_of_a_template_is_verified_and_marks_a_readable_unit() {
     fixture.cx.write(&path, &honest);
     run_line(&fixture, "verify --registry -r").expect_code(0);
     fixture.cx.write(&path, honest.replace(&hash("1.0.0"), &hash("2.0.0")));
-    run_line(&fixture, "verify --registry -r").expect_code(10);
+    run_line(&fixture, "verify --registry -r").expect_failure(10, "unpublished-hash");
 
     fixture.cx.write(&path, "");
     run_line(&fixture, "lock --check -r").expect_code(0);
     fixture.cx.write("units/env.hcl", "");
-    run_line(&fixture, "lock --check -r").expect_code(11);
+    run_line(&fixture, "lock --check -r").expect_failure(11, "acme/net` 1.0.0 is not locked");
 }
 
 #[test]

@@ -95,7 +95,7 @@ fn registry_source_is_locked_mirrored_and_cached() {
     assert_eq!(entry_names(&fixture, "unit"), ["local", "own.tf", "terragrunt.hcl"]);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
 
-    run(&fixture, &["lock", "--check"]).expect_code(11);
+    run(&fixture, &["lock", "--check"]).expect_failure(11, "far/any` 1.0.0 is not locked");
     run(&fixture, &["lock"]).expect_code(0);
     assert_eq!(locked(&fixture), ["1.0.0", "1.0.0"]);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
@@ -206,7 +206,7 @@ fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
     fixture.root_in("app", [("acme/net", "")]);
     write_unit(&fixture, "../app", UNKNOWN);
     for command in ["lock", "upgrade"] {
-        run(&fixture, &[command]).expect_code(11);
+        run(&fixture, &[command]).expect_failure(11, "requires providers that are not in");
         assert_eq!(entry_names(&fixture, "unit"), ["terragrunt.hcl"]);
     }
 
@@ -278,7 +278,7 @@ fn install_refuses_a_package_that_the_lock_file_of_a_unit_rejects() {
         .cx
         .write(LOCK, fixture.lock_block("acme/net", "1.0.0", "").replace("\"1.0.0\"", "\"1.1.0\""));
 
-    run(&fixture, &["install"]).expect_code(10);
+    run(&fixture, &["install"]).expect_failure(10, "but the lock file allows");
 }
 
 #[test]
@@ -297,7 +297,7 @@ fn verify_reads_the_packages_in_the_working_copy() {
     run(&fixture, &["verify"]).expect_code(0);
 
     fs::write(fixture.installed_in(dir, "1.0.0", "added"), "").unwrap();
-    run(&fixture, &["verify"]).expect_code(10);
+    run(&fixture, &["verify"]).expect_failure(10, "mismatch");
     run(&fixture, &["verify", "--fix"]).expect_code(0);
     assert!(!fixture.installed_in(dir, "1.0.0", "added").exists());
 }

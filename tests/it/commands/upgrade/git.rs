@@ -55,7 +55,7 @@ fn moved_branch_is_outdated_until_it_is_followed() {
     );
 
     let new = repository.commit([("new.tf", "")], "second");
-    fixture.run(["outdated", "--check"]).expect_code(11);
+    fixture.run(["outdated", "--check"]).expect_failure(11, "allow a newer version");
     let result = upgrade_as_announced(fixture, &[]);
 
     assert!(result.ends_with(&format!("{old} {new}")), "{result}");

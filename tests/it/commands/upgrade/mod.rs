@@ -89,7 +89,7 @@ fn lock_stays_within_the_major_version_or_takes_the_named_one() {
     }
 
     assert_eq!(fixture.cx.read("main.tf"), required_providers([("acme/net", ">= 1.0")]));
-    run_upgrade(&fixture, &[&format!("{HOST}/acme/typo")]).expect_code(12);
+    run_upgrade(&fixture, &[&format!("{HOST}/acme/typo")]).expect_failure(12, "does not require");
 }
 
 #[test]

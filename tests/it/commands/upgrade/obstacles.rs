@@ -79,7 +79,7 @@ fn unreachable_provider_keeps_its_lock_entry_and_fails_the_command() {
     fixture.run(["lock", "--no-cache", "--platform", LINUX]).expect_code(0);
     fixture.registry.route(&paths::versions("acme/dns"), Reply::status(404));
 
-    run_upgrade(&fixture, &[]).expect_code(12);
+    run_upgrade(&fixture, &[]).expect_failure(12, "has no provider");
 
     assert_eq!(
         fixture.cx.read("main.tf"),
@@ -124,7 +124,7 @@ fn file_of_a_root_module_outside_the_run_is_not_edited() {
     }
 
     fixture.cx.write("prod/.terraform.lock.hcl", "invalid {");
-    run_upgrade(&fixture, &["--recursive"]).expect_code(1);
+    run_upgrade(&fixture, &["--recursive"]).expect_failure(1, "cannot use the lock file `prod/");
     assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"1.0.0\""));
 
     fixture.cx.write("prod/.terraform.lock.hcl", "");
@@ -165,7 +165,7 @@ fn unreachable_module_limits_providers_by_its_locked_constraints() {
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.registry.route("/v1/modules/acme/far/any/1.1.0/module.zip", Reply::status(404));
 
-    run_upgrade(&fixture, &["--no-cache"]).expect_code(12);
+    run_upgrade(&fixture, &["--no-cache"]).expect_failure(12, "the server answered 404");
 
     assert_eq!(fixture.cx.read("main.tf"), text("1.1.0"));
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);

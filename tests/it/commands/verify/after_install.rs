@@ -89,7 +89,7 @@ fn lock_file_from_another_platform_is_compared_through_the_archive() {
         assert!(outcome.stderr.contains("`provender lock --platform linux_amd64`"), "{outcome}");
 
         fs::write(fixture.installed_in(".", "1.0.0", "extra"), "").unwrap();
-        fixture.run(["verify", "--platform", LINUX]).expect_code(10);
+        fixture.run(["verify", "--platform", LINUX]).expect_failure(10, "mismatch");
     }
 }
 
@@ -98,7 +98,7 @@ fn package_of_another_platform_is_only_verified_on_request() {
     let fixture = installed();
     fixture.cx.write(&format!(".terraform/providers/{HOST}/acme/net/1.0.0/darwin_arm64/old"), "");
     install_and_verify(&fixture, &[]);
-    fixture.run(["verify", "--platform", "darwin_arm64"]).expect_code(10);
+    fixture.run(["verify", "--platform", "darwin_arm64"]).expect_failure(10, "mismatch");
 }
 
 #[test]

@@ -473,7 +473,7 @@ fn offline_makes_no_request() {
     fixture.registry.clear_requests();
 
     verify(&fixture, &["--offline", "--mirror", "mirror"]).expect_code(0);
-    verify(&fixture, &["--offline", "--registry"]).expect_code(12);
+    verify(&fixture, &["--offline", "--registry"]).expect_failure(12, "has to ask the source");
 
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert!(fixture.lock_file().unwrap().contains(NET));

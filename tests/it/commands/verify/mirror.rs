@@ -175,7 +175,7 @@ fn empty_argument_is_not_a_mirror() {
         &["lock", "--mirror", ""],
         &["mirror", "--to", "mirror", "--from", "", NET],
     ] {
-        fixture.cx.run(arguments).expect_code(2);
+        fixture.cx.run(arguments).expect_failure(2, "a value is required");
     }
 }
 
@@ -307,7 +307,7 @@ fn offline_fix_changes_nothing_if_the_signature_contradicts_the_catalog() {
     edit_release(&fixture, |release| release["packages"][LINUX]["sha256"] = "0".repeat(64).into());
     let before = digests(&fixture);
 
-    verify(&fixture, &["--fix", "--offline", "--no-cache"]).expect_code(10);
+    verify(&fixture, &["--fix", "--offline", "--no-cache"]).expect_failure(10, "bad-signature");
     assert_eq!(digests(&fixture), before);
 }
 
@@ -343,7 +343,7 @@ fn keys_file_overrides_the_keys_in_the_mirror() {
 #[test]
 fn mirror_location_defaults_to_the_environment_variable() {
     let mut fixture = mirrored();
-    fixture.run(["mirror", "verify"]).expect_code(2);
+    fixture.run(["mirror", "verify"]).expect_failure(2, "no mirror is specified");
 
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
     let outcome = fixture.run(["mirror", "verify", "--json"]).expect_code(0);

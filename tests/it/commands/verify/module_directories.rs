@@ -161,7 +161,7 @@ fn pattern_is_locked_as_the_matching_directory() {
 
     let dir = ".terraform/modules/net";
     redirect(&fixture, &format!("{dir}/modules/one"), &format!("{dir}/other"));
-    run(&fixture, &["verify"]).expect_code(10);
+    run(&fixture, &["verify"]).expect_failure(10, "points to another directory");
     run(&fixture, &["verify", "--fix"]).expect_code(0);
 }
 
