@@ -64,7 +64,7 @@ fn login_stores_the_token_and_logout_removes_it() {
 #[test]
 fn login_grants_registry_access_until_logout() {
     let fixture = LoginFixture::new();
-    fixture.mirror().expect_code(4);
+    fixture.mirror().expect_failure(4, "requires credentials");
 
     fixture.log_in();
     fixture.mirror().expect_code(0);
@@ -73,8 +73,8 @@ fn login_grants_registry_access_until_logout() {
 
     fixture.run(["logout", &fixture.host()]).expect_code(0);
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
-    fixture.mirror().expect_code(4);
-    fixture.run(["auth", "token", &fixture.host()]).expect_code(4);
+    fixture.mirror().expect_failure(4, "requires credentials");
+    fixture.run(["auth", "token", &fixture.host()]).expect_failure(4, "there is no token");
 }
 
 #[test]
@@ -179,7 +179,7 @@ fn ctrl_c_ends_the_wait_at_once() {
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     login.wait_for_url();
     login.interrupt();
-    login.wait().expect_code(130);
+    login.wait().expect_failure(130, "interrupted");
 }
 
 #[cfg(unix)]

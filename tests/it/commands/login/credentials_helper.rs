@@ -52,7 +52,7 @@ fn login_and_logout_go_through_the_helper() {
     assert!(outcome.stdout.contains("yes    the credentials helper foo"), "{outcome}");
 
     fixture.run(["logout", &host]).expect_code(0);
-    fixture.run(["auth", "token", &host]).expect_code(4);
+    fixture.run(["auth", "token", &host]).expect_failure(4, "there is no token");
     let outcome = fixture.run(["logout", &host]).expect_code(0);
     assert!(outcome.stdout.contains("no token for"), "{outcome}");
 
@@ -104,7 +104,7 @@ fn failing_helper_is_called_once() {
     let calls = fixture.cx.path("calls");
     install(&fixture, &format!("#!/bin/sh\necho \"$*\" >>{}\nexit 1\n", calls.display()));
 
-    fixture.run(["auth", "token", &fixture.host()]).expect_code(1);
+    fixture.run(["auth", "token", &fixture.host()]).expect_failure(1, "failed to get the token");
     assert_eq!(fs::read_to_string(calls).unwrap().lines().count(), 1);
 }
 
@@ -143,7 +143,9 @@ fn helper_in_the_repository_never_runs() {
 
     for dir in [&work, &submodule] {
         let dir = dir.to_str().unwrap();
-        fixture.run(["auth", "token", &host, "--tool=tofu", "--chdir", dir]).expect_code(4);
+        fixture
+            .run(["auth", "token", &host, "--tool=tofu", "--chdir", dir])
+            .expect_failure(4, "configured but not installed");
         assert!(!plugins.join("calls").exists(), "{dir}");
     }
 
@@ -208,7 +210,7 @@ fn install_helper_puts_this_program_where_the_tools_look() {
 
     fs::remove_file(&link).unwrap();
     fs::write(&link, "theirs").unwrap();
-    fixture.run(["auth", "install-helper"]).expect_code(1);
+    fixture.run(["auth", "install-helper"]).expect_failure(1, "is not this program");
     assert_eq!(fs::read_to_string(&link).unwrap(), "theirs");
 }
 
@@ -276,14 +278,14 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
 #[test]
 fn helper_rejects_invalid_calls() {
     let fixture = without_keyring();
-    for (arguments, input) in [
-        (&["get"][..], ""),
-        (&["list", "example.com"], ""),
-        (&["store", "example.com"], "{\"token\":\"t\",\"x\":1}"),
-        (&["store", "example.com"], "[]"),
-        (&["get", "not a host"], ""),
+    for (arguments, input, reason) in [
+        (&["get"][..], "", "expects the arguments"),
+        (&["list", "example.com"], "", "expects the arguments"),
+        (&["store", "example.com"], "{\"token\":\"t\",\"x\":1}", "the member `x`"),
+        (&["store", "example.com"], "[]", "not a JSON object"),
+        (&["get", "not a host"], "", "not a host name"),
     ] {
-        let outcome = call_helper(&fixture, arguments, input).expect_code(1);
+        let outcome = call_helper(&fixture, arguments, input).expect_failure(1, reason);
         assert!(!outcome.stderr.contains("keyring"), "{arguments:?}\n{outcome}");
     }
 }

@@ -233,7 +233,7 @@ fn wait_for_another_edit_can_be_interrupted() {
     login.wait_for_line(|line| line.contains("waiting for another process"));
 
     login.interrupt();
-    login.wait().expect_code(130);
+    login.wait().expect_failure(130, "interrupted");
 
     drop(held);
     assert!(!fixture.file().exists());

@@ -174,7 +174,7 @@ fn lock_from_the_connected_side_works_on_the_air_gapped_side() {
     air_gapped.run(&["install", "--modules-only"]).expect_code(0);
     fs::remove_dir_all(air_gapped.modules().join("zip")).unwrap();
     fs::remove_dir_all(air_gapped.modules().join("git")).unwrap();
-    air_gapped.run(&["verify"]).expect_code(11);
+    air_gapped.run(&["verify"]).expect_failure(11, "its directory does not exist");
     air_gapped.run(&["verify", "--fix"]).expect_code(0);
     assert_eq!(air_gapped.cx.read(MODULE_LOCK), before);
 }

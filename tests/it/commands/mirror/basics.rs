@@ -188,7 +188,9 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     ");
 
     // The package is refused even though the mirror already has it.
-    fixture.mirror(["--tool", "tofu", "--require-signature", address]).expect_code(10);
+    fixture
+        .mirror(["--tool", "tofu", "--require-signature", address])
+        .expect_failure(10, "`--require-signature` is set");
 }
 
 #[test]

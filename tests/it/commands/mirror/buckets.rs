@@ -231,7 +231,7 @@ fn fill_read_and_empty(fixture: &Fixture, url: &str) {
 
     let prune =
         ["mirror", "prune", "--mirror", url, "--unused-for", "0d", "--grace", "0d", "--yes"];
-    fixture.run(prune).expect_code(1);
+    fixture.run(prune).expect_failure(1, "would become empty");
     fixture.cx.run(prune.into_iter().chain(["--allow-empty"])).expect_code(0);
     let empty = fixture.run(["mirror", "list", "--mirror", url]);
     assert!(!empty.stdout.contains("MiB"), "{empty}");

@@ -97,8 +97,15 @@ fn dead_matches_are_skipped_and_counted() {
     assert!(outcome.stdout.contains("skipped 10 of 12 matches"), "{outcome}");
     fixture.mirror([&format!("{ALL}@1.0.0")]).expect_code(0);
 
-    for named in ["beta", "gone", "mac", "old", "beta/any", "gone/any"] {
-        fixture.mirror([ALL, &format!("{HOST}/acme/{named}")]).expect_code(12);
+    for (named, reason) in [
+        ("beta", "are prereleases"),
+        ("gone", "has no provider"),
+        ("mac", "is not published for"),
+        ("old", "uses plugin protocol 4"),
+        ("beta/any", "has no versions of module"),
+        ("gone/any", "has no module"),
+    ] {
+        fixture.mirror([ALL, &format!("{HOST}/acme/{named}")]).expect_failure(12, reason);
     }
 }
 

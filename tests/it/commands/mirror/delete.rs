@@ -30,7 +30,7 @@ fn denied_provider_loses_its_files_and_stays_denied_in_every_backend() {
         let delete = format!("mirror delete {NET}@1.0.0 --mirror {mirror} --yes");
         let list = || run_line(&fixture, &format!("mirror list --mirror {mirror} --json")).result();
         run_line(&fixture, &add).expect_code(0);
-        run_line(&fixture, &delete).expect_code(12);
+        run_line(&fixture, &delete).expect_failure(12, "is not published or denied");
 
         fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"malware\" }}\n"));
         run_line(&fixture, &format!("{delete} --dry-run")).expect_code(0);
@@ -68,7 +68,9 @@ fn short_address_deletes_a_public_provider_and_keeps_its_digests() {
 
     fixture.cx.write("provender.hcl", "allow \"acme/net\" {}\n");
     fixture.registry.publish(&ProviderSpec::new("acme/net").payload_size(77).version("1.0.0"));
-    fixture.mirror(["acme/net@1.0.0", "--tool", "tofu", CONFIG]).expect_code(10);
+    fixture
+        .mirror(["acme/net@1.0.0", "--tool", "tofu", CONFIG])
+        .expect_failure(10, "differs from what the mirror has");
 }
 
 #[test]

@@ -127,7 +127,7 @@ fn wrong_bytes_from_the_server_are_refused() {
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     fixture.registry.fault(&path, Fault::WrongBytes);
 
-    fixture.mirror([NET]).expect_code(10);
+    fixture.mirror([NET]).expect_failure(10, "the archive has SHA-256");
 
     fixture.registry.clear_faults();
     fixture.mirror([NET]).expect_code(0);
@@ -141,7 +141,7 @@ fn package_of_another_size_than_reported_is_refused() {
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(spec);
     let fixture = Fixture::from_builder(builder);
 
-    fixture.mirror([NET]).expect_code(10);
+    fixture.mirror([NET]).expect_failure(10, "bytes instead of 17");
     let files = fixture.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
 }

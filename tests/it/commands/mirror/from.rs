@@ -60,7 +60,7 @@ fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
     mirror_from(&fixture, &server.url("/"), &[]).expect_code(0);
 
     let verify = ["mirror", "verify", "--mirror", "copy", "--require-signature"];
-    fixture.run(verify).expect_code(10);
+    fixture.run(verify).expect_failure(10, "--require-signature is set");
 
     for version in ["1.1.0", "1.2.0-Beta1"] {
         let address = format!("{HOST}/acme/net@{version}");
@@ -95,7 +95,7 @@ fn whole_copy_with_require_signature_takes_only_signed_packages() {
 
     // Unsigned packages are refused even if an earlier run has copied them.
     fixture.run(["mirror", "copy", "--from", "copy", "--to", "target"]).expect_code(0);
-    whole("copy", "target").expect_code(10);
+    whole("copy", "target").expect_failure(10, "`--require-signature` is set");
 }
 
 #[test]
@@ -131,9 +131,10 @@ fn package_that_is_only_unpacked_cannot_be_mirrored() {
 #[test]
 fn other_sources_than_directories_and_https_urls_are_refused() {
     let fixture = with_source_mirror();
-    mirror_from(&fixture, "http://mirror.example/", &[]).expect_code(2);
-    mirror_from(&fixture, "ftp://server/", &[]).expect_code(2);
-    mirror_from(&fixture, "nowhere", &[]).expect_code(1);
+    mirror_from(&fixture, "http://mirror.example/", &[])
+        .expect_failure(2, "is not the URL of a mirror");
+    mirror_from(&fixture, "ftp://server/", &[]).expect_failure(2, "is not the URL of a mirror");
+    mirror_from(&fixture, "nowhere", &[]).expect_failure(1, "`nowhere` is not a directory");
     let outcome = mirror_from(&fixture, "https://mirror.example/", &["--offline"]).expect_code(12);
     assert!(outcome.stderr.contains("--offline"), "{outcome}");
 }

@@ -67,7 +67,7 @@ fn version_with_capital_letters_is_unpacked_only_while_it_is_listed() {
     let original = std::fs::read(&license).unwrap();
     std::fs::write(&license, "changed").unwrap();
 
-    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_failure(10, "wrong-index");
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_eq!(std::fs::read(&license).unwrap(), original);
 

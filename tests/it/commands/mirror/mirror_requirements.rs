@@ -108,7 +108,8 @@ fn verify_requires_the_platforms_of_the_mirror_that_are_published() {
 
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     for targets in ["-r", "--root . --platform all", "--lock .terraform.lock.hcl"] {
-        run_line(&fixture, &format!("mirror --to mirror --check {targets}")).expect_code(11);
+        run_line(&fixture, &format!("mirror --to mirror --check {targets}"))
+            .expect_failure(11, "it lacks packages");
 
         for location in ["mirror", &server.url("/")] {
             let outcome = run_line(&fixture, &format!("mirror verify {location} --json {targets}"));
@@ -187,7 +188,7 @@ fn prune_removes_nothing_if_a_nested_project_file_is_invalid() {
     fixture.cx.write("provender.hcl", block("1.0.0"));
     fixture.cx.write("team/provender.hcl", "provider {");
 
-    run_prune(&fixture, ["--yes"]).expect_code(2);
+    run_prune(&fixture, ["--yes"]).expect_failure(2, "cannot use the project file");
 
     assert_eq!(listed_versions(&fixture).len(), 3);
 }
@@ -229,7 +230,8 @@ fn hints_for_a_denied_locked_version_name_what_repairs_it() {
     let outcome = fixture.mirror(["-r", CONFIG]).expect_code(12);
     assert!(outcome.stderr.contains(&upgrade), "{outcome}");
 
-    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
+    let outcome = run_line(&fixture, "mirror verify mirror -r")
+        .expect_failure(11, "replace a denied package");
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 
     run_line(&fixture, &upgrade).expect_code(0);
@@ -245,7 +247,7 @@ fn verify_does_not_advise_fix_for_a_denied_module() {
     run_line(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
     fixture.mirror(["-r"]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{}\" {{}}\n", app_address()));
-    fixture.mirror(["-r", CONFIG]).expect_code(12);
+    fixture.mirror(["-r", CONFIG]).expect_failure(12, "is denied (provender.hcl)");
 
     let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
@@ -266,7 +268,7 @@ fn check_names_the_pruned_packages_that_verify_requires() {
     let check = fixture.mirror(["--root", "prod", "--check", "--json"]).expect_code(11);
     assert_eq!(check.result()["summary"]["would_fetch"], 3, "{check}");
 
-    run_line(&fixture, "mirror verify mirror --root prod").expect_code(11);
+    run_line(&fixture, "mirror verify mirror --root prod").expect_failure(11, "missing");
     fixture.mirror(["--root", "prod"]).expect_code(0);
     fixture.mirror(["--root", "prod", "--check"]).expect_code(0);
 }
@@ -308,7 +310,7 @@ fn verify_does_not_advise_fix_if_all_matches_are_denied() {
             assert!(!outcome.stderr.contains("--fix"), "{outcome}");
             assert!(outcome.stderr.contains("`allow` block"), "{outcome}");
 
-            fixture.mirror(["-r", CONFIG]).expect_code(12);
+            fixture.mirror(["-r", CONFIG]).expect_failure(12, "is denied (provender.hcl)");
         }
     }
 }

@@ -146,7 +146,7 @@ fn check_fails_once_an_unlocked_branch_has_moved() {
     mirror(&fixture, &[]).expect_code(0);
 
     git(&fixture.cx.path("net"), &["commit", "--quiet", "--allow-empty", "-m", "x"]);
-    mirror(&fixture, &["--check"]).expect_code(11);
+    mirror(&fixture, &["--check"]).expect_failure(11, "it lacks packages");
 
     mirror(&fixture, &[]).expect_code(0);
     mirror(&fixture, &["--check"]).expect_code(0);
@@ -207,7 +207,7 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
     let digest = lock.split("sha256:").nth(1).unwrap()[..64].to_owned();
     let other = lock.replace(&digest, &"0".repeat(64));
     fixture.cx.write(&format!("root/{MODULE_LOCK}"), other);
-    mirror(&fixture, &["--dry-run"]).expect_code(10);
+    mirror(&fixture, &["--dry-run"]).expect_failure(10, "has changed since it was locked");
 }
 
 #[test]

@@ -187,6 +187,6 @@ fn prune_changes_nothing_if_it_cannot_read_a_module() {
     bytes[40] ^= 1;
     fs::write(path, bytes).unwrap();
 
-    run_prune(&fixture, ["--yes", "--allow-empty"]).expect_code(10);
+    run_prune(&fixture, ["--yes", "--allow-empty"]).expect_failure(10, "differs from its catalog");
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
 }

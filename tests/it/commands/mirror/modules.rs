@@ -221,7 +221,7 @@ fn a_refused_archive_leaves_nothing_and_is_requested_again() {
     fixture.registry.route("/files/mod.zip", Reply::body("<html>log in</html>"));
     fixture.cx.write("root/main.tf", call("a", &archive));
 
-    fixture.mirror(["--root", "root"]).expect_code(10);
+    fixture.mirror(["--root", "root"]).expect_failure(10, "not a valid zip file");
     assert!(tree::names(&mirror_dir(&fixture).join("archives")).is_empty());
 
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
@@ -428,7 +428,7 @@ fn an_archive_keeps_its_bytes_and_its_checksum_holds() {
 
     let checked = |token| format!("{url}?checksum={digest}&token={token}");
     assert_eq!(mirrored_file(&fixture, &checked(1), "main.tf"), "# one");
-    install_from_mirror(&fixture, &checked(2)).1.expect_code(10);
+    install_from_mirror(&fixture, &checked(2)).1.expect_failure(10, "the archive has the checksum");
 }
 
 #[test]

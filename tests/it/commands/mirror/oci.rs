@@ -483,7 +483,9 @@ fn login_of_one_registry_goes_to_no_other_with_the_same_repository() {
     let address = format!("{HOST}/acme/outer/any");
 
     // Stores `outer`, and fails for `inner`.
-    fixture.run(["mirror", &address, "--tool", "tofu", "--to", &corp.url("m")]).expect_code(13);
+    fixture
+        .run(["mirror", &address, "--tool", "tofu", "--to", &corp.url("m")])
+        .expect_failure(13, "is on a private network");
 
     fixture
         .cx
@@ -510,7 +512,7 @@ fn package_that_the_registry_has_lost_is_fetched_again() {
     let package = layers.iter().find(|layer| layer["mediaType"] == "archive/zip").unwrap();
     oci.remove_blob(&repository(), package["digest"].as_str().unwrap());
 
-    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_failure(10, "missing");
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
@@ -592,7 +594,7 @@ fn latest_tag_follows_the_newest_listed_module_version() {
     assert_ne!(old["layers"], new["layers"]);
 
     oci.retag(&repository, "latest", Some("1.0.0"));
-    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_failure(10, "wrong-index");
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     assert_latest_is("1.1.0");
 
@@ -636,7 +638,7 @@ fn damaged_package_and_changed_index_are_found() {
     mirror(&fixture, &url, &[]).expect_code(0);
 
     oci.edit_manifest(&repository, "1.0.0", |manifest| manifest["manifests"][0]["size"] = json!(7));
-    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_failure(10, "wrong-index");
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 
@@ -654,7 +656,7 @@ fn next_run_adds_the_platform_that_a_failed_one_left_out_of_the_index() {
     let index = oci.manifest(&repository(), "1.0.0");
 
     oci.server.fault(&format!("PUT /v2/{}/manifests/1.0.0", repository()), Fault::HangUp);
-    mirror(&fixture, &url, &both).expect_code(13);
+    mirror(&fixture, &url, &both).expect_failure(13, "no complete response");
     // The fault drops only the response.
     oci.edit_manifest(&repository(), "1.0.0", |manifest| *manifest = index.clone());
     assert_eq!(platforms(&oci, "1.0.0"), [LINUX]);

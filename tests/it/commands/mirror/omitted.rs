@@ -38,7 +38,7 @@ fn selection_passes_over_a_version_that_only_the_mirror_denies() {
 
     fixture.root([("acme/net", "1.2.0")]);
     for target in [&format!("{NET}@1.2.0"), "--root=."] {
-        fixture.mirror([target]).expect_code(12);
+        fixture.mirror([target]).expect_failure(12, "is denied: deletes buckets");
     }
 }
 
@@ -88,7 +88,9 @@ fn check_fails_for_a_missing_index_file_until_a_run_writes_it() {
     for index in [format!("{NET}/index.json"), format!("modules/{}/versions", app_address())] {
         fs::remove_file(fixture.cx.work_dir().join("mirror").join(index)).unwrap();
 
-        fixture.mirror([&app_address(), NET, "--check"]).expect_code(11);
+        fixture
+            .mirror([&app_address(), NET, "--check"])
+            .expect_failure(11, "packages that it does not list");
         fixture.mirror([&app_address(), NET]).expect_code(0);
         fixture.mirror([&app_address(), NET, "--check"]).expect_code(0);
     }

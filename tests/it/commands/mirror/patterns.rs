@@ -353,8 +353,10 @@ fn from_matches_the_providers_of_the_source_mirror() {
     run(&fixture, "mirror HOST/other/* --from source --to mirror").expect_code(0);
     assert_eq!(listed(&fixture), "acme/dns@2 acme/net@2 other/net@2");
 
-    run(&fixture, "mirror HOST/none/* --from source --to mirror").expect_code(12);
-    run(&fixture, "mirror HOST/*/*/* --from source --to mirror").expect_code(2);
+    run(&fixture, "mirror HOST/none/* --from source --to mirror")
+        .expect_failure(12, "matches no provider");
+    run(&fixture, "mirror HOST/*/*/* --from source --to mirror")
+        .expect_failure(2, "can select only providers");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 

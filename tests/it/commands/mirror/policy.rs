@@ -154,7 +154,7 @@ fn next_run_completes_an_interrupted_denial() {
     let mut catalog: Value = serde_json::from_str(&fixture.cx.read(&path)).unwrap();
     catalog["entries"][1]["status"] = json!({ "kind": "denied", "reason": "deletes buckets" });
     fixture.cx.write(&path, catalog.to_string());
-    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_failure(10, "wrong-index");
 
     deny_version(&fixture, "1.1.0");
     fixture.mirror([DNS, CONFIG]).expect_code(0);

@@ -199,7 +199,7 @@ fn mirror_is_only_emptied_on_request() {
     let outcome = run_prune(&fixture, [BY_AGE, "--dry-run"]).expect_code(0);
     assert!(outcome.stderr.contains("`--allow-empty`"), "{outcome}");
 
-    run_prune(&fixture, [BY_AGE, "--yes"]).expect_code(1);
+    run_prune(&fixture, [BY_AGE, "--yes"]).expect_failure(1, "would become empty");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
 
     run_prune(&fixture, [BY_AGE, "--yes", "--allow-empty"]).expect_code(0);
@@ -260,6 +260,6 @@ fn signers_are_remembered_when_everything_was_deleted() {
     fixture.cx.write(&name, zip(&release_entries("net", "1.3.0", "5", 0)));
     fixture.cx.another_machine();
 
-    fixture.mirror(["--offline", "--from", "disk", NET]).expect_code(10);
+    fixture.mirror(["--offline", "--from", "disk", NET]).expect_failure(10, "must be signed");
     assert_eq!(archive_count(&fixture), 0);
 }

@@ -110,7 +110,9 @@ fn reported_hash_does_not_stand_for_the_package() {
     assert!(locked(&fixture, "a", "lock --mirror ../mirror").contains(&h1));
 
     write_entry(&fixture, "a", FORGED);
-    fixture.install_in("a", ["--mirror", "../mirror"]).expect_code(10);
+    fixture
+        .install_in("a", ["--mirror", "../mirror"])
+        .expect_failure(10, "but the lock file allows");
 
     fixture
         .run(["mirror", TOFU_NET, "--platform", LINUX, "--from", "mirror", "--to", "named"])

@@ -135,7 +135,9 @@ fn all_spellings_of_a_url_share_a_repository() {
         mirrored_file(&fixture, "git::https://me@git.example.test/net.git", "main.tf"),
         "# one"
     );
-    install_from_mirror(&fixture, "git::https://git.example.test/other").1.expect_code(12);
+    install_from_mirror(&fixture, "git::https://git.example.test/other")
+        .1
+        .expect_failure(12, "does not have `git.example.test/other`");
 }
 
 #[test]
@@ -147,12 +149,14 @@ fn http_and_https_urls_cannot_share_a_repository() {
     let plain = url.replace("https:", "http:");
 
     mirror_source(&fixture, &url, &[]).expect_code(0);
-    mirror_source(&fixture, &plain, &[]).expect_code(10);
+    mirror_source(&fixture, &plain, &[])
+        .expect_failure(10, "was mirrored over an encrypted connection");
     assert_eq!(mirrored_file(&fixture, &url, "main.tf"), "# honest");
 
     fs::remove_dir_all(mirror_dir(&fixture)).unwrap();
     mirror_source(&fixture, &plain, &[]).expect_code(0);
-    mirror_source(&fixture, &format!("{url}?ref=v1"), &[]).expect_code(10);
+    mirror_source(&fixture, &format!("{url}?ref=v1"), &[])
+        .expect_failure(10, "the tag `v1` has moved");
 }
 
 #[test]

@@ -101,7 +101,7 @@ fn entry_that_a_remote_state_may_need_is_stored_required_and_kept() {
     fixture.cx.write("main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     fixture.mirror([&format!("{HOST}/acme/net@2.0.0")]).expect_code(0);
 
-    verify(&fixture, &["--root", "."]).expect_code(11);
+    verify(&fixture, &["--root", "."]).expect_failure(11, "does not have");
     fixture.mirror(["--root", ".", "--allow-host", "localhost"]).expect_code(0);
     verify(&fixture, &["--root", "."]).expect_code(0);
 
@@ -249,7 +249,8 @@ fn each_lock_file_stands_in_only_for_its_own_packages() {
     }
     fixture.cx.write("modules/main.tf", fixture.cx.read("main.tf"));
 
-    run_prune(&fixture, ["--root", "modules", "--yes", "--allow-empty"]).expect_code(12);
+    run_prune(&fixture, ["--root", "modules", "--yes", "--allow-empty"])
+        .expect_failure(12, "the variable `name` has no value");
     let outcome = run_prune(&fixture, ["--root", "providers", "--yes"]).expect_code(0);
 
     assert!(outcome.stderr.contains("keeping all modules"), "{outcome}");

@@ -68,8 +68,10 @@ fn exact_constraint_selects_a_prerelease() {
 #[test]
 fn latest_and_all_versions_exclude_each_other() {
     let fixture = Fixture::standard();
-    fixture.mirror(["--latest", "2", "--all-versions", NET]).expect_code(2);
-    fixture.mirror(["--latest", "0", NET]).expect_code(2);
+    fixture
+        .mirror(["--latest", "2", "--all-versions", NET])
+        .expect_failure(2, "cannot be used with");
+    fixture.mirror(["--latest", "0", NET]).expect_failure(2, "at least 1");
 }
 
 #[test]

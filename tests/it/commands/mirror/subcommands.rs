@@ -100,7 +100,7 @@ fn root_selects_lock_files_for_verify_and_prune() {
     run_line(&fixture, verify).expect_code(0);
 
     run_prune(&fixture, ["--yes", "--unused-for", "0d", "--allow-empty"]).expect_code(0);
-    run_line(&fixture, verify).expect_code(11);
+    run_line(&fixture, verify).expect_failure(11, "is no longer in this mirror");
 }
 
 #[test]

@@ -240,7 +240,7 @@ fn package_that_no_registry_has_counts_as_present() {
         }
 
         succeed(&format!("mirror verify --mirror {dir}"));
-        run_words(&fixture.cx, &line("3.0.0")).expect_code(12);
+        run_words(&fixture.cx, &line("3.0.0")).expect_failure(12, "has no provider");
     }
 }
 

@@ -440,5 +440,5 @@ fn swapped_archives_are_not_taken_for_misplaced_hashes() {
         fixture.cx.write(&format!("mirror/{NET}/{}", standard_name(version, LINUX)), bytes);
     }
 
-    fixture.run(["mirror", "--to", "mirror"]).expect_code(10);
+    fixture.run(["mirror", "--to", "mirror"]).expect_failure(10, "lists another");
 }

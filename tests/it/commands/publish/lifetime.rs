@@ -170,7 +170,8 @@ fn copies_refuse_the_numbers_of_deleted_versions() {
         run_words(&cx, &format!("mirror delete {address}@1.0.0 --mirror m --yes")).expect_code(0);
     }
 
-    run_words(&cx, "mirror copy --from m --to copy --check").expect_code(11);
+    run_words(&cx, "mirror copy --from m --to copy --check")
+        .expect_failure(11, "denied, allowed or reserved");
     run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
     run_words(&cx, "mirror copy --from m --to copy --check").expect_code(0);
     run_words(&cx, &export(&cx, "copy", "inside")).expect_code(0);
@@ -289,7 +290,7 @@ fn interrupted_release_is_hidden_until_the_same_content_finishes_it() {
 
     // Two requests test conditional puts, one reserves the version, and one stores a package.
     bucket.reject_after("PUT", 4, 403, "AccessDenied");
-    run_words(&cx, &publish).expect_code(4);
+    run_words(&cx, &publish).expect_failure(4, "AccessDenied");
     bucket.stop_rejecting();
     assert_eq!(
         bucket.keys().iter().filter(|key| key.starts_with(&format!("m/{PUBLISHED_NET}"))).count(),

@@ -107,7 +107,9 @@ fn registries_forge_no_output() {
         let address = format!("{HOST}/acme/{ty}");
         for more in [&["-vv"][..], &["--json"]] {
             let arguments = ["mirror", &address, "--platform", "linux_amd64", "--to", "m"];
-            assert_not_forged(&fixture.cx.run(arguments.iter().chain(more)).expect_code(13));
+            assert_not_forged(
+                &fixture.cx.run(arguments.iter().chain(more)).expect_failure(13, "FORGED"),
+            );
         }
     }
 }
@@ -145,10 +147,13 @@ fn arguments_forge_no_output() {
     let fixture = Fixture::standard();
     let forged: String = serde_json::from_str(&format!("\"{FORGED}\"")).unwrap();
 
-    for arguments in
-        [["versions", forged.as_str()], ["login", &forged], ["mirror", &forged], [&forged, "x"]]
-    {
-        assert_not_forged(&fixture.run(arguments).expect_code(2));
+    for arguments in [
+        &["versions", forged.as_str()][..],
+        &["login", &forged],
+        &["mirror", &forged, "--to", "m"],
+        &[forged.as_str(), "x"],
+    ] {
+        assert_not_forged(&fixture.cx.run(arguments).expect_failure(2, "FORGED"));
     }
 }
 
@@ -238,7 +243,7 @@ fn symlinks_and_directories_are_not_treated_as_submodules() {
 
     mirror_root_a(&fixture, &[]).expect_code(0);
     // The module is fetched, and then refused because `sub` looks like a git repository.
-    fixture.install("a", []).expect_code(10);
+    fixture.install("a", []).expect_failure(10, "looks like a git repository");
 
     assert_eq!(git(&own, &["remote", "get-url", "origin"]), "https://own.example/x");
     assert!(!marker_file(&fixture).exists());

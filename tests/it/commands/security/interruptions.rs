@@ -95,7 +95,7 @@ fn term_hup_and_quit_interrupt_a_run() {
         let running = fixture.start_mirror([NET]);
         fixture.registry.wait_for(&archive, before + 1);
         running.send_signal(signal);
-        running.wait().expect_code(130);
+        running.wait().expect_failure(130, "interrupted");
     }
 }
 
@@ -107,7 +107,7 @@ fn interrupted_install_leaves_no_lock_file() {
     let running = fixture.cx.spawn(["install", "--platform", LINUX]);
     fixture.registry.wait_for(&archive, 1);
     running.interrupt();
-    running.wait().expect_code(130);
+    running.wait().expect_failure(130, "interrupted");
 
     assert_eq!(fixture.lock_file(), None);
     let names = fixture.names(".terraform");
@@ -175,7 +175,7 @@ fn lock_files_in_tree(fixture: &Fixture) -> [bool; 3] {
 fn interrupted_recursive_install_writes_lock_files_for_complete_roots() {
     let (fixture, running, _) = stalling_tree();
     running.interrupt();
-    running.wait().expect_code(130);
+    running.wait().expect_failure(130, "interrupted");
     assert_eq!(lock_files_in_tree(&fixture), [true, false, false]);
     assert_eq!(leftovers_in_tree(&fixture), [""; 0]);
 }

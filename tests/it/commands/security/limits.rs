@@ -70,7 +70,7 @@ fn silent_git_server_times_out_and_no_helper_survives() {
     let (connection, _) = listener.accept().unwrap();
     running.interrupt();
     assert_closed(connection);
-    running.wait().expect_code(130);
+    running.wait().expect_failure(130, "interrupted");
     assert_eq!(tree::names(&fixture.base.cx.path("tmp")), [""; 0]);
 
     fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
@@ -124,5 +124,5 @@ fn endless_token_response_is_cut_off() {
 
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     browse(&login.wait_for_url());
-    login.wait().expect_code(13);
+    login.wait().expect_failure(13, "sends more than the allowed");
 }

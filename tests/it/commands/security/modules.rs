@@ -48,7 +48,7 @@ fn verify_registry_detects_a_module_planted_by_a_pull_request() {
         let outcome = verify_with_registry(&fixture, more).expect_code(10);
         assert_eq!(module_problems(&outcome), ["unpublished-hash far"], "{more:?}");
     }
-    verify_with_registry(&fixture, &["--offline"]).expect_code(12);
+    verify_with_registry(&fixture, &["--offline"]).expect_failure(12, "`--offline` forbids");
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn verify_allows_dangling_symlinks_in_a_module_copy_only_to_hidden_files() {
 
     fs::remove_file(copy.join("a.txt")).unwrap();
     symlink("nowhere", copy.join("a.txt")).unwrap();
-    fixture.run(["verify"]).expect_code(10);
+    fixture.run(["verify"]).expect_failure(10, "changed a.txt");
 }
 
 #[test]
@@ -263,7 +263,7 @@ fn verify_detects_missing_hidden_files_of_a_module() {
 
     let hidden = fixture.cx.work_dir().join(".terraform/modules/m/.policy");
     fs::remove_file(&hidden).unwrap();
-    fixture.run(["verify"]).expect_code(10);
+    fixture.run(["verify"]).expect_failure(10, "removed .policy");
 
     fixture.run(["verify", "--fix"]).expect_code(0);
     assert!(hidden.exists());

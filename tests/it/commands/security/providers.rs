@@ -69,7 +69,7 @@ fn key_that_the_mirror_does_not_know_is_refused_until_it_is_accepted() {
 fn key_that_was_only_listed_has_to_be_accepted() {
     let fixture = Fixture::with_providers([with_compromised_registry(true)]);
     fixture.mirror([OLD]).expect_code(0);
-    fixture.mirror([NEW]).expect_code(10);
+    fixture.mirror([NEW]).expect_failure(10, "this provider is known to use");
     fixture.mirror(["--accept-new-keys", NEW]).expect_code(0);
     fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
@@ -159,7 +159,9 @@ fn key_of_another_registry_for_the_same_version_is_refused() {
     fixture.cx.config(&registry.host_block(HOST));
     fixture.registry = registry;
 
-    fixture.mirror(["--platform", "darwin_arm64", OLD]).expect_code(10);
+    fixture
+        .mirror(["--platform", "darwin_arm64", OLD])
+        .expect_failure(10, "this provider is known to use");
 }
 
 #[test]
@@ -214,7 +216,7 @@ fn expired_keys_follow_the_option() {
 
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
     let outcome = fixture.cx.run(["--tool", "tofu", "mirror", "verify", "--mirror", "mirror"]);
-    assert_eq!(outcome.code, 10, "{outcome}");
+    outcome.expect_failure(10, "expired-key");
 }
 
 #[test]
@@ -289,7 +291,7 @@ fn archive_that_the_tools_added_is_not_listed_if_its_key_is_new() {
     let archive = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
     fs::write(fixture.mirrored("net").join(name), archive).unwrap();
 
-    fixture.mirror([OLD]).expect_code(10);
+    fixture.mirror([OLD]).expect_failure(10, "this provider is known to use");
     assert_eq!(fixture.mirror_json("index.json")["versions"], json!({ "1.0.0": {} }));
 }
 
@@ -396,7 +398,7 @@ fn mirror_adds_the_signature_to_a_package_that_came_without_one() {
     fixture.mirror(["--from", "unsigned", NEXT]).expect_code(0);
 
     let verify = ["mirror", "verify", "--mirror", "mirror", "--require-signature"];
-    fixture.run(verify).expect_code(10);
+    fixture.run(verify).expect_failure(10, "--require-signature is set");
 
     fixture.mirror(["--require-signature", NEXT]).expect_code(0);
     fixture.run(verify).expect_code(0);
@@ -434,7 +436,7 @@ fn expired_keys_are_checked_in_mirrors_as_well() {
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
     let usual = ["--no-cache", "--tool", "tofu"];
-    fixture.install(usual).expect_code(10);
+    fixture.install(usual).expect_failure(10, "which has expired");
 }
 
 #[test]
@@ -465,14 +467,14 @@ fn enforced_signature_applies_to_existing_packages() {
             assert_eq!(outcome.code, code, "{command:?} {value}\n{outcome}");
         }
     }
-    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_failure(10, "must be signed");
 
     let path = fixture.cx.work_dir().join("mirror");
     fixture.cx.config(&format!(
         "{host}\nprovider_installation {{\n  filesystem_mirror {{\n    path = \"{}\"\n  }}\n}}\n",
         path.display()
     ));
-    fixture.install_in("new", []).expect_code(10);
+    fixture.install_in("new", []).expect_failure(10, "must be signed");
 }
 
 #[test]
@@ -546,10 +548,10 @@ fn other_spelling_of_the_name_needs_no_option() {
 fn other_name_of_an_archive_can_be_allowed() {
     let mut fixture = with_replayed_signature("net_latest");
     fixture.root([("acme/net", "")]);
-    fixture.install([]).expect_code(10);
+    fixture.install([]).expect_failure(10, "the source calls the archive");
 
     fixture.cx.env("PROVENDER_TRUST_FILENAMES", "false");
-    fixture.install([]).expect_code(10);
+    fixture.install([]).expect_failure(10, "the source calls the archive");
     fixture.install(["--trust-filenames"]).expect_code(0);
 
     fixture.cx.env("PROVENDER_TRUST_FILENAMES", "1");
@@ -619,7 +621,8 @@ fn packages_are_downloaded_until_every_hash_is_found() {
 fn package_that_cannot_be_downloaded_leaves_its_hash_unconfirmed() {
     let fixture = locked("linux_amd64,darwin_arm64");
     fixture.registry.route(&paths::archive("acme/net", "1.0.0", MACOS), Reply::status(403));
-    let outcome = verify_with_registry(&fixture, &[]).expect_code(4);
+    let outcome =
+        verify_with_registry(&fixture, &[]).expect_failure(4, "responded with status 403");
     assert!(reported_problems(&outcome).is_empty(), "{outcome}");
 }
 
@@ -735,7 +738,7 @@ fn edit_of_a_hard_link_with_the_old_time_is_repaired_by_verify() {
     let fixture = with_warm_cache("hardlink");
     overwrite_keeping_mtime(&fixture.installed_in("a", "1.0.0", EXECUTABLE));
 
-    fixture.run(["-C", "a", "verify", "--platform", LINUX]).expect_code(10);
+    fixture.run(["-C", "a", "verify", "--platform", LINUX]).expect_failure(10, "mismatch");
     fixture.run(["-C", "a", "verify", "--platform", LINUX, "--fix"]).expect_code(0);
     assert_is_published(&fixture, &fixture.installed_in("a", "1.0.0", ""));
 

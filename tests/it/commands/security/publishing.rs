@@ -85,7 +85,9 @@ fn explicit_source_allows_the_modules_and_submodules_of_its_organisation() {
     let detour = guarded.repository("private/detour.git", &call("other", &other), None);
 
     for source in [&other, &detour] {
-        guarded.mirror_root(source, &["--allow-host", "localhost/other"]).expect_code(4);
+        guarded
+            .mirror_root(source, &["--allow-host", "localhost/other"])
+            .expect_failure(4, "/private` requires credentials, but only");
         assert!(repository_catalog(&guarded.base, "/private/net").is_none());
     }
 
@@ -112,7 +114,9 @@ fn pattern_allows_the_logins_of_an_organisation_only_if_it_names_the_namespace()
     );
     list(&fixture.registry, "modules", &["private/app/any"]);
 
-    fixture.mirror([&format!("{host}/*/*/*")]).expect_code(4);
+    fixture
+        .mirror([&format!("{host}/*/*/*")])
+        .expect_failure(4, "/private` requires credentials, but only");
     assert!(repository_catalog(fixture, "/private/net").is_none());
 
     fixture.mirror([&format!("{host}/private/*/*")]).expect_code(0);
@@ -133,7 +137,9 @@ fn mirror_uses_no_git_login_for_a_source_that_others_name() {
         let net = guarded.repository("private/net.git", HIDDEN, None);
         let other = guarded.repository("other/app.git", &call("net", &net), None);
 
-        guarded.mirror_root(&other, &[]).expect_code(4);
+        guarded
+            .mirror_root(&other, &[])
+            .expect_failure(4, "/private` requires credentials, but only");
         assert!(!guarded.has_leaked());
         guarded.base.run(["-C", "root", "install"]).expect_code(0);
     }
@@ -208,7 +214,7 @@ fn registry_cannot_get_a_cached_package_published_by_its_digest() {
         fixture.root_in(address, [(address, "1.0.0")]);
         fixture.install_in(address, []).expect_code(0);
         let evil = format!("{HOST}/evil/net");
-        fixture.mirror([&evil]).expect_code(13);
+        fixture.mirror([&evil]).expect_failure(13, ".zip` responded with status 404");
         assert_eq!(archives(&fixture), [""; 0]);
     }
 }
@@ -225,7 +231,9 @@ fn redirecting_server_gets_no_login() {
     }
 
     let source = |name: &str| format!("git::{}", guarded.server.url(name));
-    guarded.mirror_root(&source("/evil.git"), &[]).expect_code(4);
+    guarded
+        .mirror_root(&source("/evil.git"), &[])
+        .expect_failure(4, "/private` requires credentials, but only");
     assert!(!guarded.has_leaked());
 
     // A redirect to a renamed public repository is followed.
@@ -264,12 +272,15 @@ fn dry_run_contacts_no_private_server_that_a_registry_names() {
 fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     let guarded = PrivateServerFixture::new();
     guarded.write_netrc("default login ci password hunter2\n");
-    guarded.git_settings("[url \"https://\"]\ninsteadOf = git://\n");
-    let source = |path| guarded.repository(path, HIDDEN, None).replace("https:", "git:");
+    guarded.git_settings("[url \"https://\"]\ninsteadOf = ssh://\n");
+    let source = |path| guarded.repository(path, HIDDEN, None).replace("https:", "ssh:");
     publish_module_files(&guarded.base, "acme/evil/any", &["1.0.0"], &[]);
     locate(&guarded.base, "acme/evil/any", "1.0.0", &source("inner.git"));
 
-    guarded.base.mirror([&format!("{HOST}/acme/evil/any")]).expect_code(13);
+    guarded
+        .base
+        .mirror([&format!("{HOST}/acme/evil/any")])
+        .expect_failure(13, "is on a private network");
     assert!(!guarded.has_leaked());
 }
 

@@ -197,7 +197,7 @@ fn authorized(server: &TestServer) -> Vec<String> {
 fn refused_token_is_reported_but_not_shown() {
     let mut fixture = registry_with_token();
     fixture.cx.env(VARIABLE, "wrong-token");
-    let outcome = fixture.mirror(["-vv", NET]).expect_code(4);
+    let outcome = fixture.mirror(["-vv", NET]).expect_failure(4, "rejected its credentials");
     assert!(!outcome.to_string().contains("wrong-token"), "{outcome}");
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 4
@@ -279,7 +279,9 @@ fn output_never_contains_the_token() {
     // A registry that sends the token back in an error and in a URL.
     let leaky = Reply::redirect(&format!("/gone?token={REGISTRY_TOKEN}"));
     fixture.registry.fault(&paths::versions("acme/net"), Fault::Reply(leaky));
-    assert_no_token_shown(&fixture.run(["versions", "-vv", NET]).expect_code(12));
+    assert_no_token_shown(
+        &fixture.run(["versions", "-vv", NET]).expect_failure(12, "/gone?token=***"),
+    );
 }
 
 #[test]
@@ -404,7 +406,9 @@ fn token_in_the_path_of_a_host_block_is_not_shown() {
 
     for command in ["versions", "explain"] {
         assert_no_token_shown(
-            &fixture.run([command, "-vv", "a.example.test/acme/net"]).expect_code(12),
+            &fixture
+                .run([command, "-vv", "a.example.test/acme/net"])
+                .expect_failure(12, "has no provider"),
         );
     }
     assert!(fixture.registry.request_lines()[0].contains(REGISTRY_TOKEN));
@@ -646,7 +650,7 @@ fn empty_file_does_not_leak_the_environment() {
     assert!(outcome.stderr.contains(expected), "{outcome}");
 
     fixture.cx.env("PROVENDER_TOOL", "tofu");
-    fixture.cx.run(["install", "--modules-only"]).expect_code(12);
+    fixture.cx.run(["install", "--modules-only"]).expect_failure(12, "the server answered 404");
     assert!(was_requested(&fixture, "xhunter2"));
 }
 
@@ -682,14 +686,14 @@ fn values_of_an_installed_module_do_not_leak() {
     symlink("a/.terraform/modules/p/prod.tfvars", &link).unwrap();
 
     let install = ["--modules-only", "--tool=terraform"];
-    fixture.install(install).expect_code(12);
+    fixture.install(install).expect_failure(12, "linked from outside the repository");
 
     fs::remove_file(link).unwrap();
     fixture.cx.write("main.tf", source_with(&fixture, "local.y"));
     let configuration = fixture.cx.work_dir().join("secrets.tf");
     symlink("a/.terraform/modules/p/main.tf", configuration).unwrap();
 
-    fixture.install(install).expect_code(12);
+    fixture.install(install).expect_failure(12, "linked from outside the repository");
     assert!(!was_requested(&fixture, "hunter2"));
 }
 
@@ -701,8 +705,14 @@ fn workspace_name_is_not_read_through_a_symlink() {
     fixture.cx.write("r/main.tf", call);
     symlink("../../home", fixture.cx.work_dir().join("r/.terraform")).unwrap();
 
-    fixture.cx.run(["install", "--tool", "tofu", "-C", "r"]).expect_code(1);
-    fixture.cx.run(["lock", "--tool", "tofu", "-C", "r"]).expect_code(12);
+    fixture
+        .cx
+        .run(["install", "--tool", "tofu", "-C", "r"])
+        .expect_failure(1, "it is a symbolic link");
+    fixture
+        .cx
+        .run(["lock", "--tool", "tofu", "-C", "r"])
+        .expect_failure(12, "it depends on the workspace");
     assert!(!was_requested(&fixture, "hunter2"));
 }
 
@@ -746,7 +756,7 @@ fn configuration_linked_from_outside_the_repository_does_not_leak() {
     fixture.cx.write("../other/main.tf", locals.to_owned() + &call_with_local);
     symlink("../other", fixture.cx.work_dir().join("away")).unwrap();
     fixture.cx.write("main.tf", call("away", "./away"));
-    fixture.install(["--tool=tofu"]).expect_code(12);
+    fixture.install(["--tool=tofu"]).expect_failure(12, "linked from outside the repository");
     assert!(!was_requested(&fixture, "a.zip"));
 }
 
@@ -922,7 +932,9 @@ fn plain_http_and_other_endpoint_schemes_are_refused() {
         ("https://u:hunter2@idp.example/a", "/t"),
     ] {
         fixture.announce(&json!({ "client": "c", "authz": authz, "token": token }));
-        let outcome = fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(13);
+        let outcome = fixture
+            .run(["login", &fixture.host(), "--no-browser"])
+            .expect_failure(13, "of `login.v1` is");
         assert!(!outcome.stderr.contains("code_challenge"), "{outcome}");
         assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
     }
@@ -1141,7 +1153,9 @@ fn verify_registry_uses_only_allowed_environment_variables() {
         assert!(outcome.stderr.contains(&format!("`--allow-env {name}`")), "{outcome}");
         assert!(!outcome.stderr.contains("hunter2") && !was_requested(&fixture, "hunter2"));
 
-        fixture.run(["verify", "--registry", "--tool=tofu", "--allow-env", name]).expect_code(12);
+        fixture
+            .run(["verify", "--registry", "--tool=tofu", "--allow-env", name])
+            .expect_failure(12, "the server answered 404");
         assert!(was_requested(&fixture, "hunter2"), "{name}");
     }
 }

@@ -83,7 +83,7 @@ fn changed_or_truncated_export_changes_nothing() {
 
     for bytes in flipped.into_iter().chain(cut).chain([[&original[..], &[0]].concat()]) {
         write_export(&fixture, &bytes);
-        import_delta(&fixture, &digest, "far").expect_code(10);
+        import_delta(&fixture, &digest, "far").expect_failure(10, "has the digest");
         assert!(!fixture.cx.work_dir().join("far").exists());
     }
 

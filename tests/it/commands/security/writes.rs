@@ -128,7 +128,7 @@ fn a_link_in_place_of_a_lock_file_is_not_followed() {
     symlink(fixture.cx.path("made"), fixture.cx.work_dir().join("mirror/catalogs/.lock")).unwrap();
 
     let outcome = fixture.mirror(["registry.example.test/acme/net"]);
-    outcome.expect_code(1);
+    outcome.expect_failure(1, "cannot open the lock file");
     assert!(!fixture.cx.path("made").exists());
 }
 

@@ -246,7 +246,7 @@ fn only_repairs_ignore_the_settings_of_a_server() {
 
     for (version, option) in [("2.0.0", "--accept-new-keys"), ("1.1.0", "--replace")] {
         let address = format!("{NET}@{version}");
-        fixture.run(["mirror", &address, "--to", "mirror"]).expect_code(12);
+        fixture.run(["mirror", &address, "--to", "mirror"]).expect_failure(12, "no version of");
         fixture.run(["mirror", &address, "--to", "mirror", option]).expect_code(0);
     }
 }

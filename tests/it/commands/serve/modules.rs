@@ -134,7 +134,7 @@ fn repositories_are_fetched_on_a_miss_and_for_unknown_refs() {
     let third = net.commit([("main.tf", "# 3")], "v3");
     run_git(&client, &format!("-C a fetch origin {third}")).expect_code(0);
 
-    run_git(&client, &format!("clone --branch=v9 {url} d")).expect_code(128);
+    run_git(&client, &format!("clone --branch=v9 {url} d")).expect_failure(128, "v9");
     origins.base.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 

@@ -101,7 +101,7 @@ fn servers_share_the_limit_and_refuse_a_release_replaced_after_its_eviction() {
     assert_eq!(second.get(&served_archive_path("1.0.0")).status(), 502);
 
     let address = format!("{NET}@1.0.0");
-    fixture.mirror([address.as_str()]).expect_code(10);
+    fixture.mirror([address.as_str()]).expect_failure(10, "differs from what the mirror has");
     fixture.mirror([address.as_str(), "--replace"]).expect_code(0);
     download(&second, &["1.0.0"]);
 }

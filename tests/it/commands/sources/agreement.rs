@@ -123,7 +123,9 @@ fn lock_refuses_another_package_from_a_directory_in_the_checkout() {
 
     let plugin = format!("terraform.d/plugins/{NET}/1.0.0/{LINUX}/terraform-provider-net");
     fixture.cx.write(&plugin, "another program");
-    fixture.run(["lock", "--platform", LINUX]).expect_code(10);
+    fixture
+        .run(["lock", "--platform", LINUX])
+        .expect_failure(10, "not one of the archives in the lock file");
     assert_eq!(fixture.lock_file(), locked);
 
     fixture.run(["lock", "--platform", LINUX, "--no-mirror"]).expect_code(0);

@@ -99,7 +99,7 @@ fn missing_profile_is_an_error_and_the_role_of_the_machine_is_not_used() {
 fn ca_bundle_of_the_environment_or_the_profile_is_trusted() {
     let (mut fixture, bucket) = with_profiles("", &key("[work]", "right"));
     fixture.cx.env("SSL_CERT_FILE", fixture.cx.path("no-certificates"));
-    install_two_modules(&fixture, &bucket).expect_code(13);
+    install_two_modules(&fixture, &bucket).expect_failure(13, "an authority that is not trusted");
 
     let config = format!("[profile work]\nca_bundle = {}\n", bucket.server.ca_file().display());
     write_aws_file(&fixture, "config", &config);

@@ -97,7 +97,8 @@ fn changed_object_fails_a_locked_install() {
 
     fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
     bucket.put("dir/main.tf", "# evil\n");
-    install_sources(&fixture, &[&source], &["--locked"]).expect_code(10);
+    install_sources(&fixture, &[&source], &["--locked"])
+        .expect_failure(10, "has changed since it was locked");
     assert!(access_keys(&bucket.server).iter().all(|key| key == "own"));
 }
 

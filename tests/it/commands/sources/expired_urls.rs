@@ -91,7 +91,7 @@ fn url_is_renewed_only_once() {
     let fixture = Fixture::with_providers([net()]);
     fixture.registry.fault(&archive_path(), Fault::status(403));
 
-    fixture.mirror([NET]).expect_code(4);
+    fixture.mirror([NET]).expect_failure(4, "responded with status 403");
 
     assert_eq!(metadata_requests(&fixture), 2);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 2);
@@ -177,7 +177,9 @@ fn renewed_module_is_cached_for_its_version_and_not_for_the_refused_url() {
     fixture.run(["install", "--modules-only", "--offline"]).expect_code(0);
 
     fixture.cx.write("other/main.tf", call("direct", &fixture.registry.url(EXPIRED)));
-    fixture.run(["install", "--modules-only", "--offline", "-C", "other"]).expect_code(12);
+    fixture
+        .run(["install", "--modules-only", "--offline", "-C", "other"])
+        .expect_failure(12, "`--offline` forbids");
 }
 
 #[test]

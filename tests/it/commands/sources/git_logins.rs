@@ -120,7 +120,7 @@ fn server_that_is_silent_after_the_prompt_is_a_stall() {
     fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
     let Some(command) = in_terminal(&fixture, "install") else { return };
 
-    run_answering(command, "Code: ", "hunter2\n").expect_code(13);
+    run_answering(command, "Code: ", "hunter2\n").expect_failure(13, "the server sent nothing");
 }
 
 #[test]

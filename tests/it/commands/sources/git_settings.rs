@@ -59,7 +59,7 @@ fn logins_in_settings_work_with_paths_relative_to_the_working_directory() {
         fs::write(dir.join("logins"), format!("http://ci:hunter2@{}\n", fixture.server.host()))
             .unwrap();
 
-        fixture.install("a", []).expect_code(4);
+        fixture.install("a", []).expect_failure(4, "git has no login");
         write_settings(&fixture, settings);
         fixture.install("a", []).expect_code(0);
     }
@@ -90,7 +90,7 @@ fn settings_for_the_checkout_apply_there_and_nowhere_else() {
     fixture.install("a", ["--no-cache"]).expect_code(0);
 
     fixture.root("b", [("x", &repository.url)]);
-    fixture.install("b", ["--no-cache"]).expect_code(4);
+    fixture.install("b", ["--no-cache"]).expect_failure(4, "git has no login");
 }
 
 #[test]

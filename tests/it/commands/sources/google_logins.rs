@@ -187,7 +187,7 @@ fn login_follows_no_redirect() {
     let other = TestServer::empty();
     cloud.services.route("/issuer", Reply::redirect(&other.url("/issuer")));
 
-    cloud.install_two_modules().expect_code(13);
+    cloud.install_two_modules().expect_failure(13, "more than 0 redirects");
 
     assert_eq!(other.request_lines(), [""; 0]);
 }
@@ -215,7 +215,7 @@ fn unusable_file_is_an_error_unless_the_environment_has_a_token() {
     }
 
     cloud.base.cx.env("GOOGLE_APPLICATION_CREDENTIALS", "hunter2-instead-of-a-path");
-    cloud.install_two_modules().expect_code(4);
+    cloud.install_two_modules().expect_failure(4, "the file in `GOOGLE_APPLICATION_CREDENTIALS`");
 
     cloud.base.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "variable");
     cloud.install_two_modules().expect_code(0);

@@ -101,7 +101,7 @@ fn package_is_downloaded_once_for_all_batches_although_one_root_module_fails() {
     }
     fixture.base.cx.write("r00/.terraform/modules", "not a directory");
 
-    run(&fixture, "install --no-cache").expect_code(1);
+    run(&fixture, "install --no-cache").expect_failure(1, "cannot install the root module `r00`");
 
     assert_eq!(fixture.requests().len(), 1);
     for dir in &dirs[1..] {

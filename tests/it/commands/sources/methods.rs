@@ -237,7 +237,7 @@ fn failing_mirror_is_not_replaced_by_the_registry() {
         "filesystem_mirror {{\n  path = \"{}\"\n}}\ndirect {{}}\n",
         missing.display()
     ));
-    fixture.install([]).expect_code(1);
+    fixture.install([]).expect_failure(1, "cannot search the filesystem mirror");
 }
 
 #[test]
@@ -382,7 +382,7 @@ fn offline_uses_directories_and_asks_no_mirror() {
     fixture.root([("acme/net", "")]);
 
     fixture.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
-    fixture.install(["--offline"]).expect_code(12);
+    fixture.install(["--offline"]).expect_failure(12, "`--offline` forbids");
 
     let both =
         format!("{}{}direct {{}}\n", network_mirror(&server, ""), fixture.filesystem_mirror(""));

@@ -40,7 +40,7 @@ fn archive_with_another_checksum_is_not_installed() {
         assert!(outcome.stderr.contains(&text), "{outcome}");
     }
     assert!(!fixture.installed("d", "x").exists());
-    fixture.install("d", ["--offline"]).expect_code(12);
+    fixture.install("d", ["--offline"]).expect_failure(12, "`--offline` forbids");
 }
 
 #[test]
@@ -324,7 +324,7 @@ fn no_submodule_is_fetched_offline() {
     add_submodule(&repository, "sub", other.url.trim_start_matches("git::"), &commit);
     repository.commit([("main.tf", "")], "v1");
     fixture.root("a", [("x", &format!("git::file://{}", repository.work.display()))]);
-    fixture.install("a", ["--offline"]).expect_code(12);
+    fixture.install("a", ["--offline"]).expect_failure(12, "`--offline` forbids");
     assert_eq!(fixture.requests(), [""; 0]);
 
     fixture.install("a", []).expect_code(0);

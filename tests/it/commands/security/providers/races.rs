@@ -62,7 +62,9 @@ fn verify_with_fix_does_not_disturb_a_run() {
     fixture.registry.wait_for(&archive("2.0.0"), 1);
 
     // 1.1.0 is stored, but not yet in the catalog.
-    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(11);
+    fixture
+        .run(["mirror", "verify", "--mirror", "mirror", "--fix"])
+        .expect_failure(11, "no index lists this archive");
 
     fixture.registry.resume_stalled();
     run.wait().expect_code(0);

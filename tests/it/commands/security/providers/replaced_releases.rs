@@ -96,7 +96,9 @@ fn republished_release_with_a_new_key_stays_refused_on_a_new_machine() {
 
     let before = mirror_digests(&fixture);
     for _ in 0..2 {
-        fixture.mirror([NET, "--no-cache", "--platform", MACOS]).expect_code(10);
+        fixture
+            .mirror([NET, "--no-cache", "--platform", MACOS])
+            .expect_failure(10, "this provider is known to use");
         assert_eq!(mirror_digests(&fixture), before);
     }
 }
