@@ -37,6 +37,7 @@ impl Report for RunSummary {
 impl Report for InstallReport {
     fn replaces_changes(&self) -> bool {
         has_outdated_locks(&self.roots)
+            && self.roots.summaries().all(|root| root.written_lock_files.is_empty())
     }
 
     fn print_text(&self, printer: &Printer) {

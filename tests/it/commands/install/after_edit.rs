@@ -108,3 +108,18 @@ fn one_entry_that_lacks_a_platform_is_left_to_lock() {
 
     assert!(fixture.install([]).expect_code(0).stderr.contains(NOTE));
 }
+
+#[test]
+fn changed_version_is_printed_although_another_root_module_fails() {
+    let fixture = Fixture::with_fixed_platforms();
+    for dir in ["lower", "raise"] {
+        fixture.root_in(dir, [("acme/net", "1.1.0")]);
+    }
+    fixture.install(["--recursive"]).expect_code(0);
+    fixture.root_in("lower", [("acme/net", "1.0.0")]);
+    fixture.root_in("raise", [("acme/net", "2.0.0")]);
+
+    let outcome = fixture.install(["--recursive"]).expect_failure(11, "--allow-downgrade");
+
+    assert!(outcome.stderr.contains("1.1.0 -> 2.0.0"), "{outcome}");
+}
