@@ -30,7 +30,7 @@ use provender_protocols::bucket::{
 use provender_protocols::http::Client;
 
 use crate::backend::files::{FileStore, ListedFile, Listing};
-use crate::backend::local::TransferDir;
+use crate::backend::local::RemoteStagingDir;
 use crate::backend::{
     ByteStream, DirListing, LocalCopy, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision,
 };
@@ -52,7 +52,7 @@ pub(crate) struct BucketStore {
     store: Arc<dyn ObjectStore>,
     uploader: Uploader,
     stall_timeout: Duration,
-    scratch: TransferDir,
+    scratch: RemoteStagingDir,
     has_conditional_puts: OnceCell<bool>,
     /// Serializes this process's catalog writes if the bucket has no conditional puts.
     swap_guard: tokio::sync::Mutex<()>,
@@ -83,7 +83,7 @@ impl BucketStore {
             location,
             uploader: Uploader::default(),
             stall_timeout: http.timeouts().stall,
-            scratch: TransferDir::create_in(temp_dir)?,
+            scratch: RemoteStagingDir::create_in(temp_dir)?,
             has_conditional_puts: OnceCell::new(),
             swap_guard: tokio::sync::Mutex::default(),
         })

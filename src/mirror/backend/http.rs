@@ -16,7 +16,7 @@ use provender_protocols::http::{
 };
 use provender_protocols::registry::{mirror_host, require_mirror_success};
 
-use crate::backend::local::TransferDir;
+use crate::backend::local::RemoteStagingDir;
 use crate::backend::{LocalCopy, MAX_PACKAGE_LEN, MirrorRead, PULL_THROUGH_HEADER, Revision};
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::layout::{MirrorPath, PackageFile};
@@ -29,7 +29,7 @@ pub(crate) struct HttpBackend {
     http: Client,
     credentials: Arc<Credentials>,
     retry: RetryPolicy,
-    scratch: TransferDir,
+    scratch: RemoteStagingDir,
     /// Whether a response has shown that the server pulls through; `None` before the first.
     pulls_through: Mutex<Option<bool>>,
 }
@@ -47,7 +47,7 @@ impl HttpBackend {
         register_path_tokens(&base);
         http.access_rules().add_user_origin(&base);
 
-        let scratch = TransferDir::create_in(temp_dir)?;
+        let scratch = RemoteStagingDir::create_in(temp_dir)?;
         Ok(Self { base, http, credentials, retry, scratch, pulls_through: Mutex::default() })
     }
 

@@ -16,9 +16,9 @@ use crate::layout::MirrorPath;
 
 /// The private directory in which a remote backend keeps packages during uploads and downloads.
 #[derive(Debug)]
-pub(super) struct TransferDir(TempDir);
+pub(super) struct RemoteStagingDir(TempDir);
 
-impl TransferDir {
+impl RemoteStagingDir {
     /// Creates the directory in `temp_dir`, and removes the files that killed runs have left there.
     pub(super) fn create_in(temp_dir: &Path) -> Result<Self, DiskError> {
         TempDir::create_scratch_in(temp_dir).map(Self)

@@ -1,4 +1,4 @@
-//! Private copies of the repositories in a mirror.
+//! Temporary local copies of the git repositories in a mirror.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -37,7 +37,7 @@ pub(super) struct ModulePackages<'r> {
     reporter: &'r dyn Reporter,
     /// The state of each package, by [`ModulePackage::key`]. A state is locked while its package is
     /// stored.
-    states: Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<PackageStates>>>>,
+    states: Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<StateByCommit>>>>,
     /// The outcome of each package that has not failed.
     pub(super) outcomes: Mutex<Vec<ModuleOutcome>>,
     /// The catalog entries that the module calls of this run need.
@@ -58,9 +58,9 @@ enum PackageState {
 /// The states of one source by locked commit, since root modules can lock a branch at different
 /// commits. The key is `None` for calls that are not locked, and for all other kinds of sources.
 #[derive(Default)]
-struct PackageStates(BTreeMap<Option<CommitId>, PackageState>);
+struct StateByCommit(BTreeMap<Option<CommitId>, PackageState>);
 
-impl PackageStates {
+impl StateByCommit {
     /// The state for calls that lock `commit`; `None` if their package has yet to be added.
     fn get(&self, commit: Option<&CommitId>) -> Option<PackageState> {
         if let Some(state) = self.0.get(&commit.cloned()) {
@@ -164,7 +164,7 @@ impl<'r> ModulePackages<'r> {
         &self,
         calls: &[ResolvedModuleJob],
         commit: Option<CommitId>,
-        states: &mut PackageStates,
+        states: &mut StateByCommit,
         trees: &dyn CallLabels,
     ) -> (PackageState, Option<(usize, ModuleInstallError)>) {
         let first = &calls[0];

@@ -49,7 +49,7 @@ pub(super) struct ModuleSelection {
 /// Whether a file or directory goes into the module package.
 enum FileDecision {
     Publish,
-    LeaveOut(ExclusionReason),
+    SkipAndReport(ExclusionReason),
     /// Leave the file out without reporting it, since it never belongs in a package.
     Skip,
 }
@@ -184,7 +184,7 @@ impl ModuleSelection {
         let is_published = |path: &Path, is_dir| match self.decide(path, is_dir) {
             FileDecision::Publish => true,
             FileDecision::Skip => false,
-            FileDecision::LeaveOut(reason) => {
+            FileDecision::SkipAndReport(reason) => {
                 let name = to_name(path) + if is_dir { "/" } else { "" };
                 left_out.borrow_mut().insert(name, reason);
                 false
@@ -255,7 +255,7 @@ impl ModuleSelection {
             return FileDecision::Skip;
         }
         if self.is_ignored(&name, is_dir) {
-            return FileDecision::LeaveOut(ExclusionReason::Ignored);
+            return FileDecision::SkipAndReport(ExclusionReason::Ignored);
         }
 
         let is_tracked = self.tracked.as_ref().is_some_and(|tracked| tracked.contains(&name));
@@ -265,13 +265,13 @@ impl ModuleSelection {
         }
 
         if name.split('/').any(may_have_secrets) {
-            FileDecision::LeaveOut(ExclusionReason::MayHaveSecrets)
+            FileDecision::SkipAndReport(ExclusionReason::MayHaveSecrets)
         } else if self.tracked.is_none() || included.any(|dir| Path::new(&name).starts_with(dir)) {
             FileDecision::Publish
         } else if self.ignored.contains(&name) {
-            FileDecision::LeaveOut(ExclusionReason::Ignored)
+            FileDecision::SkipAndReport(ExclusionReason::Ignored)
         } else {
-            FileDecision::LeaveOut(ExclusionReason::Untracked)
+            FileDecision::SkipAndReport(ExclusionReason::Untracked)
         }
     }
 

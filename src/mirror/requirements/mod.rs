@@ -90,7 +90,7 @@ impl RequirementOptions {
             verb,
             limit: VersionLimit::Default,
             prereleases: Prereleases::ExactOnly,
-            lock_files: LockFileRule::Add,
+            lock_files: LockFileRule::KeepBoth,
             providers_only: false,
         }
     }

@@ -27,7 +27,7 @@ use crate::requirements::{MirrorRequirements, RequirementOptions, RequirementsGa
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LockFileRule {
     /// If a lock file is stale, warn, and take both the locked and the newly selected versions.
-    Add,
+    KeepBoth,
     /// A stale lock file is an error, as for the tools' `providers mirror`.
     Require,
     /// Lock files are ignored, as with the tools' `providers mirror -lock-file=false`.
@@ -45,7 +45,7 @@ impl<'g> MirrorRequirements<'g> {
         if options.providers_only {
             warn_about_unresolved_modules(root, &required_packages);
         }
-        if options.lock_files == LockFileRule::Add {
+        if options.lock_files == LockFileRule::KeepBoth {
             warn_if_stale(context, root, &required_packages);
         }
 

@@ -233,7 +233,7 @@ impl<'a> Verifier<'a> {
             targets: requirements.targets,
             limit: VersionLimit::Default,
             prereleases: Prereleases::ExactOnly,
-            lock_files: LockFileRule::Add,
+            lock_files: LockFileRule::KeepBoth,
         };
 
         request.add_groups(self.context, mirror, &requirements.all).await

@@ -1,4 +1,5 @@
-//! `provider_installation`: how provider packages are installed (facts/providers 9.3 to 9.6).
+//! The methods of a `provider_installation` block, and the providers that each method serves
+//! (facts/providers 9.3 to 9.6).
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -103,7 +103,7 @@ impl AddArgs {
             limit: self.limit(),
             prereleases,
             lock_files: match self.lock_file {
-                None => LockFileRule::Add,
+                None => LockFileRule::KeepBoth,
                 Some(true) => LockFileRule::Require,
                 Some(false) => LockFileRule::Ignore,
             },

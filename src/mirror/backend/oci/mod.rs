@@ -28,7 +28,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_protocols::oci::{OciClient, OciMirrorLocation};
 
-use crate::backend::local::{TransferDir, stream_file};
+use crate::backend::local::{RemoteStagingDir, stream_file};
 use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{CATALOG_PREFIX, catalog_tag, package_manifest, package_tag};
 use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision};
@@ -40,7 +40,7 @@ use crate::plan::{IndexScope, MirrorPlan};
 pub(crate) struct OciBackend {
     location: OciMirrorLocation,
     client: OciClient,
-    scratch: TransferDir,
+    scratch: RemoteStagingDir,
     with_config: Mutex<BTreeSet<OciRepository>>,
     /// The path of each catalog by its tag. A tag is the digest of a name, so its path never
     /// changes.
@@ -56,7 +56,7 @@ impl OciBackend {
         client: OciClient,
         temp_dir: &Path,
     ) -> Result<Self, Diagnostic> {
-        let scratch = TransferDir::create_in(temp_dir)?;
+        let scratch = RemoteStagingDir::create_in(temp_dir)?;
         Ok(Self {
             location,
             client,

@@ -20,7 +20,7 @@ use provender_protocols::git::checked_out_commit;
 use crate::ConfiguredRoot;
 use crate::exec::gate::{ShimCheck, offline_resolver};
 use crate::exec::unit_source::decision::{
-    DownloadEvidence, FileChange, FileKind, UnitSourceDecision, decide,
+    ChangedFileAction, DownloadEvidence, FileChange, FileKind, decide,
 };
 use crate::exec::unit_source::files::{FileDifference, UnitDownloadDiffer, VerificationRecord};
 use crate::exec::unit_source::loaded::LoadedModules;
@@ -274,12 +274,11 @@ impl UnitSourceVerifier<'_> {
         facts: DownloadEvidence,
         expected: &FileList,
     ) -> Result<(), Diagnostic> {
-        let [refused, named] =
-            [UnitSourceDecision::Stop, UnitSourceDecision::Name].map(|decision| {
-                let is_match =
-                    |file: &&FileDifference| decide(file.kind, file.change, facts) == decision;
-                describe(differences.iter().filter(is_match), expected)
-            });
+        let [refused, named] = [ChangedFileAction::Stop, ChangedFileAction::Warn].map(|decision| {
+            let is_match =
+                |file: &&FileDifference| decide(file.kind, file.change, facts) == decision;
+            describe(differences.iter().filter(is_match), expected)
+        });
 
         if !refused.is_empty() {
             return Err(self.mismatch(&refused.to_string()).hint(UPDATE_HINT));

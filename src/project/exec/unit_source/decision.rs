@@ -39,9 +39,9 @@ pub(super) enum FileKind {
 
 /// The response to a differing file: ignore it, name it in a warning, or do not start the tool.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum UnitSourceDecision {
+pub(super) enum ChangedFileAction {
     Pass,
-    Name,
+    Warn,
     Stop,
 }
 
@@ -49,25 +49,25 @@ pub(super) fn decide(
     kind: FileKind,
     change: FileChange,
     facts: DownloadEvidence,
-) -> UnitSourceDecision {
+) -> ChangedFileAction {
     match kind {
-        FileKind::Configuration => UnitSourceDecision::Stop,
-        FileKind::OtherModule => UnitSourceDecision::Pass,
+        FileKind::Configuration => ChangedFileAction::Stop,
+        FileKind::OtherModule => ChangedFileAction::Pass,
         FileKind::Tool | FileKind::Generated if facts != DownloadEvidence::Missing => {
-            UnitSourceDecision::Pass
+            ChangedFileAction::Pass
         }
         FileKind::Data if change == FileChange::Added && facts == DownloadEvidence::Locked => {
-            UnitSourceDecision::Pass
+            ChangedFileAction::Pass
         }
         FileKind::EditableConfiguration | FileKind::Generated | FileKind::Tool | FileKind::Data => {
-            UnitSourceDecision::Name
+            ChangedFileAction::Warn
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::UnitSourceDecision::{Name, Pass, Stop};
+    use super::ChangedFileAction::{Pass, Stop, Warn};
     use super::*;
 
     #[test]
@@ -75,12 +75,12 @@ mod tests {
         for (kind, change, expected) in [
             (FileKind::Configuration, FileChange::Added, [Stop, Stop, Stop]),
             (FileKind::OtherModule, FileChange::Added, [Pass, Pass, Pass]),
-            (FileKind::EditableConfiguration, FileChange::Added, [Name, Name, Name]),
-            (FileKind::Data, FileChange::Changed, [Name, Name, Name]),
-            (FileKind::Data, FileChange::Removed, [Name, Name, Name]),
-            (FileKind::Data, FileChange::Added, [Pass, Name, Name]),
-            (FileKind::Generated, FileChange::Added, [Pass, Pass, Name]),
-            (FileKind::Tool, FileChange::Added, [Pass, Pass, Name]),
+            (FileKind::EditableConfiguration, FileChange::Added, [Warn, Warn, Warn]),
+            (FileKind::Data, FileChange::Changed, [Warn, Warn, Warn]),
+            (FileKind::Data, FileChange::Removed, [Warn, Warn, Warn]),
+            (FileKind::Data, FileChange::Added, [Pass, Warn, Warn]),
+            (FileKind::Generated, FileChange::Added, [Pass, Pass, Warn]),
+            (FileKind::Tool, FileChange::Added, [Pass, Pass, Warn]),
         ] {
             let all = [
                 DownloadEvidence::Locked,

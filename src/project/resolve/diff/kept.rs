@@ -11,10 +11,10 @@ use crate::roots::ConfiguredRoot;
 
 /// The unused providers that stay locked in the root modules of a run.
 #[derive(Default)]
-pub(crate) struct KeptProviders(BTreeMap<KeepReason, KeptProviderGroup>);
+pub(crate) struct KeptProviders(BTreeMap<KeepReason, UnusedProviders>);
 
 #[derive(Default)]
-struct KeptProviderGroup {
+struct UnusedProviders {
     providers: BTreeSet<String>,
     roots: BTreeSet<String>,
 }
@@ -36,7 +36,7 @@ impl KeptProviders {
     }
 }
 
-impl KeptProviderGroup {
+impl UnusedProviders {
     fn note(&self, reason: &KeepReason) -> Hint {
         let providers = format_names(&self.providers);
         let [is, stays, it] =
