@@ -114,6 +114,14 @@ impl Live {
         format!("{dir}/{}", names.iter().find(|path| path.ends_with(name)).unwrap())
     }
 
+    /// Replaces that file as an editor does. Terragrunt 1.1 hard-links equal files to its store, so
+    /// a write in place would change all of them.
+    fn replace_copied_file(&self, dir: &str, name: &str, text: &str) {
+        let path = self.base.context.work_dir().join(self.copied_file(dir, name));
+        fs::remove_file(&path).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
     /// Runs `init`, and returns the versions of `acme/net` in the unit's working copies.
     fn running_versions(&self, dir: &str) -> Vec<String> {
         let outcome = self.exec(dir, "-- init").expect_code(0);
@@ -244,7 +252,7 @@ fn data_file_stays_only_while_the_source_and_the_lock_are_unchanged() {
     assert_is_stopped(&live.exec("unit", "-- plan"));
     live.exec("unit", "--source-update -- plan").expect_code(0);
 
-    context.write(&live.copied_file("unit", "data.txt"), "rebuilt");
+    live.replace_copied_file("unit", "data.txt", "rebuilt");
     assert!(live.exec("unit", "-- plan").expect_code(0).stderr.contains("changed `app/data.txt`"));
 
     publish("three");
@@ -298,7 +306,7 @@ fn exec_and_verify_find_a_working_copy_in_a_shared_directory() {
     live.base.provender(&["verify", "--fix", "-C", ".hidden/unit"]);
     assert!(license.exists());
 
-    context.write(&live.copied_file("../other", "module/main.tf"), "# edited\n");
+    live.replace_copied_file("../other", "module/main.tf", "# edited\n");
     assert_is_stopped(&init());
 }
 
@@ -316,7 +324,7 @@ fn saved_plan_needs_no_request_but_the_locked_source() {
     live.exec("unit", "-- plan -out=saved").expect_code(0);
 
     // As after the working copy has moved to another machine.
-    context.write(&live.copied_file("unit", "run.sh"), "one");
+    live.replace_copied_file("unit", "run.sh", "one");
     registry.clear_requests();
     let outcome = live.exec("unit", "--no-auto-init -- apply saved").expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
@@ -384,7 +392,7 @@ fn verify_finds_changes_in_the_downloaded_source() {
         context.write("unit/own.tf", format!("# before {name} changes"));
         live.base.provender(&["verify", "-r"]);
 
-        context.write(&live.copied_file("unit", name), "# changed");
+        live.replace_copied_file("unit", name, "# changed");
 
         let outcome = context.run(["verify", "-r"]).expect_code(10);
         assert!(outcome.stderr.contains(&format!("changed `app/{name}`")), "{outcome}");

@@ -108,9 +108,9 @@ impl UnitSourceVerifier<'_> {
         let mut differences = files.compare(&expected).map_err(unreadable)?;
         differences.retain(|file| !files.is_in_unit(&file.name));
 
-        let data = differences.iter().filter(|file| file.kind == FileKind::Data);
-        let changed = describe(data.filter(|file| is_package_file(file)), &expected);
-        if !changed.is_empty() && !self.download.has_other_edits {
+        let changed = || differences.iter().filter(|file| is_package_file(file));
+        if changed().any(|file| file.kind == FileKind::Data) && !self.download.has_other_edits {
+            let changed = describe(changed(), &expected);
             return Err(self.mismatch(&changed.to_string()).hint(UPDATE_HINT));
         }
 
