@@ -237,7 +237,7 @@ impl Unit {
             match file {
                 Ok(file) => self.generated.extend(file),
                 Err(reason) => {
-                    self.unknown.push(UnresolvedUnitPart::block("generate", &label, reason))
+                    self.unknown.push(UnresolvedUnitPart::block("generate", &label, reason));
                 }
             }
         }

@@ -49,7 +49,7 @@ impl TermErrorKind {
         if let Some((_, replacement)) = unsupported
             && !term.starts_with("~>")
         {
-            return Self::UnsupportedOperator(*replacement);
+            return Self::UnsupportedOperator(replacement);
         }
 
         if number.starts_with(char::is_whitespace) {

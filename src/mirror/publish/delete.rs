@@ -217,7 +217,7 @@ fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> 
 fn without_packages(mut entry: Entry) -> Entry {
     match &mut entry.contents {
         EntryContents::Provider(release) => {
-            *release = ProviderRelease::new(release.version.clone())
+            *release = ProviderRelease::new(release.version.clone());
         }
         EntryContents::Module(release) => release.package = None,
         EntryContents::Repository(_) | EntryContents::Archive(_) => {}

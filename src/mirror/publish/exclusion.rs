@@ -38,7 +38,7 @@ pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String,
                 "leaving out what git does not track: {names}; to publish one, add `--include PATH`"
             ),
             ExclusionReason::MayHaveSecrets => {
-                tracing::warn!("leaving out what may have secrets: {names}")
+                tracing::warn!("leaving out what may have secrets: {names}");
             }
             ExclusionReason::Ignored => {
                 context.note(&format!("leaving out what `.terraformignore` names: {names}"));
