@@ -1787,7 +1787,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__install)
-            opts="-r -j -C -q -v -h -V --dir --platform --upgrade --locked --recursive --no-recursive --root --exclude --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --dry-run --check --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            opts="-r -j -C -q -v -h -V --dir --platform --upgrade --locked --check --recursive --no-recursive --root --exclude --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --dry-run --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

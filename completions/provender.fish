@@ -52,7 +52,7 @@ complete -c provender -n "__fish_provender_needs_command" -f -a "publish" -d 'Pu
 complete -c provender -n "__fish_provender_needs_command" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
 complete -c provender -n "__fish_provender_needs_command" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List what is locked and installed, or print an SBOM'
+complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List locked and installed packages, or print an SBOM'
 complete -c provender -n "__fish_provender_needs_command" -f -a "versions" -d 'List the available versions of a provider or module'
 complete -c provender -n "__fish_provender_needs_command" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
 complete -c provender -n "__fish_provender_needs_command" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
@@ -66,9 +66,9 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l platform
 complete -c provender -n "__fish_provender_using_subcommand install" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand install" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand install" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
@@ -79,7 +79,7 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l link-mod
 complete -c provender -n "__fish_provender_using_subcommand install" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand install" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -92,13 +92,13 @@ always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l upgrade -d 'Select the newest versions that the constraints allow, instead of the locked ones'
 complete -c provender -n "__fish_provender_using_subcommand install" -l locked -d 'Fail if the lock file would change (exit code 11)'
+complete -c provender -n "__fish_provender_using_subcommand install" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
 complete -c provender -n "__fish_provender_using_subcommand install" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand install" -l providers-only -d 'Install only providers, using the modules that are already installed'
 complete -c provender -n "__fish_provender_using_subcommand install" -l modules-only -d 'Install only modules, leaving providers and their lock file alone'
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand install" -l dry-run -d 'Show what would be downloaded and installed'
-complete -c provender -n "__fish_provender_using_subcommand install" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
+complete -c provender -n "__fish_provender_using_subcommand install" -l dry-run -d 'List the packages to download and install'
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand install" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand install" -l offline -d 'Do not use the network'
@@ -114,9 +114,9 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l oci-mirror 
 complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
@@ -126,7 +126,7 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l cache-dir -
 complete -c provender -n "__fish_provender_using_subcommand lock" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -158,11 +158,11 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l no-progress
 complete -c provender -n "__fish_provender_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l to -l mirror -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l keys -d 'File that lists the signing keys of providers; those of further providers are added' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l root -d 'Mirror what the root modules in these directories require, at their locked versions' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l keys -d 'File that lists the signing keys of providers; keys of new providers are added to it' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l root -d 'Mirror the dependencies of these root modules, at their locked versions' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l lock -d 'Mirror exactly the providers in these lock files, but no modules' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
@@ -179,7 +179,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -195,7 +195,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l replace -d 'Accept releases and tags that differ from those in the mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l dry-run -d 'Show what would change, and change nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s r -l recursive -d 'Mirror what the project file and all root modules require'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s r -l recursive -d 'Mirror the dependencies of the project file and all root modules'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l providers-only -d 'Do not mirror the modules of root modules, but still the providers that they require'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l all-versions -d 'Mirror every matching version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l include-prereleases -d 'Let version constraints match prereleases'
@@ -209,13 +209,13 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "list" -d 'List the providers and modules in a mirror'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "verify" -d 'Verify a mirror, or check that it has the locked packages'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "prune" -d 'Remove unused versions from a mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "delete" -d 'Delete a published version, or the files of a denied package'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "copy" -d 'Copy everything from one mirror to another'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "export" -d 'Write a mirror into one file, to cross an air gap'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "import" -d 'Verify an exported file, and add its contents to a mirror'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "receipt" -d 'List a mirror\'s packages in a file, for `export --since`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -a "settings" -d 'Print the settings for clients of a mirror on a web server'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l mirror -d 'Same as LOCATION' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
@@ -243,10 +243,10 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l keys -d 'File that lists the signing keys of providers, written by `provender mirror --keys FILE`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l root -d 'Check that the mirror has what the root modules in these directories need' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l root -d 'Check that the mirror has the dependencies of these root modules' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l lock -d 'Check that the mirror has the providers in these lock files' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
@@ -255,7 +255,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -267,8 +267,8 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l require-signature -d 'Report packages that have no verified signature'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l fix -d 'Repair what can be repaired, then verify again'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s r -l recursive -d 'Check that the mirror has what the project file and all root modules need'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l fix -d 'Repair problems if possible, then verify again'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s r -l recursive -d 'Check for the dependencies of the project file and all root modules'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l providers-only -d 'Do not require modules'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -284,9 +284,9 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l unused-for -d 'Keep what was mirrored or served within this period [default: 90d]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l unused-for -d 'Keep versions mirrored or served within this period [default: 90d]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l grace -d 'How long to keep the files of a version that is no longer listed' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l root -d 'Keep what the root modules in these directories require' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l root -d 'Keep the dependencies of these root modules' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l lock -d 'Keep the providers in these lock files' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
@@ -308,7 +308,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l allow-empty -d 'Continue even if nothing would remain in the mirror'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would change, and change nothing'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s r -l recursive -d 'Keep what all root modules in this directory and below require [default: if there is a project file]'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s r -l recursive -d 'Keep the dependencies of all root modules here and below [default: if there is a project file]'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l providers-only -d 'Remove only providers, and keep all modules'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
@@ -342,10 +342,10 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from delete" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l from -d 'Mirror to copy: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l to -l mirror -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l keys -d 'File that lists the signing keys of providers; those of further providers are added' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l keys -d 'File that lists the signing keys of providers; keys of new providers are added to it' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l platform -d 'Copy only these platforms, e.g. `linux_amd64,darwin_arm64`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
@@ -402,9 +402,9 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l digest -d 'Digest that `mirror export` has printed [default: show it and ask, on a terminal]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
@@ -504,9 +504,9 @@ complete -c provender -n "__fish_provender_using_subcommand verify" -l root -d '
 complete -c provender -n "__fish_provender_using_subcommand verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
@@ -517,7 +517,7 @@ complete -c provender -n "__fish_provender_using_subcommand verify" -l link-mode
 complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -531,7 +531,7 @@ never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Check that every locked hash belongs to a published package; use this for pull requests'
 complete -c provender -n "__fish_provender_using_subcommand verify" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l fix -d 'Repair what can be repaired, then verify again; lock files are never changed'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l fix -d 'Repair problems if possible, then verify again; lock files are never changed'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -544,9 +544,9 @@ complete -c provender -n "__fish_provender_using_subcommand verify" -s h -l help
 complete -c provender -n "__fish_provender_using_subcommand verify" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand exec" -l shims -d 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand exec" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
 json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand exec" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -556,7 +556,7 @@ complete -c provender -n "__fish_provender_using_subcommand exec" -l link-mode -
 complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -581,9 +581,9 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-cert -
 complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-key -d 'PEM file with the private key of `--tls-cert`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l upstream -d 'Also pull from this registry or git server; implies `--pull-through`' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l list-ttl -d 'How long an upstream\'s version lists are used before it is asked again [default: 5m]' -r
-complete -c provender -n "__fish_provender_using_subcommand serve" -l max-size -d 'Keep the mirror\'s packages within SIZE, e.g. `50GiB`, by evicting the least recently used ones that were pulled [default: no limit]' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -l max-size -d 'Keep the mirror\'s packages within SIZE, e.g. `50GiB`, by evicting the least recently used pulled packages [default: no limit]' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l token-file -d 'Require one of the tokens in this file, one per line; needs https or a loopback address' -r -F
-complete -c provender -n "__fish_provender_using_subcommand serve" -l signing-secret-file -d 'File with a secret that signs logins and the URLs of downloads (or the secret in `PROVENDER_SERVE_SIGNING_SECRET`); all replicas need the same' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l signing-secret-file -d 'File with a secret that signs logins and the URLs of downloads (or the secret in `PROVENDER_SERVE_SIGNING_SECRET`); all replicas need the same secret' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l public-url -d 'URL of the proxy or load balancer through which clients reach this server' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l access-log -d 'Print a line for each request on standard output' -r -f -a "text\t''
 json\t''"
@@ -601,7 +601,7 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -l min-age -d
 complete -c provender -n "__fish_provender_using_subcommand serve" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand serve" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -610,7 +610,7 @@ both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand serve" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand serve" -l pull-through -d 'Add what clients request to the mirror, from the two public registries and `github.com`'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l pull-through -d 'Add requested packages to the mirror, from the two public registries and `github.com`'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l no-default-upstreams -d 'Pull only from the hosts of `--upstream`'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l open-public-packages -d 'Require no token for the providers and modules of the two public registries'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l public-fallback -d 'Serve public packages under this server\'s name, except in your own namespaces'
@@ -630,7 +630,7 @@ complete -c provender -n "__fish_provender_using_subcommand publish" -s j -l job
 complete -c provender -n "__fish_provender_using_subcommand publish" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand publish" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand publish" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand publish" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -663,7 +663,7 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l cache-d
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -675,7 +675,7 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l color -
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l check -d 'Exit with 11 if the constraints allow a newer version, or if a locked branch has moved'
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l all -d 'Also list what is up to date or cannot be checked'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l all -d 'Also list up-to-date and unchecked dependencies'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
@@ -693,9 +693,9 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
-warn\t'Accept them with a warning'
-reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
@@ -708,7 +708,7 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -l cache-di
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -732,7 +732,7 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand tree" -s i -l invert -d 'Show who requires this provider or module, and what holds it back' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -s i -l invert -d 'Show the modules that require and constrain this package' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l depth -d 'Show only this many levels below the root module, or with `--invert` above the package' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
@@ -749,7 +749,7 @@ complete -c provender -n "__fish_provender_using_subcommand tree" -l cache-dir -
 complete -c provender -n "__fish_provender_using_subcommand tree" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -784,7 +784,7 @@ complete -c provender -n "__fish_provender_using_subcommand list" -l cache-dir -
 complete -c provender -n "__fish_provender_using_subcommand list" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand list" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -867,7 +867,7 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and not __fis
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "info" -d 'Show what the package cache contains, its location and its size'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "info" -d 'Show the contents, location and size of the package cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "dir" -d 'Print the directory of the package cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "verify" -d 'Check every file in the package cache for damage'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info dir verify gc clean help" -f -a "gc" -d 'Delete packages from the cache'
@@ -941,7 +941,7 @@ json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l dry-run -d 'Print what would be deleted, without deleting it'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l dry-run -d 'List the packages to delete, and delete nothing'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l check -d 'Like `--dry-run`, but exit with 11 if a package would be deleted'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
@@ -968,7 +968,7 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_se
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from clean" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "info" -d 'Show what the package cache contains, its location and its size'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "info" -d 'Show the contents, location and size of the package cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "dir" -d 'Print the directory of the package cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Check every file in the package cache for damage'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "gc" -d 'Delete packages from the cache'
@@ -1156,7 +1156,7 @@ complete -c provender -n "__fish_provender_using_subcommand help; and not __fish
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "list" -d 'List what is locked and installed, or print an SBOM'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "list" -d 'List locked and installed packages, or print an SBOM'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
@@ -1166,15 +1166,15 @@ complete -c provender -n "__fish_provender_using_subcommand help; and not __fish
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
 complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "list" -d 'List the providers and modules in a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "verify" -d 'Verify a mirror, or check that it has the locked packages'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "prune" -d 'Remove unused versions from a mirror'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "delete" -d 'Delete a published version, or the files of a denied package'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "copy" -d 'Copy everything from one mirror to another'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "export" -d 'Write a mirror into one file, to cross an air gap'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "import" -d 'Verify an exported file, and add its contents to a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "receipt" -d 'List a mirror\'s packages in a file, for `export --since`'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "settings" -d 'Print the settings for clients of a mirror on a web server'
-complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "info" -d 'Show what the package cache contains, its location and its size'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "info" -d 'Show the contents, location and size of the package cache'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "dir" -d 'Print the directory of the package cache'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "verify" -d 'Check every file in the package cache for damage'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "gc" -d 'Delete packages from the cache'

@@ -17,13 +17,13 @@ module "nested" {
 }
 
 module "network" {
-  source  = "https://localhost:46771/downloads/network.zip"
+  source  = "https://localhost:46231/downloads/network.zip"
   archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
   hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 }
 
 module "vpc" {
   source = "git::https://git.example.test/vpc?ref=v1"
-  commit = "c0717d8ed38922a3b4d2df7c17a4d02cec6958e7"
+  commit = "342300ac6ad905db773b18afcf396e7b16110efd"
   hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 }
