@@ -47,5 +47,6 @@ fn mirror(page: &mut Page, laptop: &Machine<'_>) {
 
     let [project, patterns] = page.steps("Mirror");
     laptop.follow(&project);
-    assert!(laptop.follow(&patterns).contains("integrations/github"));
+    laptop.follow(&patterns);
+    assert!(laptop.run("ls -d mirror/*/integrations/*").contains("integrations/github"));
 }

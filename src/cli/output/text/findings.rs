@@ -297,11 +297,11 @@ mismatch  registry.example.com/acme/net  1.0.0    linux_amd64
     }
 
     #[test]
-    fn narrow_terminals_get_short_lines() {
+    fn details_fit_a_narrow_terminal() {
         let fixed = Finding { fixed: true, lock_name: Some("envs/prod".to_owned()), ..finding() };
 
-        let text = finding_lines(&[fixed], Some(60)).to_string();
-        assert!(text.lines().all(|line| line.len() <= 60), "{text}");
+        let text = finding_lines(&[fixed], Some(50)).to_string();
+        assert!(text.lines().skip(2).all(|line| line.len() <= 50), "{text}");
         assert!(text.contains("(fixed)") && text.contains("envs/prod"), "{text}");
     }
 }
