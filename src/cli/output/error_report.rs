@@ -43,11 +43,8 @@ impl<'e> ErrorGroupKey<'e> {
         match error.reason() {
             Some(reason) if !is_verbose() => {
                 let is_host = matches!(reason.kind, ReasonKind::Host(_));
-                Self::Reason(
-                    &reason.kind,
-                    error.kind(),
-                    error.request_failure().filter(|_| is_host),
-                )
+                let failure = if is_host { error.request_failure() } else { None };
+                Self::Reason(&reason.kind, error.kind(), failure)
             }
             Some(_) | None => Self::from_messages(error),
         }

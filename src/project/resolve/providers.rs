@@ -90,7 +90,7 @@ impl ProviderSelection<'_> {
             let inherited = required
                 .source_version(addr)
                 .filter(|version| pinned.map_or(!may_move, |pinned| pinned == *version));
-            let pinned = pinned.filter(|_| inherited.is_none());
+            let pinned = if inherited.is_some() { None } else { pinned };
 
             let policy = self.overrides.rejected_versions;
             let (locked, rejected) = match pinned {

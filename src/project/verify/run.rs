@@ -172,7 +172,7 @@ async fn check_published(
 
     let mut providers = Vec::new();
     for (locks, clients) in &clients {
-        let registry = clients.modules.registry.as_ref().filter(|_| mirror.is_none());
+        let registry = if mirror.is_some() { None } else { clients.modules.registry.as_ref() };
         providers.push(RegistryVerifier {
             source: &*clients.source,
             discovery: registry.map(ModuleRegistryClient::discovery),

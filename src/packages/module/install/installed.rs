@@ -341,7 +341,7 @@ impl LockedCall<'_> {
         if recorded != RecordedPackage::Locked || observed.changes.is_empty() {
             let record = observed.record.insert(InstallRecord::new(entry));
             record.hash = Some(self.locked.hash.all.to_string());
-            record.fingerprint = fingerprint.filter(|_| observed.changes.is_empty());
+            record.fingerprint = if observed.changes.is_empty() { fingerprint } else { None };
         }
         Ok(observed)
     }

@@ -1,4 +1,4 @@
-//! Finds out whether installed files came with the checkout, which may be a stranger's pull
+//! Finds out whether installed files came with the checkout, which may be an untrusted pull
 //! request.
 
 use std::collections::{BTreeMap, BTreeSet};

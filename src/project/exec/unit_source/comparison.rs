@@ -83,7 +83,7 @@ impl UnitSourceVerifier<'_> {
         let is_intact =
             facts != DownloadEvidence::Missing && !differences.iter().any(is_package_file);
         files.write_record(&VerificationRecord {
-            fingerprint: fingerprint.filter(|_| is_intact),
+            fingerprint: if is_intact { fingerprint } else { None },
             ..record
         });
         Ok(())
