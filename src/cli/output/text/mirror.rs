@@ -279,8 +279,16 @@ fn source_cell(source: &ReleaseSource) -> String {
 }
 
 fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
-    let headers =
-        ["address", "version", "platforms", "size", "verified as", "signed", DATE_HEADER, "by"];
+    let headers = [
+        "address",
+        "version",
+        "platforms",
+        "size",
+        "verified as",
+        "signed",
+        DATE_HEADER,
+        "requested by",
+    ];
     let mut table = Table::new(&headers);
     for entry in listed {
         let verdict = entry.verdict.as_ref().map(verdict_cell);
@@ -294,7 +302,8 @@ fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
 
 /// One line for each entry that `prune` removes from the index files, or whose files it deletes.
 fn prune_lines(entries: &[ListedEntry]) -> Lines {
-    let headers = ["action", "address", "version", "platforms", "size", DATE_HEADER, "by"];
+    let headers =
+        ["action", "address", "version", "platforms", "size", DATE_HEADER, "requested by"];
     let mut table = Table::new(&headers);
     for entry in entries {
         let action = [if entry.status.is_listed() { "remove" } else { "delete" }.to_owned()];

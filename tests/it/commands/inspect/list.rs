@@ -179,7 +179,7 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
-    address                         version  platforms                  size     verified as                 signed      mirrored/served  by
+    address                         version  platforms                  size     verified as                 signed      mirrored/served  requested by
     registry.example.test/acme/net  1.0.0    linux_amd64                1.3 KiB  signed by [KEY]  2026-12-24  2026-12-24
     registry.example.test/acme/net  2.0.0    darwin_arm64, linux_amd64  2.7 KiB  signed by [KEY]  2026-12-24  2026-12-24
     --- stderr

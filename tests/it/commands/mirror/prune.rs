@@ -51,7 +51,7 @@ fn prune_removes_unused_versions() {
     assert_snapshot!(run_prune(&fixture, ["--lock", "lock.hcl", "--dry-run"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     mirrored/served  by
+    action  address                         version  platforms    size     mirrored/served  requested by
     remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     would remove 1 provider package (1.3 KiB)
     --- stderr
@@ -66,7 +66,7 @@ fn prune_removes_unused_versions() {
     assert_snapshot!(run_prune(&fixture, ["--lock", "lock.hcl", "--yes"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     mirrored/served  by
+    action  address                         version  platforms    size     mirrored/served  requested by
     remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     removed 1 provider package (1.3 KiB)
     --- stderr
@@ -131,7 +131,7 @@ fn files_are_deleted_after_the_grace_period() {
     assert_snapshot!(run_prune(&fixture, [BY_AGE, "--yes", "--grace", "0d"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     mirrored/served  by
+    action  address                         version  platforms    size     mirrored/served  requested by
     delete  registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB  2020-01-01
     delete  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     deleted the files of 2 versions pruned earlier
