@@ -127,7 +127,7 @@ impl OciClient {
             next = if tags.len() > before { next_page(&response) } else { None };
         }
 
-        Err(OciError::too_large(repository))
+        Err(OciError::too_many_tags(repository))
     }
 
     /// The manifest with this digest; `None` if it does not exist.

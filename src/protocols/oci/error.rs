@@ -84,10 +84,8 @@ impl OciError {
     }
 
     /// The error for a repository whose listing exceeds a limit.
-    pub(crate) fn too_large(repository: &OciRepository) -> Self {
-        ErrorKind::Remote
-            .error(format!("the manifests of `{repository}` need too much memory"))
-            .into()
+    pub(crate) fn too_many_tags(repository: &OciRepository) -> Self {
+        ErrorKind::Remote.error(format!("`{repository}` has too many tags")).into()
     }
 }
 
