@@ -200,7 +200,7 @@ pub(crate) enum Command {
     ///
     /// If a package cannot be downloaded or verified, or the project file denies it, the tool is
     /// not started, and the shim exits with 1 like the tool. A configuration that cannot be read is
-    /// left to the tool with a warning, unless there is a module lock, a mirror, a release policy
+    /// left to the tool with a warning, unless there is a module lock, a mirror, a `deny` rule
     /// or `--offline`.
     ///
     /// Warns if the command bypasses the shims.

@@ -29,10 +29,9 @@ pub(crate) struct GlobalArgs {
     /// Tool to act for
     ///
     /// Selects its registry, settings and lock file. Without this option and `PROVENDER_TOOL`,
-    /// the first of these decides: `tool` in the project file, files and blocks in the
-    /// root module that only one tool supports, its lock file, version files such as
-    /// `.opentofu-version`, `~/.tofurc`, the program found on `PATH`. If none of them does, it is
-    /// `terraform`. Use `-v` to see the reason.
+    /// `tool` in the project file decides. Otherwise the tool is detected from the root module, its
+    /// lock file, version files such as `.opentofu-version`, and the programs on `PATH`. The
+    /// default is `terraform`, or `tofu` for a Terragrunt unit. Use `-v` to see the reason.
     #[arg(long, value_name = "TOOL", global = true, hide_short_help = true)]
     pub(crate) tool: Option<ToolName>,
 

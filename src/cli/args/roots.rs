@@ -12,9 +12,9 @@ use provender_project::directory_hint;
 pub(crate) struct RootModuleArgs {
     /// Use all root modules in this directory and below
     ///
-    /// A root module is a directory with a lock file, or with configuration that has a `backend` or
-    /// `cloud` block or that no module outside of it calls as a local module. Hidden directories
-    /// and links to directories are skipped.
+    /// This includes Terragrunt units and stacks. Reusable modules, hidden directories and links to
+    /// directories are skipped. `provender list --recursive -v` shows the reason for each
+    /// directory.
     #[arg(short, long)]
     pub(crate) recursive: bool,
 
