@@ -525,7 +525,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          newer compatible version, `held_back` has that `version` (null if the source is \
          unreachable), the `reason`, and `until` (when it has the minimum age, or null). The \
          versions of a git source are its tags, or the commits of its branch. `unchecked` says \
-         why a module is not compared.",
+         why a module is not compared, and `deprecation` why the current version is deprecated.",
     ),
     (
         "upgrade",
@@ -573,9 +573,10 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "`packages`, `summary` and `entries`, a list of objects with `address`, `version` (null \
          for a repository or an archive), `status` (an object with `kind`, which is `listed`, \
          `denied`, `held_back` or `pruned`), `platforms`, `size` (bytes), `signed` (a time or \
-         null), `requested` (the day on which a run of `provender mirror` last asked for it, or \
+         null), `requested` (the day on which it was last mirrored or served, or \
          null) and `required_by` (the root modules, lock files, project files and modules that \
-         need it). A version that another program has added has `adopted: true`.",
+         need it). A version that another program has added has `adopted: true`. A deprecated \
+         one has the reason in `deprecation`.",
     ),
     (
         "mirror prune",
@@ -591,7 +592,7 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          `version` and `action`) and `failed`. For a pattern, `packages` is a list of such objects, \
          `failed` has addresses, and `matches` and `omitted` are as for `mirror`. \
          `mirror list` then has `published: true` and \
-         `provenance` for the version.",
+         `provenance` (`date`, the name of the `token`, and `source`) for the version.",
     ),
     (
         "mirror export",
