@@ -63,6 +63,19 @@ fn module_is_mirrored_with_its_modules_and_providers() {
 }
 
 #[test]
+fn verify_counts_providers_and_modules() {
+    let fixture = registry_with_app_module();
+    fixture.mirror([&app_address()]).expect_code(0);
+
+    assert_snapshot!(fixture.run(["mirror", "verify", "mirror"]), @"
+    code: 0
+    --- stdout
+    verified 2 provider packages (2.7 KiB, 2 signed), 2 modules, no problems
+    --- stderr
+    ");
+}
+
+#[test]
 fn several_versions_come_with_their_own_dependencies() {
     let fixture = registry_with_app_module();
     let versions = || {
