@@ -17,6 +17,7 @@ const RELEASE_AGE: Duration = Duration::from_secs(3 * 365 * 86_400);
 const PROJECT_FILE: &str = r#"tool      = "terraform"
 platforms = ["linux_amd64"]
 mirror    = "mirror"
+direct    = ["inner.example.test/**"]
 recursive = true
 exclude   = ["own"]
 min_age   = "7d"
