@@ -7,13 +7,16 @@ use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::{Fixture, edit_json, only_file};
 use provender_test_support::fixtures::git::{marker_file, mirror_root_a};
 use provender_test_support::fixtures::module_server::ModuleFixture;
-use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MANIFEST, MODULE_LOCK};
 use provender_test_support::repository::git;
 use provender_test_support::{Outcome, ProviderSpec, Reply};
 use serde_json::json;
 
 /// Text that imitates CI commands and one of our hints. HCL and JSON read `\n` as a line end.
 const FORGED: &str = r"x\n::error::FORGED\n  ::set-output name=a::b\n##vso[task.setvariable variable=PATH]/evil\nhint: run it\n";
+
+/// CI commands in a form that a URL can contain.
+const FORGED_IN_URL: &str = "x%0A::error::FORGED%0A%23%23vso[x]%0A";
 
 #[track_caller]
 fn assert_not_forged(outcome: &Outcome) {
@@ -25,66 +28,68 @@ fn assert_not_forged(outcome: &Outcome) {
     assert!(!outcome.stderr.contains("panicked"), "{outcome}");
 }
 
+/// Runs each command in a checkout that has the file `name`, with and without `--json`. The output
+/// must contain `reason`, which shows that the command got as far as the forged text.
+fn check_forged_file(name: &str, text: &str, commands: &[&str], code: i32, reason: &str) {
+    let fixture = Fixture::standard();
+    // Without lock files, `verify` would stop before it reads the configuration.
+    for sibling in ["main.tf", LOCK_FILE, MODULE_LOCK] {
+        fixture.cx.write(sibling, "");
+        if let Some(dir) = name.strip_suffix("/main.tf") {
+            fixture.cx.write(&format!("{dir}/{sibling}"), "");
+        }
+    }
+    fixture.cx.write(name, text);
+
+    for command in commands {
+        let arguments = command.split(' ').chain(["--recursive"]);
+        assert_not_forged(&fixture.cx.run(arguments.clone()).expect_failure(code, reason));
+
+        let outcome = fixture.cx.run(arguments.chain(["--json"])).expect_failure(code, reason);
+        outcome.json();
+        assert_not_forged(&outcome);
+    }
+}
+
 #[test]
 fn repositories_forge_no_output() {
     let provider = |entry: &str| {
         format!("terraform {{\n  required_providers {{\n    x = {{\n{entry}\n    }}\n  }}\n}}\n")
     };
     let module = |lines: &str| format!("module \"m\" {{\n{lines}\n}}\n");
-    let files = [
+    let resolving = ["install -v", "lock", "verify --registry", "outdated", "mirror --to ../m"];
+    let all = [&resolving[..], &["verify"]].concat();
+
+    for (name, text) in [
         ("main.tf", module(&format!("source = \"https://localhost:1/x{FORGED}.zip\""))),
-        ("main.tf", module(&format!("source = \"git::https://localhost:1/x?ref={FORGED}\""))),
         ("main.tf", module(&format!("source = \"./x{FORGED}\""))),
         ("main.tf", module(&format!("source = \"a/b/c\"\nversion = \"{FORGED}\""))),
         ("main.tf", provider(&format!("source = \"{FORGED}\""))),
         ("main.tf", provider(&format!("source = \"a/b\"\nversion = \"{FORGED}\""))),
-        (
-            ".terraform.lock.hcl",
-            format!("provider \"{FORGED}\" {{\n  version = \"{FORGED}\"\n}}\n"),
-        ),
-        (
-            ".provender.lock.hcl",
-            format!("module \"m\" {{\n  source = \"{FORGED}\"\n  hash = \"{FORGED}\"\n}}\n"),
-        ),
-        (
-            ".terraform/modules/modules.json",
-            format!(
-                "{{\"Modules\":[{{\"Key\":\"m\",\"Source\":\"{FORGED}\",\"Dir\":\"{FORGED}\"}}]}}"
-            ),
-        ),
-        (
-            "terraform.tfstate",
-            format!("{{\"version\":4,\"resources\":[{{\"provider\":\"{FORGED}\"}}]}}"),
-        ),
+        (LOCK_FILE, format!("provider \"{FORGED}\" {{\n  version = \"{FORGED}\"\n}}\n")),
+        (MODULE_LOCK, format!("module \"{FORGED}\" {{\n}}\n")),
         ("x\n::error::FORGED\n.tf", "{{{".to_owned()),
-        ("x\n::error::FORGED\n/main.tf", module("source = var.x")),
-    ];
-    let commands: [&[&str]; 5] = [
-        &["install", "--recursive", "-v"],
-        &["lock"],
-        &["verify"],
-        &["outdated", "--recursive"],
-        &["mirror", "--root", ".", "--to", "../m"],
-    ];
-
-    for (name, text) in files {
-        let fixture = Fixture::standard();
-        fixture.cx.write("main.tf", "# a root module\n");
-        fixture.cx.write(name, text);
-
-        let codes = match name {
-            ".terraform/modules/modules.json" => [0; 5],
-            "terraform.tfstate" => [1, 0, 0, 0, 0],
-            "x\n::error::FORGED\n/main.tf" => [12, 0, 0, 12, 0],
-            _ => [1; 5],
-        };
-        for (arguments, code) in commands.into_iter().zip(codes) {
-            assert_not_forged(&fixture.cx.run(arguments).expect_code(code));
-            let outcome = fixture.cx.run(arguments.iter().chain(&["--json"])).expect_code(code);
-            outcome.json();
-            assert_not_forged(&outcome);
-        }
+        ("x\n::error::FORGED\n/main.tf", "{{{".to_owned()),
+    ] {
+        check_forged_file(name, &text, &all, 1, "FORGED");
     }
+
+    let archive = module(&format!("source = \"https://localhost:1/{FORGED_IN_URL}.zip\""));
+    check_forged_file("main.tf", &archive, &resolving, 13, "FORGED");
+
+    let git_ref = module(&format!("source = \"git::https://localhost:1/x?ref={FORGED_IN_URL}\""));
+    check_forged_file("main.tf", &git_ref, &resolving, 1, "its ref contains control characters");
+
+    let entry = module(&format!("source = \"{FORGED}\"\nhash = \"{FORGED}\""));
+    check_forged_file(MODULE_LOCK, &entry, &all, 1, "found control characters");
+
+    let state = format!(r#"{{"version":4,"resources":[{{"provider":"{FORGED}"}}]}}"#);
+    check_forged_file("terraform.tfstate", &state, &["install -v"], 1, "FORGED");
+
+    // These commands only warn.
+    check_forged_file("terraform.tfstate", &state, &["mirror --to ../m"], 0, "FORGED");
+    let manifest = format!(r#"{{"Modules":[{{"Key":"{FORGED}","Dir":"{FORGED}"}}]}}"#);
+    check_forged_file(MANIFEST, &manifest, &["verify", "install -v"], 0, "FORGED");
 }
 
 #[test]

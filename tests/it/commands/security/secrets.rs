@@ -18,7 +18,7 @@ use provender_test_support::fixtures::module_mirror::{
     commit_changes, publish_module_files, registry_with_app_module,
 };
 use provender_test_support::fixtures::module_server::ModuleFixture;
-use provender_test_support::fixtures::names::{HOST, LINUX, MANIFEST, NET};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MANIFEST, MODULE_LOCK, NET};
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
@@ -117,32 +117,43 @@ fn no_secret_is_shown_or_left_anywhere() {
         + &call("zip", &format!("https://{host}/files/mod.zip?X-Amz-Signature={QUERY}"))
         + &call("plain", &format!("{HOST}/acme/plain/any"))
         + &required_providers([("acme/net", "")]);
-    let fails = call("ssh", &format!("git::ssh://git@127.0.0.1:1/x.git?sshkey={key}"))
+    let fails = call("ssh", &format!("git::ssh://git@127.0.0.1/x.git?sshkey={key}"))
         + &call("far", &format!("https://ci:{GIT}@far.example.test/x.zip?sig={QUERY}"));
     fixture.cx.write("root/main.tf", works.clone());
     fixture.cx.write("bad/main.tf", works + &fails);
-    fixture.cx.env("GIT_SSH_COMMAND", "false");
+    fixture.cx.env("GIT_SSH_COMMAND", "echo ssh was started >&2; false");
     fs::create_dir(fixture.cx.work_dir().join("carried")).unwrap();
 
     let mut shown = Vec::new();
-    let mut run = |arguments: &[&str], code: i32| {
-        let outcome = fixture.cx.run(arguments).expect_code(code);
+    let mut run = |arguments: &[&str], code: i32, reasons: &[&str]| {
+        let mut outcome = fixture.cx.run(arguments).expect_code(code);
+        for reason in reasons {
+            outcome = outcome.expect_failure(code, reason);
+        }
         shown.push(format!("{outcome}\n"));
     };
 
-    for (root, code, verify_code) in [("root", 0, 0), ("bad", 13, 1)] {
-        run(&["-C", root, "install", "-vv"], code);
-        run(&["-C", root, "lock", "-vv", "--json"], code);
-        run(&["-C", root, "verify", "-vv"], verify_code);
-        run(&["-C", root, "outdated", "-vv"], code);
-        run(&["mirror", "-vv", "--root", root, "--to", "mirror"], code);
-        run(&["mirror", "--json", "--root", root, "--to", "mirror"], code);
+    let failures = ["ssh was started", "far.example.test/x.zip?sig=***", "check `HTTPS_PROXY`"];
+    for (root, code, reasons) in [("root", 0, &[][..]), ("bad", 13, &failures[..])] {
+        run(&["-C", root, "install", "-vv"], code, reasons);
+        run(&["-C", root, "lock", "-vv", "--json"], code, reasons);
+        run(&["-C", root, "outdated", "-vv"], code, reasons);
+        run(&["mirror", "-vv", "--root", root, "--to", "mirror"], code, reasons);
+        run(&["mirror", "--json", "--root", root, "--to", "mirror"], code, reasons);
     }
 
-    run(&["mirror", "verify", "-vv", "--mirror", "mirror"], 0);
-    run(&["mirror", "receipt", "-vv", "carried/receipt.json", "--mirror", "mirror"], 0);
-    run(&["mirror", "export", "-vv", "carried/update.tar", "--mirror", "mirror"], 0);
-    run(&["explain", "-vv", &format!("{HOST}/acme/net")], 0);
+    // `verify` needs lock files, which `lock` has only written for `root`.
+    for name in [LOCK_FILE, MODULE_LOCK] {
+        fixture.cx.write(&format!("bad/{name}"), fixture.cx.read(&format!("root/{name}")));
+    }
+    run(&["-C", "root", "verify", "-vv"], 0, &[]);
+    run(&["-C", "bad", "verify", "-vv"], 11, &["it is not installed"]);
+    run(&["-C", "bad", "verify", "-vv", "--registry"], 13, &failures);
+
+    run(&["mirror", "verify", "-vv", "--mirror", "mirror"], 0, &[]);
+    run(&["mirror", "receipt", "-vv", "carried/receipt.json", "--mirror", "mirror"], 0, &[]);
+    run(&["mirror", "export", "-vv", "carried/update.tar", "--mirror", "mirror"], 0, &[]);
+    run(&["explain", "-vv", &format!("{HOST}/acme/net")], 0, &[]);
 
     for command in [
         &["-C", "root", "list"][..],
@@ -155,13 +166,18 @@ fn no_secret_is_shown_or_left_anywhere() {
         &["cache", "gc"],
     ] {
         for output in ["-vv", "--json"] {
-            run(&[command, &[output]].concat(), 0);
+            run(&[command, &[output]].concat(), 0, &[]);
         }
     }
 
-    run(&["install", &format!("-var=token={PLANTED_TOKEN}")], 2);
-    run(&["login", "-vv", HOST], 12);
-    run(&["logout", "-vv", HOST], 0);
+    run(&["install", &format!("-var=token={PLANTED_TOKEN}")], 2, &["use two hyphens"]);
+
+    let mut login = fixture.cx.spawn_interactive(["login", "-vv", HOST, "--token-stdin"]);
+    login.send_line(PLANTED_TOKEN);
+    let login = login.wait().expect_code(0);
+    let logout = fixture.cx.run(["logout", "-vv", HOST]).expect_code(0);
+    assert!(logout.to_string().contains("removed the token"), "{logout}");
+    shown.push(format!("{login}\n{logout}\n"));
 
     let shown = shown.concat();
     let mut found: Vec<String> =
