@@ -274,9 +274,9 @@ pub(crate) fn verify_release(
 pub(super) fn check_consistency<'e>(
     catalog: &Catalog,
     entries: impl IntoIterator<Item = &'e Entry>,
-    policy: &TrustPolicy,
 ) -> Result<(), Diagnostic> {
-    let policy = TrustPolicy { names: policy.names, ..TrustPolicy::default() };
+    // An unusual file name is no sign of damage: the run that added the package has allowed it.
+    let policy = TrustPolicy { names: FilenamePolicy::Any, ..TrustPolicy::default() };
     for entry in entries {
         let EntryContents::Provider(release) = &entry.contents else { continue };
         let result = verify_release(catalog, release, &policy);

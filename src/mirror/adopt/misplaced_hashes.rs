@@ -18,7 +18,7 @@ use crate::adopt::preview::format_versions;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::catalog::ProviderPackage;
 use crate::index::listed_releases;
-use crate::trust::{TrustPolicy, check_consistency};
+use crate::trust::check_consistency;
 use crate::{Catalog, CatalogSnapshot, Entry, EntryId, Mirror};
 
 /// Whether `hash` is not one of `package`, but of another version's archive for the same platform.
@@ -73,10 +73,7 @@ impl Mirror {
         }
 
         tracing::warn!("{}; repairing it", describe(&catalog, &versions));
-        run_cpu_bound(move || {
-            check_consistency(&catalog, catalog.entries(), &TrustPolicy::default())
-        })
-        .await?;
+        run_cpu_bound(move || check_consistency(&catalog, catalog.entries())).await?;
 
         let changed = versions.into_iter().map(EntryId::Provider).collect();
         self.write_index(snapshot, changed).await.map(drop)

@@ -188,7 +188,7 @@ impl CatalogBatch {
             let results: Vec<Result<(), Diagnostic>> = pending.iter().map(add).collect();
 
             let repaired = damaged.iter().filter_map(|id| catalog.get(id));
-            check_consistency(catalog, repaired, context.trust)?;
+            check_consistency(catalog, repaired)?;
 
             record_requests(catalog, requests);
             // Requested versions were checked against the rules, but archives that were only found

@@ -348,7 +348,7 @@ impl<'a> ProviderMirrorRun<'a> {
         snapshot: &mut CatalogSnapshot,
         requests: &RequestedEntries,
     ) -> Result<(MirrorPlan, Vec<EntryId>), Diagnostic> {
-        let ProviderMirror { mirror, options, trust, .. } = self.context;
+        let ProviderMirror { mirror, options, .. } = self.context;
         let may_write = options.mode == WriteMode::Write && snapshot.revision.is_some();
 
         let is_pruned = |id| snapshot.catalog.get(id).is_some_and(|entry| entry.status.is_pruned());
@@ -378,10 +378,8 @@ impl<'a> ProviderMirrorRun<'a> {
         }
 
         let catalog = Arc::clone(&snapshot.catalog);
-        let trust = trust.with_pinned_keys(&snapshot.catalog);
         let damaged: Vec<_> = run_blocking(move || {
-            let is_damaged =
-                |entry: &&Entry| check_consistency(&catalog, [*entry], &trust).is_err();
+            let is_damaged = |entry: &&Entry| check_consistency(&catalog, [*entry]).is_err();
             catalog.entries().filter(is_damaged).map(Entry::id).collect()
         })
         .await;

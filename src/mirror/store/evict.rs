@@ -10,7 +10,7 @@ use std::sync::Arc;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_cpu_bound;
 
-use crate::trust::{TrustPolicy, check_consistency};
+use crate::trust::check_consistency;
 use crate::{
     Catalog, CatalogSnapshot, Entry, EntryId, EntryOrigin, IndexScope, Mirror, PackageFile,
 };
@@ -117,10 +117,7 @@ impl Mirror {
             || !self.scan(snapshot.clone()).await?.is_some_and(|scan| scan.has_packages());
         if !plan.is_index_current() && is_adopted {
             let catalog = Arc::clone(&snapshot.catalog);
-            run_cpu_bound(move || {
-                check_consistency(&catalog, catalog.entries(), &TrustPolicy::default())
-            })
-            .await?;
+            run_cpu_bound(move || check_consistency(&catalog, catalog.entries())).await?;
 
             plan = self.write_index(snapshot, BTreeSet::new()).await?;
         }

@@ -558,6 +558,22 @@ fn other_name_of_an_archive_can_be_allowed() {
     fixture.mirror([NET]).expect_code(0);
 }
 
+#[test]
+fn index_of_an_archive_with_an_allowed_name_is_repaired() {
+    let mut fixture = with_replayed_signature("net_latest");
+    fixture.cx.env("PROVENDER_TRUST_FILENAMES", "1");
+    fixture.mirror([NET]).expect_code(0);
+
+    let index = format!("mirror/{NET}/index.json");
+    let complete = fixture.cx.read(&index);
+    fixture.cx.write(&index, r#"{"versions":{}}"#);
+
+    // This run does not request the provider whose index is outdated.
+    fixture.registry.publish(&ProviderSpec::new("acme/dns").version("1.0.0"));
+    fixture.mirror([&format!("{HOST}/acme/dns")]).expect_code(0);
+    assert_eq!(fixture.cx.read(&index), complete);
+}
+
 fn locked(platforms: &str) -> Fixture {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
