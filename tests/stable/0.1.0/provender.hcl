@@ -1,6 +1,7 @@
 tool      = "terraform"
 platforms = ["linux_amd64"]
 mirror    = "mirror"
+direct    = ["inner.example.test/**"]
 recursive = true
 exclude   = ["own"]
 min_age   = "7d"
