@@ -306,12 +306,12 @@ describe_setup() {
   echo "# Processor: $processor, $(nproc) cores, $sha SHA instructions"
   echo "# Line: $latency ms, $mbit Mbit/s for all connections together; rounds: $chart_rounds for the chart, $rounds for other jobs"
 
-  for tool in "${tools[@]}"; do
-    if matches "$tool" 'floor|provender*'; then continue; fi
+  for tool in "${tools[@]}" terragrunt; do
+    if matches "$tool" 'floor|provender*' || ! command -v "$tool" >/dev/null; then continue; fi
     version=$("$tool" --version 2>&1 | grep -oE '[0-9]+(\.[0-9]+)+' | head -n 1)
     peers+="${peers:+, }$tool${version:+ $version}"
   done
-  echo "# Compared with: ${peers:-no other tool}; for init, provender runs $init_tool"
+  echo "# Other tools: ${peers:-none}; for init, provender runs $init_tool"
 }
 
 describe_setup >"$results"
