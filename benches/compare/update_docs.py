@@ -19,7 +19,7 @@ REASONS = {
     ("Restored cache", "tofu"):
         "With a restored cache, `tofu` alone is faster: its `init` hashes every provider either way, and `provender` runs before it.",
     ("Cold mirror", "tofu"):
-        "`tofu` fills a cold mirror faster because it computes no `h1:` hashes, for which `provender` inflates every archive.",
+        "On this processor, `tofu` fills a cold mirror faster: it omits the `h1:` hashes, which `provender` computes if a registry states none.",
 }
 
 
