@@ -22,6 +22,10 @@ REASONS = {
         "On this processor, `tofu` fills a cold mirror faster: it omits the `h1:` hashes, which `provender` computes if a registry states none.",
 }
 
+INSTALL_FOOTNOTE = """\
+¹ `install` does less than `init` here. You still run `init` afterwards, and it hashes every provider itself. The rows "until init is done"
+show what you wait for in all."""
+
 
 def main():
     path = sys.argv[1]
@@ -40,7 +44,10 @@ def main():
         [image("../images")],
         losses,
         [f"- {line}" for line in setup],
-        list(table_lines(results, ranges, build)),
+        list(time_table(results, ranges, build)),
+        [INSTALL_FOOTNOTE],
+        ["The same jobs use this much processor time, and this much memory in their largest process:"],
+        list(resource_table(results, build)),
         [describe_sizes(read_saved_sizes(path), build)],
     )
 
@@ -71,7 +78,7 @@ def explain_losses(results, build):
             yield REASONS[title, peer]
 
 
-def table_lines(results, ranges, build):
+def time_table(results, ranges, build):
     has_floor = any("floor" in medians for medians in results.values())
     header = ["job", "`provender`", *(f"`{peer}`" for peer in PEERS), "times as fast"] + ["floor"] * has_floor
     yield f"| {' | '.join(header)} |"
@@ -83,21 +90,33 @@ def table_lines(results, ranges, build):
 
         # In these jobs, the other tools run `init`, which also hashes each provider.
         cells = [f"{job} ¹" if job.startswith("install") else job]
-        cells += [figures(*medians[tool], ranges[job][tool]) for tool in (build, *PEERS)]
+        cells += [time_cell(medians[tool][0], ranges[job][tool]) for tool in (build, *PEERS)]
         cells.append(format_ratio(medians[peer][0] / medians[build][0]) + ("" if peer in PEERS else f" (`{peer}`)"))
         if has_floor:
             cells.append(f"{medians['floor'][0]:.2f}" if "floor" in medians else "")
         yield f"| {' | '.join(cells)} |"
 
 
+def time_cell(seconds, extremes):
+    # A browser would wrap the range after its dash.
+    return f"**{seconds:.3g} s**<br>{format_range(*extremes)}".replace("–", "–&NoBreak;")
+
+
+def resource_table(results, build):
+    header = ["job", "`provender`", *(f"`{peer}`" for peer in PEERS)]
+    yield f"| {' | '.join(header)} |"
+    yield "|---" * len(header) + "|"
+
+    for job, medians in results.items():
+        if fastest_peer(medians):
+            used = (medians[tool] for tool in (build, *PEERS))
+            cells = [f"{cpu:.3g} s<br>{kib / 1024:.0f}&nbsp;MiB" for _, cpu, kib in used]
+            yield f"| {job} | {' | '.join(cells)} |"
+
+
 def describe_sizes(sizes, build):
     theirs = " and ".join(f"{sizes[peer]:.0f} MiB for `{peer}`" for peer in PEERS)
     return f"The saved cache of the three providers has {sizes[build]:.0f} MiB for `provender`, {theirs}."
-
-
-def figures(seconds, cpu, kib, extremes):
-    time = f"{seconds:.3g} {format_range(*extremes)}".rstrip()
-    return f"{time} / {cpu:.3g} / {kib / 1024:.0f}"
 
 
 main()
