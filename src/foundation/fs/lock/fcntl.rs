@@ -102,30 +102,29 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn lock_is_a_posix_advisory_write_lock() {
-        use std::os::unix::fs::MetadataExt;
+        use std::os::fd::AsRawFd;
 
         let root = tempfile::tempdir().unwrap();
         let path = ConfinedPath::new(root.path()).join("lock");
-        let inode = || path.unchecked().metadata().unwrap().ino();
-        let kinds = |inode: u64| -> Vec<String> {
-            let locks = std::fs::read_to_string("/proc/locks").unwrap();
-            let words = locks.lines().map(|line| line.split_whitespace());
-            let file_locks = words.filter(|words| {
-                let file_id = words.clone().nth(5).unwrap_or_default();
-                file_id.ends_with(&format!(":{inode}"))
-            });
-            let kind = file_locks.map(|words| words.skip(1).take(3).collect::<Vec<_>>().join(" "));
-            kind.collect()
-        };
-
         let lock = FcntlLock::try_exclusive(&path).unwrap().unwrap();
-        assert_eq!(kinds(inode()), ["POSIX ADVISORY WRITE"]);
+        let FcntlLock { _file: file, .. } = &lock;
+        let duplicate = file.as_ref().unwrap().try_clone().unwrap();
+
+        // `/proc/locks` would repeat or skip lines while other tests take and release locks.
+        let fdinfo = format!("/proc/self/fdinfo/{}", duplicate.as_raw_fd());
+        let kinds = || -> Vec<String> {
+            let text = std::fs::read_to_string(&fdinfo).unwrap();
+            let locks = text.lines().filter_map(|line| line.strip_prefix("lock:"));
+            let words = locks.map(|line| line.split_whitespace().skip(1).take(3));
+            words.map(|words| words.collect::<Vec<_>>().join(" ")).collect()
+        };
+        assert_eq!(kinds(), ["POSIX ADVISORY WRITE"]);
 
         // A second attempt must not release the first lock.
         assert!(FcntlLock::try_exclusive(&path).unwrap().is_none());
-        assert_eq!(kinds(inode()), ["POSIX ADVISORY WRITE"]);
+        assert_eq!(kinds(), ["POSIX ADVISORY WRITE"]);
 
         drop(lock);
-        assert_eq!(kinds(inode()), [""; 0]);
+        assert_eq!(kinds(), [""; 0]);
     }
 }
