@@ -28,6 +28,7 @@
 //! | `serve` | a running `provender serve`, and a raw HTTP client |
 //! | `programs` | finding other programs, and reporting what is skipped without them |
 //! | `keyring_session` | a desktop session with its own keyring |
+//! | `exit_code` | names for the exit codes |
 //! | `context`, `process`, `filter`, `tree`, `terraform` | running programs, checking results |
 
 #![expect(clippy::disallowed_methods, reason = "tests start programs and read their settings")]
@@ -44,6 +45,7 @@ pub mod bucket;
 pub mod connection;
 pub mod context;
 pub mod directory;
+pub mod exit_code;
 pub mod external_store;
 pub mod fault;
 pub mod filter;

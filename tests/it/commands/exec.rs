@@ -7,7 +7,7 @@ use provender_test_support::fixtures::basic::{Fixture, required_providers, write
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::module::call;
-use provender_test_support::{Outcome, ProviderSpec};
+use provender_test_support::{Outcome, ProviderSpec, exit_code};
 
 const PRINT_ARGS: &str = "echo \"$@\"";
 
@@ -44,7 +44,12 @@ fn other_commands_reach_the_tool_with_their_exit_code_and_signal() {
     let output = fixture.cx.command(["exec", "terraform", "init"]).output().unwrap();
     assert_eq!(output.status.signal(), Some(15));
 
-    assert!(exec(&fixture, "no-such-program").expect_code(1).stderr.contains("cannot run"));
+    assert!(
+        exec(&fixture, "no-such-program")
+            .expect_code(exit_code::LOCAL)
+            .stderr
+            .contains("cannot run")
+    );
 }
 
 #[test]
@@ -76,7 +81,8 @@ fn no_mirror_reaches_the_shim() {
     let mut fixture = fixture();
     fixture.root([("acme/net", "")]);
     fixture.cx.env("PROVENDER_MIRROR", "missing");
-    exec(&fixture, "terraform init").expect_failure(1, "`missing` is not a directory");
+    exec(&fixture, "terraform init")
+        .expect_failure(exit_code::TOOL_ERROR, "`missing` is not a directory");
 
     let outcome = exec(&fixture, "--no-mirror terraform init").expect_code(0);
 
@@ -109,11 +115,16 @@ fn from_module_is_copied_first_so_that_the_policy_applies() {
     assert_eq!(outcome.stdout, "-chdir=a init -from-module ../template\n");
     assert_eq!(fixture.cx.read("a/main.tf"), "# edited");
 
-    assert!(init("b", "../missing").expect_code(1).stderr.contains("cannot copy module"));
+    assert!(
+        init("b", "../missing")
+            .expect_code(exit_code::TOOL_ERROR)
+            .stderr
+            .contains("cannot copy module")
+    );
     assert_eq!(fs::read_dir(fixture.cx.work_dir().join("b")).unwrap().count(), 1);
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
-    let outcome = init("b", "../template").expect_code(1);
+    let outcome = init("b", "../template").expect_code(exit_code::TOOL_ERROR);
     assert!(outcome.stdout.is_empty() && outcome.stderr.contains("acme/net"), "{outcome}");
 }
 
@@ -163,7 +174,7 @@ fn unreadable_configuration_is_left_to_the_tool_but_a_denied_version_is_not() {
 
     fixture.cx.write("main.tf", required_providers([("acme/net", "1.0.0")]));
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
-    assert_eq!(exec(&fixture, "terraform init").expect_code(1).stdout, "");
+    assert_eq!(exec(&fixture, "terraform init").expect_code(exit_code::TOOL_ERROR).stdout, "");
 }
 
 #[test]
@@ -183,13 +194,13 @@ fn module_lock_of_the_unit_applies_in_its_working_directory() {
 
     repository.commit([("main.tf", "# moved")], "v1");
     let init = format!("--no-cache -C {working_dir} terraform init -lockfile=readonly");
-    assert_eq!(exec(fixture, &init).expect_code(1).stdout, "");
+    assert_eq!(exec(fixture, &init).expect_code(exit_code::TOOL_ERROR).stdout, "");
 
     exec(fixture, &format!("terraform -chdir={working_dir} get")).expect_code(0);
     assert_eq!(modules.content(working_dir, "net/main.tf"), "# locked");
 
     fixture.cx.write("unit/.provender.lock.hcl", "<<<<<<<");
-    assert_eq!(exec(fixture, &init).expect_code(1).stdout, "");
+    assert_eq!(exec(fixture, &init).expect_code(exit_code::TOOL_ERROR).stdout, "");
 }
 
 #[test]
@@ -211,7 +222,7 @@ fn shim_files_work_alone_and_behind_a_wrapper() {
     let mut fixture = fixture();
     fixture.root([("acme/net", "")]);
 
-    exec(&fixture, "--shims .").expect_failure(1, "is not empty");
+    exec(&fixture, "--shims .").expect_failure(exit_code::LOCAL, "is not empty");
     for _ in 0..2 {
         exec(&fixture, "--shims files").expect_code(0);
     }
@@ -227,7 +238,7 @@ fn shim_files_work_alone_and_behind_a_wrapper() {
     assert!(fixture.lock_file().is_some());
 
     let outcome = fixture.cx.run_program(&fixture.cx.path("place/files/tofu"), ["init"]);
-    assert!(outcome.expect_code(1).stderr.contains("the real one is not on `PATH`"));
+    assert!(outcome.expect_code(exit_code::LOCAL).stderr.contains("the real one is not on `PATH`"));
 }
 
 #[test]
@@ -252,7 +263,7 @@ fn errors_stop_the_tool_if_it_would_ignore_a_restriction() {
             let outcome = exec(&fixture, &format!("{option} terraform -chdir={dir} init"));
 
             assert!(outcome.stderr.contains(&format!("would ignore {name}")), "{outcome}");
-            assert_eq!(outcome.expect_code(1).stdout, "");
+            assert_eq!(outcome.expect_code(exit_code::TOOL_ERROR).stdout, "");
         }
 
         fixture.cx.env("TF_CLI_ARGS", "");
@@ -299,7 +310,7 @@ fn module_lock_holds_for_all_options() {
     assert_eq!(modules.content(".", "net/main.tf"), "# upgraded");
 
     fixture.cx.write("other.tf", "module \"m\" { source = var.unknown }");
-    let outcome = exec(fixture, "terraform get -update").expect_code(1);
+    let outcome = exec(fixture, "terraform get -update").expect_code(exit_code::TOOL_ERROR);
     assert!(outcome.stderr.contains("would ignore the module lock"), "{outcome}");
 }
 
@@ -310,7 +321,8 @@ fn json_option_turns_errors_into_diagnostics() {
 
     for project_file in [format!("deny \"{HOST}/acme/net\" {{}}"), "deny {".to_owned()] {
         fixture.cx.write("app/provender.hcl", project_file);
-        let outcome = exec(&fixture, "terraform -chdir=app init -json").expect_code(1);
+        let outcome =
+            exec(&fixture, "terraform -chdir=app init -json").expect_code(exit_code::TOOL_ERROR);
 
         let line = outcome.stdout.lines().next().unwrap();
         let message: serde_json::Value = serde_json::from_str(line).unwrap();

@@ -7,7 +7,7 @@ use provender_test_support::fixtures::basic::write_program;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::module::call;
 use provender_test_support::repository::Repository;
-use provender_test_support::{Outcome, tree};
+use provender_test_support::{Outcome, exit_code, tree};
 
 /// The root module `a`, with the locked and installed call `x` of a branch.
 fn installed() -> (ModuleFixture, Repository) {
@@ -41,7 +41,7 @@ fn newer_lock_stops_every_command_that_may_evaluate_the_configuration() {
     modules.requests();
 
     for command in ["plan", "apply saved", "console", "graph", "query", "not-invented-yet"] {
-        let outcome = tool(&modules, command).expect_code(1);
+        let outcome = tool(&modules, command).expect_code(exit_code::TOOL_ERROR);
         assert!(outcome.stderr.contains("run `provender install --chdir a`"), "{outcome}");
         assert_eq!(outcome.stdout, "");
     }
@@ -67,7 +67,12 @@ fn changed_data_is_named_and_changed_configuration_stops_the_tool() {
     assert!(tool(&modules, "apply").expect_code(0).stderr.contains("(changed `env.txt`)"));
 
     fs::write(modules.installed("a", "x/override.tf"), "").unwrap();
-    assert!(tool(&modules, "apply").expect_code(1).stderr.contains("added `override.tf`"));
+    assert!(
+        tool(&modules, "apply")
+            .expect_code(exit_code::TOOL_ERROR)
+            .stderr
+            .contains("added `override.tf`")
+    );
 }
 
 #[test]
@@ -79,7 +84,12 @@ fn manifest_cannot_redirect_a_module_in_a_locked_package() {
     for dir in ["\".terraform/modules/x\"", "\".terraform/modules/x/sub\""] {
         let redirected = manifest.replace(dir, "\"other\"");
         fs::write(modules.installed("a", "modules.json"), redirected).unwrap();
-        assert!(tool(&modules, "plan").expect_code(1).stderr.contains("another directory"));
+        assert!(
+            tool(&modules, "plan")
+                .expect_code(exit_code::TOOL_ERROR)
+                .stderr
+                .contains("another directory")
+        );
 
         modules.install("a", []).expect_code(0);
         tool(&modules, "plan").expect_code(0);
@@ -94,7 +104,7 @@ fn call_that_cannot_be_read_is_checked_by_the_manifest() {
         tool(&modules, "apply").expect_code(0);
 
         fs::write(modules.installed("a", "x/main.tf"), "# edited").unwrap();
-        tool(&modules, "apply").expect_failure(1, "is not installed as locked");
+        tool(&modules, "apply").expect_failure(exit_code::TOOL_ERROR, "is not installed as locked");
     }
 }
 
@@ -145,7 +155,7 @@ fn saved_plan_is_not_applied_beside_another_commit() {
     for written in ["a/elsewhere", "a/.terraform/modules/x/built.zip"] {
         modules.base.cx.write(written, "");
 
-        let outcome = tool(&modules, "apply saved").expect_code(1);
+        let outcome = tool(&modules, "apply saved").expect_code(exit_code::TOOL_ERROR);
         assert!(outcome.stderr.contains("then make the plan again"), "{outcome}");
     }
 }
@@ -159,7 +169,7 @@ fn only_a_saved_plan_is_applied_without_its_modules() {
     assert_eq!(tool(&modules, "apply -auto-approve saved").expect_code(0).stderr, "");
 
     for arguments in ["apply -target saved", "apply -target-file saved", "apply absent"] {
-        let outcome = tool(&modules, arguments).expect_code(1);
+        let outcome = tool(&modules, arguments).expect_code(exit_code::TOOL_ERROR);
         assert!(outcome.stderr.contains("it is missing"), "{outcome}");
     }
 }

@@ -1,5 +1,6 @@
 //! `deny` and `allow` blocks for hosts and paths.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{CONFIG, required_providers};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
@@ -26,7 +27,7 @@ fn nested_call_of_a_denied_repository_gets_no_request() {
     fixture.cx.write("provender.hcl", DENY_ALL.to_owned() + &allow(&outer.url));
 
     for line in ["install", "lock", "tree", "mirror --root . --to mirror"] {
-        let outcome = fixture.cx.run(line.split(' ')).expect_code(12);
+        let outcome = fixture.cx.run(line.split(' ')).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("is denied: not approved"), "{line}: {outcome}");
     }
 
@@ -45,8 +46,8 @@ fn module_that_is_locked_and_installed_is_denied_too() {
 
     modules.base.cx.write("provender.hcl", DENY_ALL);
 
-    modules.install(".", ["--locked"]).expect_failure(12, "is denied");
-    modules.base.run(["lock", "--check"]).expect_failure(12, "is denied");
+    modules.install(".", ["--locked"]).expect_failure(exit_code::NOT_FOUND, "is denied");
+    modules.base.run(["lock", "--check"]).expect_failure(exit_code::NOT_FOUND, "is denied");
 }
 
 #[test]
@@ -61,7 +62,7 @@ fn registry_module_and_provider_are_judged_by_their_addresses() {
     fixture.install(["--modules-only"]).expect_code(0);
 
     fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
-    fixture.install([]).expect_failure(12, "is denied");
+    fixture.install([]).expect_failure(exit_code::NOT_FOUND, "is denied");
 }
 
 #[test]
@@ -74,10 +75,12 @@ fn mirror_withholds_a_repository_that_it_has_stored() {
     fixture.mirror(["--root", "app"]).expect_code(0);
 
     fixture.cx.write("provender.hcl", DENY_ALL);
-    fixture.mirror(["--root", "app", CONFIG]).expect_failure(12, "is denied");
+    fixture.mirror(["--root", "app", CONFIG]).expect_failure(exit_code::NOT_FOUND, "is denied");
 
     fixture.cx.write("provender.hcl", "");
-    let outcome = modules.install("app", ["--mirror", "../mirror", "--no-cache"]).expect_code(12);
+    let outcome = modules
+        .install("app", ["--mirror", "../mirror", "--no-cache"])
+        .expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("not approved"), "{outcome}");
 }
 
@@ -90,7 +93,7 @@ fn ambiguous_url_does_not_get_around_a_rule() {
     for path in [r"other/a.zip?b=\\", "acme/..%2Fother/a.zip", "other%5Ca.zip"] {
         modules.root(".", [("a", &format!("{base}/{path}"))]);
 
-        let outcome = modules.install(".", []).expect_code(12);
+        let outcome = modules.install(".", []).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("denied"), "{path}: {outcome}");
     }
 

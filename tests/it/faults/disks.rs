@@ -14,7 +14,7 @@ use provender_test_support::fixtures::faults::{
 };
 use provender_test_support::fixtures::names::{HOST, NET_ADDRESS};
 use provender_test_support::process::owned_arguments;
-use provender_test_support::{programs, tree};
+use provender_test_support::{exit_code, programs, tree};
 
 /// A mounted file system, unmounted when dropped.
 struct Mount(PathBuf);
@@ -66,7 +66,7 @@ fn full_disk_is_reported_and_nothing_partial_stays_as_root() {
         return;
     };
 
-    let outcome = fixture.mirror().outcome.expect_code(1);
+    let outcome = fixture.mirror().outcome.expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("No space left on device"), "{outcome}");
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
     assert_eq!(fixture.mirrored(), [""; 0]);
@@ -85,7 +85,7 @@ fn disk_that_is_full_when_unpacking_is_reported_too_as_root() {
     };
 
     let arguments = [install_arguments(), owned_arguments(["--no-cache"])].concat();
-    let outcome = fixture.measure(&arguments).outcome.expect_code(1);
+    let outcome = fixture.measure(&arguments).outcome.expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("No space left on device"), "{outcome}");
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
     let names = tree::names(&fixture.cx.work_dir().join("plugins"));
@@ -136,7 +136,7 @@ fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes_as
         if outcome.code == 0 {
             successes += 1;
         } else {
-            assert_eq!(outcome.code, 1, "{files} files\n{outcome}");
+            assert_eq!(outcome.code, exit_code::LOCAL, "{files} files\n{outcome}");
             assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
         }
         assert_mirror_is_consistent(&fixture, files);
@@ -176,7 +176,7 @@ fn read_only_disk_is_reported_as_root() {
         };
 
         mount.change("ro");
-        let outcome = fixture.measure(&arguments).outcome.expect_code(1);
+        let outcome = fixture.measure(&arguments).outcome.expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("\nhint: the file system is read-only"), "{outcome}");
 
         mount.change("rw");
@@ -198,7 +198,7 @@ fn file_in_the_place_of_a_directory_is_reported_and_stays() {
         (".terraform", owned_arguments(["install", "--platform=linux_amd64"])),
     ] {
         let file = fixture.cx.write(path, "theirs");
-        let outcome = fixture.measure(&arguments).outcome.expect_code(1);
+        let outcome = fixture.measure(&arguments).outcome.expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("\nhint: a file exists where a directory"), "{outcome}");
         assert_eq!(fixture.cx.read(path), "theirs");
 

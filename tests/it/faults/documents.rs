@@ -7,7 +7,7 @@ use bytes::Bytes;
 use provender_test_support::fixtures::faults::{
     FaultFixture, REQUEST_TIMEOUT, Route, STALL_TIMEOUT, mirror_net_arguments,
 };
-use provender_test_support::{Fault, Reply, When};
+use provender_test_support::{Fault, Reply, When, exit_code};
 use serde_json::json;
 
 use super::matrix::{Expected, FaultCase, fault_case, run_cases, run_in};
@@ -40,7 +40,7 @@ fn transient_faults_are_retried() {
 
 #[test]
 fn permanent_faults_fail_and_are_reported() {
-    let failure = |message, hint| Expected::Failure { code: 13, message, hint };
+    let failure = |message, hint| Expected::Failure { code: exit_code::REMOTE, message, hint };
     let rows = [
         (
             "cut",
@@ -61,7 +61,7 @@ fn stalled_responses_are_retried_and_then_reported() {
     let stall = Fault::Stall { after: 10 };
     let retried = Expected::Success { requests: 2 };
     let reported = Expected::Failure {
-        code: 13,
+        code: exit_code::REMOTE,
         message: "the server stopped sending data",
         hint: STALL_TIMEOUT,
     };
@@ -77,7 +77,7 @@ fn stalled_responses_are_retried_and_then_reported() {
 fn slow_responses_have_a_total_timeout() {
     let slow = Fault::Slow { chunk: 10, pause: Duration::from_millis(600) };
     let expected = Expected::Failure {
-        code: 13,
+        code: exit_code::REMOTE,
         message: "the response took too long",
         hint: "TF_REGISTRY_CLIENT_TIMEOUT",
     };
@@ -89,7 +89,7 @@ fn slow_responses_have_a_total_timeout() {
 fn compressed_responses_end_at_the_size_limit() {
     let bomb = Fault::GzipBomb { inflated: 32 << 20 };
     let expected = Expected::Failure {
-        code: 13,
+        code: exit_code::REMOTE,
         message: "sends more than the allowed",
         hint: "the server is misconfigured",
     };
@@ -99,7 +99,7 @@ fn compressed_responses_end_at_the_size_limit() {
 #[test]
 fn endless_responses_are_cut_off_at_the_size_limit() {
     let expected = Expected::Failure {
-        code: 13,
+        code: exit_code::REMOTE,
         message: "sends more than the allowed",
         hint: "the server is misconfigured",
     };
@@ -151,7 +151,10 @@ fn large_responses_below_the_limit_use_bounded_memory() {
         fixture.registry.fault(&route.path(), fault);
 
         let outcome = fixture.mirror().outcome;
-        assert!([10, 13].contains(&outcome.code), "{route:?}\n{outcome}");
+        assert!(
+            [exit_code::VERIFICATION, exit_code::REMOTE].contains(&outcome.code),
+            "{route:?}\n{outcome}"
+        );
         assert_eq!(fixture.mirrored(), [""; 0]);
     }
 }
@@ -166,8 +169,11 @@ fn large_version_list(entry: &str, size: usize) -> String {
 fn deep_nesting_is_refused() {
     let deep = "[".repeat(200_000);
     let nested = json!({ "versions": [] }).to_string().replace("[]", &deep);
-    let expected =
-        Expected::Failure { code: 13, message: "is malformed", hint: "a bug in the registry" };
+    let expected = Expected::Failure {
+        code: exit_code::REMOTE,
+        message: "is malformed",
+        hint: "a bug in the registry",
+    };
     let fault = Fault::Reply(Reply::body(nested).header("Content-Type", "application/json"));
 
     run_cases(&[
@@ -205,7 +211,7 @@ fn number_of_requests_is_bounded() {
     thread::scope(|scope| {
         let runs = [(); 8].map(|()| scope.spawn(|| fixture.cx.run(mirror_net_arguments())));
         for run in runs {
-            run.join().expect("no panic").expect_failure(13, "status 503");
+            run.join().expect("no panic").expect_failure(exit_code::REMOTE, "status 503");
         }
     });
 
@@ -220,10 +226,10 @@ fn document_without_content_length_must_be_complete() {
     let half = Fault::NoContentLength { after: 10 };
     let failure = |code, message| Expected::Failure { code, message, hint: "" };
     for (route, expected) in [
-        (Route::Versions, failure(13, "not valid JSON")),
-        (Route::Metadata, failure(13, "not valid JSON")),
-        (Route::Sums, failure(10, "is not authentic")),
-        (Route::Signature, failure(10, "is not authentic")),
+        (Route::Versions, failure(exit_code::REMOTE, "not valid JSON")),
+        (Route::Metadata, failure(exit_code::REMOTE, "not valid JSON")),
+        (Route::Sums, failure(exit_code::VERIFICATION, "is not authentic")),
+        (Route::Signature, failure(exit_code::VERIFICATION, "is not authentic")),
     ] {
         run_cases(&[fault_case("half", route, When::Always, half.clone(), expected)]);
     }

@@ -5,20 +5,20 @@ use std::time::Duration;
 use bytes::Bytes;
 use provender_test_support::fixtures::faults::{FaultFixture, NET_VERSION, Route, STALL_TIMEOUT};
 use provender_test_support::fixtures::names::{LINUX, NET_ADDRESS};
-use provender_test_support::{Fault, Reply, When, fault};
+use provender_test_support::{Fault, Reply, When, exit_code, fault};
 
 use super::matrix::{Expected, FaultCase, fault_case, run_cases, run_in};
 
 const ARCHIVE: Route = Route::Archive;
 
 const CUT: Expected = Expected::Failure {
-    code: 13,
+    code: exit_code::REMOTE,
     message: "the connection ended before the response was complete",
     hint: "check proxies and firewalls",
 };
 
 const OTHER_BYTES: Expected = Expected::Failure {
-    code: 10,
+    code: exit_code::VERIFICATION,
     message: "the archive has SHA-256",
     hint: "a proxy or artifact store",
 };
@@ -120,7 +120,7 @@ fn altered_bodies_fail_verification() {
 #[test]
 fn silent_servers_hit_the_stall_timeout() {
     let silent = Expected::Failure {
-        code: 13,
+        code: exit_code::REMOTE,
         message: "the server stopped sending data",
         hint: "PROVENDER_STALL_TIMEOUT",
     };
@@ -151,7 +151,7 @@ fn silent_servers_hit_the_stall_timeout() {
 #[test]
 fn error_statuses_are_retried_or_reported() {
     let always = When::Always;
-    let failure = |message, hint| Expected::Failure { code: 13, message, hint };
+    let failure = |message, hint| Expected::Failure { code: exit_code::REMOTE, message, hint };
     let server_errors = FaultCase {
         name: "500, then 502",
         route: ARCHIVE,
@@ -202,7 +202,11 @@ fn error_statuses_are_retried_or_reported() {
             ARCHIVE,
             always,
             Fault::status(403),
-            Expected::Failure { code: 4, message: "status 403", hint: "may refuse your network" },
+            Expected::Failure {
+                code: exit_code::AUTHENTICATION,
+                message: "status 403",
+                hint: "may refuse your network",
+            },
         ),
         fault_case(
             "404",

@@ -4,7 +4,7 @@ use provender_test_support::fixtures::faults::{
     FaultFixture, Route, mirror_net_arguments, net_with_payload,
 };
 use provender_test_support::server::Transport;
-use provender_test_support::{Fault, Reply, TestRegistry, TestServer, When};
+use provender_test_support::{Fault, Reply, TestRegistry, TestServer, When, exit_code};
 
 use super::matrix::{Expected, fault_case, run_cases};
 
@@ -13,8 +13,11 @@ const ROUTES: [Route; 5] =
 
 #[test]
 fn redirect_loops_end() {
-    let expected =
-        Expected::Failure { code: 13, message: "more than ", hint: "the server is misconfigured" };
+    let expected = Expected::Failure {
+        code: exit_code::REMOTE,
+        message: "more than ",
+        hint: "the server is misconfigured",
+    };
     let rows = ROUTES.map(|route| {
         fault_case("loop", route, When::Always, Fault::Redirect(route.path()), expected)
     });
@@ -25,7 +28,7 @@ fn redirect_loops_end() {
 fn redirect_to_plain_http_on_another_host_is_refused() {
     let plain = TestServer::builder().transport(Transport::Plain).start();
     let expected = Expected::Failure {
-        code: 13,
+        code: exit_code::REMOTE,
         message: "which is not safe to follow",
         hint: "the server is misconfigured",
     };

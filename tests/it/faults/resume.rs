@@ -8,7 +8,7 @@ use provender_test_support::fixtures::faults::{
 };
 use provender_test_support::fixtures::names::{HOST, LINUX, NET_ADDRESS};
 use provender_test_support::process::{self, owned_arguments};
-use provender_test_support::{Fault, Request, When, tree};
+use provender_test_support::{Fault, Request, When, exit_code, tree};
 
 /// How many bytes arrive before the fault.
 const PARTIAL_LEN: usize = 2_500_000;
@@ -58,7 +58,7 @@ fn fail_halfway(fixture: &FaultFixture, arguments: &[String]) {
     fixture.registry.fault_when(&archive, When::First(1), cut);
     fixture.registry.fault_when(&archive, When::From(2), Fault::HangUp);
 
-    fixture.measure(arguments).outcome.expect_failure(13, "no complete response");
+    fixture.measure(arguments).outcome.expect_failure(exit_code::REMOTE, "no complete response");
     fixture.registry.clear_faults();
     assert_eq!(partial_downloads(fixture).len(), 1);
 }
@@ -124,7 +124,7 @@ fn interrupted_run_is_resumed_where_it_ended() {
     }
 
     running.interrupt();
-    running.wait().expect_failure(130, "error: interrupted");
+    running.wait().expect_failure(exit_code::INTERRUPTED, "error: interrupted");
     fixture.registry.resume_stalled();
     fixture.registry.clear_faults();
 
@@ -176,7 +176,10 @@ fn wrong_bytes_leave_no_part() {
         let fixture = fixture();
         let archive = Route::Archive.path();
         fixture.registry.fault(&archive, Fault::WrongBytes);
-        fixture.measure(&arguments).outcome.expect_failure(10, "the archive has SHA-256");
+        fixture
+            .measure(&arguments)
+            .outcome
+            .expect_failure(exit_code::VERIFICATION, "the archive has SHA-256");
         assert_eq!(partial_downloads(&fixture), [""; 0].map(PathBuf::from), "{arguments:?}");
     }
 }
@@ -190,7 +193,7 @@ fn package_that_is_cut_after_a_few_bytes_each_time_arrives_over_several_runs() {
     fixture.registry.fault(&archive, Fault::Truncate { after: EACH });
 
     for run in 1..=2 {
-        fixture.mirror().outcome.expect_failure(13, "no complete response");
+        fixture.mirror().outcome.expect_failure(exit_code::REMOTE, "no complete response");
         let part = partial_downloads(&fixture).remove(0);
         assert!(part.metadata().unwrap().len() >= (run * EACH) as u64);
     }

@@ -13,7 +13,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX, NET_ADDRESS};
 use provender_test_support::module_origins::{MODULE_PACKAGE, ModuleOrigins, module_package};
 use provender_test_support::process::RunningProcess;
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, When};
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, When, exit_code};
 
 const PLATFORMS: [&str; 2] = [LINUX, "darwin_arm64"];
 
@@ -150,7 +150,7 @@ fn slower_run_does_not_replace_the_module_of_a_faster_one() {
     let first = fs::read(&path).unwrap();
 
     fixture.registry.resume_stalled();
-    slower.wait().expect_failure(10, "differs from the package of its origin");
+    slower.wait().expect_failure(exit_code::VERIFICATION, "differs from the package of its origin");
     assert_eq!(fs::read(&path).unwrap(), first);
     fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }

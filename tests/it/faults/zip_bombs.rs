@@ -5,6 +5,7 @@ use std::io::{Cursor, Write};
 use std::sync::LazyLock;
 
 use provender_test_support::archive::{ArchiveEntry, release_entries};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::faults::{
     FaultFixture, mirror_net_arguments, net_with_payload,
 };
@@ -70,7 +71,7 @@ fn bomb_that_declares_little_is_refused_at_once() {
 
     for arguments in [mirror_net_arguments(), install] {
         let measured = fixture.measure(&arguments);
-        let outcome = measured.outcome.expect_code(10);
+        let outcome = measured.outcome.expect_code(exit_code::VERIFICATION);
         assert!(
             outcome.stderr.contains("entry `zeros` declares 1000 bytes but has more"),
             "{outcome}"

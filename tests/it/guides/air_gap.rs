@@ -2,7 +2,7 @@
 
 use provender_test_support::fixtures::names::REAL_PROVIDERS;
 use provender_test_support::terraform::RealTool;
-use provender_test_support::{TestBucket, programs};
+use provender_test_support::{TestBucket, exit_code, programs};
 
 use super::example::{self, NULL, NULL_RESOURCE, PROD, apply_prod, both_tools, default_tool};
 use super::machine::Machine;
@@ -81,7 +81,7 @@ impl<'a> AirGapFixture<'a> {
         example::init_through_server(&self.inside, &self.inside.serve(&serve), PROD);
 
         // The tool alone needs the registry.
-        self.client(&self.inside).try_run("terraform init").expect_code(1);
+        self.client(&self.inside).try_run("terraform init").expect_code(exit_code::TOOL_ERROR);
     }
 
     /// Runs only the command of the section. `commands::mirror::direct` has its whole procedure.

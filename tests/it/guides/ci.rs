@@ -2,6 +2,8 @@
 
 use serde_json::Value;
 
+use provender_test_support::exit_code;
+
 use super::example::{self, PROD, default_tool};
 use super::job::{TOP, follow_hints};
 use super::machine::Machine;
@@ -58,7 +60,10 @@ fn check_a_missing_platform(page: &mut Page, laptop: &Machine<'_>) {
     laptop.run("rm envs/*/.terraform.lock.hcl && provender lock --platform linux_amd64");
 
     let [check] = page.steps("Check lock files");
-    follow_hints(laptop, &laptop.try_run(&check.commands.join("\n")).expect_code(11));
+    follow_hints(
+        laptop,
+        &laptop.try_run(&check.commands.join("\n")).expect_code(exit_code::DIFFERENCE),
+    );
     laptop.follow(&check);
 }
 
@@ -78,7 +83,7 @@ fn upgrade(page: &mut Page, laptop: &Machine<'_>) {
 
     let [outdated, check] = page.steps("Look for new versions");
     assert!(laptop.follow(&outdated).contains("3.7.2"));
-    laptop.fresh_clone().try_run(&check.commands.join("\n")).expect_code(11);
+    laptop.fresh_clone().try_run(&check.commands.join("\n")).expect_code(exit_code::DIFFERENCE);
 
     let bot = laptop.fresh_clone();
     bot.follow_all(&page.section("Open a pull request with upgrades"));

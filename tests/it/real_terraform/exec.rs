@@ -13,7 +13,7 @@ use provender_test_support::fixtures::real_tool::{
 };
 use provender_test_support::module::versioned_call;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{Reply, TestRegistry, programs, terraform};
+use provender_test_support::{Reply, TestRegistry, exit_code, programs, terraform};
 
 const DEFAULT_HOST: &str = "registry.terraform.io";
 
@@ -68,7 +68,8 @@ fn init_needs_only_the_mirror() {
         assert!(!init.stdout.contains("Downloading"), "{init}");
 
         // The tool must not remember `-plugin-dir`.
-        let later = fixture.terraform("root", &["init", "-no-color"]).expect_code(1);
+        let later =
+            fixture.terraform("root", &["init", "-no-color"]).expect_code(exit_code::TOOL_ERROR);
         assert!(later.stderr.contains("could not connect"), "{later}");
     }
 }
@@ -145,7 +146,7 @@ fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_shim() {
     assert!(fixture.lock("unit").contains("acme/net"));
 
     // Without a module lock, the rules go by the version in the source.
-    for (version, code) in [("1.0.0", 1), ("2.0.0", 0)] {
+    for (version, code) in [("1.0.0", exit_code::TOOL_ERROR), ("2.0.0", 0)] {
         let rule = format!("deny \"{}/acme/top/any@{version}\" {{}}\n", server.address());
         fixture.context.write("unit/provender.hcl", rule);
         fixture.context.run(init).expect_code(code);
@@ -155,7 +156,10 @@ fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_shim() {
     fixture.context.write("unit/.provender.lock.hcl", "<<<<<<<");
     fixture.context.env("TG_DOWNLOAD_DIR", fixture.context.path("downloads"));
     let outcome = fixture.context.run(init);
-    assert!(outcome.code == 1 && outcome.stderr.contains("module lock"), "{outcome}");
+    assert!(
+        outcome.code == exit_code::TOOL_ERROR && outcome.stderr.contains("module lock"),
+        "{outcome}"
+    );
 }
 
 #[test]

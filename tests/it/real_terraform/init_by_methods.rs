@@ -7,7 +7,7 @@ use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::{
     RealToolFixture, current_platform, package_requests, portable_provider,
 };
-use provender_test_support::{TestRegistry, TestServer, terraform};
+use provender_test_support::{TestRegistry, TestServer, exit_code, terraform};
 
 use super::root_pair::{ROOT_DIRS, RootPair};
 
@@ -56,10 +56,14 @@ const CASES: [Case; 19] = [
         "foo {}\nfilesystem_mirror {\n path = \"UNPACKED\"\n}\nfilesystem_mirror {}\nnetwork_mirror {\n url = \"http://x/\"\n}",
         "",
     ),
-    failing("", "", 12),
-    failing("filesystem_mirror {\n path = \"PACKED\"\n include = [\"HOST/other/*\"]\n}", "", 12),
-    failing("filesystem_mirror {\n path = \"UNPACKED\"\n}", "1.2.0", 12),
-    failing("filesystem_mirror {\n path = \"none\"\n}\ndirect {}", "", 1),
+    failing("", "", exit_code::NOT_FOUND),
+    failing(
+        "filesystem_mirror {\n path = \"PACKED\"\n include = [\"HOST/other/*\"]\n}",
+        "",
+        exit_code::NOT_FOUND,
+    ),
+    failing("filesystem_mirror {\n path = \"UNPACKED\"\n}", "1.2.0", exit_code::NOT_FOUND),
+    failing("filesystem_mirror {\n path = \"none\"\n}\ndirect {}", "", exit_code::LOCAL),
 ];
 
 /// Mirrors to choose from.
@@ -163,10 +167,13 @@ fn both_read_the_same_methods_from_json() {
             "{\"provider_installation\": {\"filesystem_mirror\": [{\"path\": \"UNPACKED\", \"include\": [\"a/b\"]}, {\"path\": \"PACKED\"}]}}",
             0,
         ),
-        ("{\"provider_installation\": {\"filesystem_mirror\": {\"path\": \"PACKED\"}}}", 12),
+        (
+            "{\"provider_installation\": {\"filesystem_mirror\": {\"path\": \"PACKED\"}}}",
+            exit_code::NOT_FOUND,
+        ),
         (
             "{\"provider_installation\": [{\"filesystem_mirror\": {\"path\": \"PACKED\"}, \"direct\": {}}]}",
-            12,
+            exit_code::NOT_FOUND,
         ),
     ] {
         roots.base.context.config(&mirrors.substitute(text));
@@ -236,7 +243,7 @@ fn version_missing_from_a_mirror_fails_init_but_not_install() {
         }
 
         let theirs = fixture.terraform("theirs", &["init", "-no-color"]);
-        assert_eq!(theirs.code, 1, "{theirs}");
+        assert_eq!(theirs.code, exit_code::TOOL_ERROR, "{theirs}");
 
         let ours = fixture.install("ours");
         assert!(ours.stderr.contains("cannot download"), "{ours}");

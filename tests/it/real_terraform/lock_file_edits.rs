@@ -1,5 +1,6 @@
 //! `provender install` and `terraform init` treat a lock file that was edited by hand the same way.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::real_tool::{
     FOREIGN_PLATFORMS, current_platform, hash_lines,
 };
@@ -82,10 +83,10 @@ fn wrong_hashes_are_refused_and_stay() {
 
     let wrong = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
     roots.edit_lock(|text| with_hashes(&text, &[wrong]));
-    roots.assert_both_fail("with the package in place", 10);
+    roots.assert_both_fail("with the package in place", exit_code::VERIFICATION);
 
     roots.remove_packages();
-    roots.assert_both_fail("in a fresh clone", 10);
+    roots.assert_both_fail("in a fresh clone", exit_code::VERIFICATION);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! A configuration changes step by step; `provender install` and `terraform init` keep the same lock file.
 
+use provender_test_support::exit_code;
+
 use super::root_pair::{Requirements, RootPair};
 
 /// Successive states of one configuration, each with a description.
@@ -81,10 +83,10 @@ fn failures_leave_the_lock_file() {
     let lock = roots.assert_same("first");
 
     let failures: [(&str, i32, &Requirements); 4] = [
-        ("only an older version fits", 11, &[("net", "< 1.0.0"), ("dns", "")]),
-        ("no such provider", 12, &[("net", ""), ("none", "")]),
-        ("no such version", 12, &[("net", ""), ("dns", "> 9.0.0")]),
-        ("contradiction", 12, &[("net", ""), ("dns", "< 1.0.0, > 1.0.0")]),
+        ("only an older version fits", exit_code::DIFFERENCE, &[("net", "< 1.0.0"), ("dns", "")]),
+        ("no such provider", exit_code::NOT_FOUND, &[("net", ""), ("none", "")]),
+        ("no such version", exit_code::NOT_FOUND, &[("net", ""), ("dns", "> 9.0.0")]),
+        ("contradiction", exit_code::NOT_FOUND, &[("net", ""), ("dns", "< 1.0.0, > 1.0.0")]),
     ];
     for (what, code, requirements) in failures {
         roots.require(requirements);

@@ -9,7 +9,9 @@ use provender_test_support::fixtures::real_tool::{RealToolFixture, portable_prov
 use provender_test_support::process::RunningProcess;
 use provender_test_support::registry::paths;
 use provender_test_support::terraform::{self, find_terraform};
-use provender_test_support::{OAuthServer, Outcome, TestRegistry, keyring_session, oauth};
+use provender_test_support::{
+    OAuthServer, Outcome, TestRegistry, exit_code, keyring_session, oauth,
+};
 use serde_json::json;
 
 /// A root module, its registry that requires a token, and the OAuth server that issues the token.
@@ -48,14 +50,14 @@ fn terraform_can_use_the_registry_after_login_until_logout() {
         return;
     };
 
-    let refused = init(&fixture).expect_code(1);
+    let refused = init(&fixture).expect_code(exit_code::TOOL_ERROR);
     assert!(refused.stderr.contains("requires authentication"), "{refused}");
 
     log_in(&fixture, &registry);
     init(&fixture).expect_code(0);
 
     fixture.provender(&["logout", &registry.host()]);
-    let refused = init(&fixture).expect_code(1);
+    let refused = init(&fixture).expect_code(exit_code::TOOL_ERROR);
     assert!(refused.stderr.contains("requires authentication"), "{refused}");
 }
 
@@ -138,7 +140,7 @@ fn tools_reach_public_registries_without_a_keyring() {
         fs::remove_dir_all(fixture.context.work_dir().join("a/.terraform")).unwrap();
         let init = ["init", "-no-color", "-input=false"];
 
-        let refused = fixture.terraform("a", &init).expect_code(1);
+        let refused = fixture.terraform("a", &init).expect_code(exit_code::TOOL_ERROR);
         let words: Vec<_> = refused.stderr.split_whitespace().collect();
         assert!(words.join(" ").contains("no keyring is available"), "{refused}");
     }

@@ -9,7 +9,7 @@ use provender_test_support::fixtures::real_tool::{
 };
 use provender_test_support::module::call;
 use provender_test_support::repository::create_tagged;
-use provender_test_support::{Reply, TestRegistry, programs, terraform};
+use provender_test_support::{Reply, TestRegistry, exit_code, programs, terraform};
 
 fn with_rules_file(tool: &terraform::RealTool, registry: &TestRegistry) -> RealToolFixture {
     let mut fixture = RealToolFixture::with_tool(tool, registry);
@@ -56,7 +56,7 @@ fn init_fails_for_a_denied_provider_whoever_needs_it() {
         let deny = format!("deny \"{HOST}/**\" {{}}\n");
         context.write("rules.hcl", &deny);
         for dir in ["state", "committed", "unread"].repeat(2) {
-            let outcome = init(dir).expect_code(1);
+            let outcome = init(dir).expect_code(exit_code::TOOL_ERROR);
             assert!(outcome.stderr.contains("is denied"), "{dir}: {outcome}");
         }
 
@@ -124,7 +124,7 @@ fn terragrunt_copies_only_allowed_versions_and_verified_hashes_from_a_source() {
 
     context.write("rules.hcl", "min_age = \"7d\"\n");
     for _ in 0..2 {
-        let outcome = context.run(init).expect_code(1);
+        let outcome = context.run(init).expect_code(exit_code::TOOL_ERROR);
         assert!(outcome.stderr.contains("the unit's source locks"), "{outcome}");
         assert_eq!(fixture.lock("unit"), "");
     }

@@ -11,7 +11,9 @@ use provender_test_support::fixtures::real_tool::{
 use provender_test_support::module::versioned_call;
 use provender_test_support::nginx::Nginx;
 use provender_test_support::serve::{MirrorServer, RawResponse, TOKEN};
-use provender_test_support::{Reply, TestContext, TestRegistry, programs, terraform, tree};
+use provender_test_support::{
+    Reply, TestContext, TestRegistry, exit_code, programs, terraform, tree,
+};
 
 /// Mirrors `acme/net` 1.1.0 and the modules `app` and `deep`, which is in a subdirectory. Also
 /// mirrors and then denies `acme/net` 1.0.0 and the module `old`.
@@ -60,7 +62,9 @@ fn init_prints_why_the_server_refuses() {
     for root in [module("old"), configuration(&[(&format!("{HOST}/acme/net"), "1.0.0")])] {
         client.write("main.tf", root);
         for tool in terraform::all() {
-            let init = client.run_program(&tool.program, ["init", "-no-color"]).expect_code(1);
+            let init = client
+                .run_program(&tool.program, ["init", "-no-color"])
+                .expect_code(exit_code::TOOL_ERROR);
             let printed = init.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
             assert!(printed.contains("1.0.0 is denied: leaks"), "{init}");
         }

@@ -12,7 +12,7 @@ use provender_test_support::oidc::{self, configure_sign_in};
 use provender_test_support::serve::{MirrorServer, TOKEN};
 use provender_test_support::signing::Signer;
 use provender_test_support::terraform::{self, RealTool};
-use provender_test_support::{InteractiveProcess, Outcome, TestContext, programs};
+use provender_test_support::{InteractiveProcess, Outcome, TestContext, exit_code, programs};
 
 /// Names the directory of the npm package.
 const OIDC_PROVIDER: &str = "PROVENDER_OIDC_PROVIDER";
@@ -85,9 +85,9 @@ fn tools_log_in_and_apply_published_releases() {
         client.write("main.tf", format!("module \"pet\" {{ source = \"{host}/acme/pet/any\" }}\n"));
         let run = |arguments: &str| client.run_program(&tool.program, arguments.split(' '));
 
-        let refused = log_in(&client, &tool, host, "eve").expect_code(1);
+        let refused = log_in(&client, &tool, host, "eve").expect_code(exit_code::TOOL_ERROR);
         assert!(refused.stderr.contains("`platform`"), "{refused}");
-        run("init").expect_code(1);
+        run("init").expect_code(exit_code::TOOL_ERROR);
 
         log_in(&client, &tool, host, "ada").expect_code(0);
         run("init").expect_code(0);

@@ -9,7 +9,7 @@ use provender_test_support::fixtures::real_tool::{
     RealToolFixture, configuration, current_platform, portable_provider,
 };
 use provender_test_support::repository::git;
-use provender_test_support::{Outcome, Reply, TestRegistry, programs, symlink, tree};
+use provender_test_support::{Outcome, Reply, TestRegistry, exit_code, programs, symlink, tree};
 
 #[test]
 fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
@@ -177,7 +177,7 @@ fn stack_runs_the_locked_versions_after_each_step() {
     live.generate("v1");
     let alone = ["run", "--working-dir", UNIT, "--", "init"];
     live.base.context.run_program(&live.terragrunt, alone).expect_code(0);
-    live.base.context.run(["verify", "-r"]).expect_code(11);
+    live.base.context.run(["verify", "-r"]).expect_code(exit_code::DIFFERENCE);
     live.exec(UNIT, "--no-auto-init -- validate");
     live.base.provender(&["verify", "-r"]);
 
@@ -302,7 +302,7 @@ fn exec_and_verify_find_a_working_copy_in_a_shared_directory() {
 
     let license = context.work_dir().join(live.copied_file("../other", "LICENSE.txt"));
     fs::remove_file(&license).unwrap();
-    context.run(["verify", "-C", ".hidden/unit"]).expect_code(10);
+    context.run(["verify", "-C", ".hidden/unit"]).expect_code(exit_code::VERIFICATION);
     live.base.provender(&["verify", "--fix", "-C", ".hidden/unit"]);
     assert!(license.exists());
 
@@ -354,7 +354,7 @@ fn only_configuration_that_the_run_loads_stops_a_unit() {
     let outcome = live.exec("unit", "-- plan").expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
 
-    let outcome = context.run(["verify", "-r"]).expect_code(10);
+    let outcome = context.run(["verify", "-r"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("added `app/other/old.tf`"), "{outcome}");
 
     context.write(&format!("{app}/sub/old.tf"), "");
@@ -394,7 +394,7 @@ fn verify_finds_changes_in_the_downloaded_source() {
 
         live.replace_copied_file("unit", name, "# changed");
 
-        let outcome = context.run(["verify", "-r"]).expect_code(10);
+        let outcome = context.run(["verify", "-r"]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains(&format!("changed `app/{name}`")), "{outcome}");
     }
 }

@@ -4,7 +4,7 @@ use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::{
     RealToolFixture, current_platform, portable_provider,
 };
-use provender_test_support::{Outcome, ProviderSpec, Signing, TestRegistry};
+use provender_test_support::{Outcome, ProviderSpec, Signing, TestRegistry, exit_code};
 
 /// Installs `acme/odd` as released by `release` with both programs, and compares success and lock files.
 fn assert_same_outcome(what: &str, release: ProviderSpec) -> Option<Outcome> {
@@ -74,7 +74,7 @@ fn only_the_publishers_signature_is_accepted() {
         let Some(outcome) = assert_same_outcome(&format!("{kind:?}"), odd().signing(kind)) else {
             return;
         };
-        let expected = if kind == Signing::Publisher { 0 } else { 10 };
+        let expected = if kind == Signing::Publisher { 0 } else { exit_code::VERIFICATION };
         outcome.expect_code(expected);
     }
 }

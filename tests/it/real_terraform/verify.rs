@@ -1,6 +1,7 @@
 //! `verify` accepts the installations, lock files and mirrors of `terraform`, but reports real defects.
 
 use provender_test_support::TestRegistry;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::{
     FOREIGN_PLATFORMS, IDN_HOST, RealToolFixture, current_platform, portable_provider,
@@ -99,7 +100,9 @@ fn verify_reports_defects_in_terraform_mirrors() {
     assert!(outcome.code != 0 && outcome.stdout.contains("1.3.0-Beta1"), "{outcome}");
 
     fixture.root("b", &[(&dns, "1.0.0")]);
-    fixture.terraform("b", &["providers", "mirror", "../mirror"]).expect_code(1);
+    fixture
+        .terraform("b", &["providers", "mirror", "../mirror"])
+        .expect_code(exit_code::TOOL_ERROR);
     assert_eq!(problems(&fixture, &["--mirror", "mirror"]), ["leftover -"]);
     assert_eq!(problems(&fixture, &["--mirror", "mirror", "--fix"]), ["leftover -"]);
     assert_eq!(problems(&fixture, &["--mirror", "mirror"]), [""; 0]);

@@ -8,7 +8,9 @@ use provender_test_support::fixtures::names::TERRAFORM_HOST;
 use provender_test_support::module::versioned_call;
 use provender_test_support::module_origins::ModuleOrigins;
 use provender_test_support::provider::FIXED_PLATFORMS;
-use provender_test_support::{Dialect, ProviderSpec, Reply, TestContext, TestRegistry, tree};
+use provender_test_support::{
+    Dialect, ProviderSpec, Reply, TestContext, TestRegistry, exit_code, tree,
+};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -104,7 +106,7 @@ fn publish_nested_module(registry: &TestRegistry) {
 }
 
 fn record_project(cx: &TestContext) {
-    record(cx, "lock-check", "lock --check --no-mirror", 11);
+    record(cx, "lock-check", "lock --check --no-mirror", exit_code::DIFFERENCE);
     record(cx, "lock", "lock --no-mirror", 0);
     record(cx, "install", "install --locked --platform linux_amd64 --no-mirror", 0);
     record(cx, "list", "list", 0);
@@ -115,7 +117,7 @@ fn record_project(cx: &TestContext) {
     record(cx, "explain", "explain acme/net --platform linux_amd64 --no-mirror", 0);
 
     cx.write("root/.terraform/modules/app/main.tf", "# edited\n");
-    record(cx, "verify", "verify --platform linux_amd64", 10);
+    record(cx, "verify", "verify --platform linux_amd64", exit_code::VERIFICATION);
 }
 
 fn record_mirror(cx: &TestContext) {

@@ -8,7 +8,7 @@ use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, ProviderSpec, tree};
+use provender_test_support::{Fault, ProviderSpec, exit_code, tree};
 
 const ROOTS: [&str; 8] = ["r1", "r2", "r3", "r4", "r5", "r6", "r7", "r8"];
 
@@ -100,6 +100,6 @@ fn waits_for_the_cache_are_announced_and_can_be_interrupted() {
         let waiting = fixture.cx.spawn_interactive(arguments);
         waiting.wait_for_line(|line| line.contains("waiting for another process"));
         waiting.interrupt();
-        waiting.wait().expect_failure(130, "error: interrupted");
+        waiting.wait().expect_failure(exit_code::INTERRUPTED, "error: interrupted");
     }
 }

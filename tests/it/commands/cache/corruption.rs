@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{EXECUTABLE, HOST, LINUX};
 use provender_test_support::tree;
@@ -220,7 +221,7 @@ fn silent_corruption_is_found_and_removed_by_verify() {
         let file = if in_archive { archive } else { unpacked.join(EXECUTABLE) };
         corrupt_silently(&file);
 
-        fixture.run(["cache", "verify"]).expect_failure(10, "mismatch: ");
+        fixture.run(["cache", "verify"]).expect_failure(exit_code::VERIFICATION, "mismatch: ");
         assert_installs_original(&fixture);
     }
 }

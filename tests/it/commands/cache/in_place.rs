@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use provender_test_support::Reply;
 use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers, run_lock};
 use provender_test_support::fixtures::names::MODULE_LOCK;
 use provender_test_support::fixtures::remote_module::{
@@ -33,7 +34,7 @@ fn check_copies_no_locked_module() {
 
     run_lock(&fixture, &["--check", "--modules-only"]).expect_code(0);
     run_lock(&fixture, &["--check", "--modules-only", "--no-cache"])
-        .expect_failure(1, "cannot create the directory");
+        .expect_failure(exit_code::LOCAL, "cannot create the directory");
 }
 
 #[test]

@@ -11,7 +11,7 @@ use provender_test_support::fixtures::names::{EXECUTABLE, FOREIGN, HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
-use provender_test_support::{Outcome, ProviderSpec, tree};
+use provender_test_support::{Outcome, ProviderSpec, exit_code, tree};
 use serde_json::Value;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -342,7 +342,7 @@ fn command_that_needs_a_deleted_archive_downloads_it() {
 
     job.base
         .run(["install", "--platform", FOREIGN, "--offline"])
-        .expect_failure(12, "it is not in the package cache");
+        .expect_failure(exit_code::NOT_FOUND, "it is not in the package cache");
     job.base.run(["install", "--platform", FOREIGN]).expect_code(0);
     job.assert_downloads(1);
 }

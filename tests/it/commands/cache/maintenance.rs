@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::time::SystemTime;
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{DAY, Fixture, without_digests};
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
@@ -76,7 +77,7 @@ fn empty_and_absent_caches_are_no_failure() {
     assert_eq!(tree::names(&fixture.cx.cache()), [""; 0]);
     fixture
         .run(["cache", "info", "--no-cache"])
-        .expect_failure(2, "unexpected argument '--no-cache'");
+        .expect_failure(exit_code::USAGE, "unexpected argument '--no-cache'");
 }
 
 #[test]
@@ -96,7 +97,7 @@ fn verify_reports_and_removes_damaged_entries() {
     let (archive, _) = fixture.cached("2.0.0");
     fs::remove_file(&archive).unwrap();
 
-    let outcome = fixture.run(["cache", "verify"]).expect_code(10);
+    let outcome = fixture.run(["cache", "verify"]).expect_code(exit_code::VERIFICATION);
     let lines: Vec<_> = outcome.stdout.lines().collect();
     assert_eq!(lines.len(), 3, "{outcome}");
     for version in ["1.0.0", "1.1.0", "2.0.0"] {
@@ -122,20 +123,22 @@ fn verify_prints_findings_as_json() {
     fs::write(&archive, "tampered").unwrap();
     fs::remove_file(fixture.cached("2.0.0").0).unwrap();
 
-    let outcome = fixture.run(["cache", "verify", "--json"]).expect_code(10);
+    let outcome = fixture.run(["cache", "verify", "--json"]).expect_code(exit_code::VERIFICATION);
     let json = outcome.result();
     let findings = json["findings"].as_array().unwrap().iter();
     let mut kinds: Vec<_> = findings.map(|finding| finding["kind"].as_str().unwrap()).collect();
     kinds.sort_unstable();
     assert_eq!(kinds, ["mismatch", "missing"]);
-    assert_eq!(outcome.errors()[0]["exit_code"], 10);
+    assert_eq!(outcome.errors()[0]["exit_code"], exit_code::VERIFICATION);
 }
 
 #[test]
 fn missing_archive_alone_is_a_difference() {
     let fixture = with_filled_cache();
     fs::remove_file(fixture.cached("2.0.0").0).unwrap();
-    fixture.run(["cache", "verify"]).expect_failure(11, "is missing or cannot be hashed");
+    fixture
+        .run(["cache", "verify"])
+        .expect_failure(exit_code::DIFFERENCE, "is missing or cannot be hashed");
 }
 
 #[test]
@@ -167,7 +170,7 @@ fn gc_check_fails_if_a_package_would_be_deleted() {
     fixture.run(["cache", "gc", "--check", "--max-size", "1GiB"]).expect_code(0);
 
     let outcome = fixture.run(["cache", "gc", "--check", "--unused-for", "25d", "--json"]);
-    let outcome = outcome.expect_code(11);
+    let outcome = outcome.expect_code(exit_code::DIFFERENCE);
 
     assert_eq!(outcome.json()["command"], "cache gc");
     assert_eq!(outcome.result()["packages"][0]["action"], "would_remove");
@@ -228,7 +231,7 @@ fn gc_without_limits_deletes_no_package() {
     assert_eq!(versions(&fixture).len(), 3);
     fixture
         .run(["cache", "gc", "--max-size", "much"])
-        .expect_failure(2, "a whole number with a unit");
+        .expect_failure(exit_code::USAGE, "a whole number with a unit");
 }
 
 #[test]

@@ -7,6 +7,7 @@ use std::time::SystemTime;
 use insta::assert_snapshot;
 use provender_test_support::Reply;
 use provender_test_support::archive::{archive_file, zh, zip};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{DAY, without_digests};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
@@ -89,12 +90,12 @@ fn full_commit_makes_no_request_and_offline_uses_the_last_fetch() {
 
     let unknown = repository.source("?ref=v2");
     fixture.root("e", [("x", &unknown)]);
-    fixture.install("e", ["--offline"]).expect_failure(12, "`--offline` forbids");
+    fixture.install("e", ["--offline"]).expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
 
     fixture.root("f", [("commit", &commit)]);
     fixture
         .install("f", ["--offline", "--no-cache"])
-        .expect_failure(12, "turns the package cache off");
+        .expect_failure(exit_code::NOT_FOUND, "turns the package cache off");
 }
 
 #[test]
@@ -117,7 +118,9 @@ fn modified_cache_entry_is_never_installed() {
 
         damage(cached_tree(&fixture));
         fixture.root("b", [("x", &source)]);
-        fixture.install("b", ["--offline"]).expect_failure(12, "`--offline` forbids");
+        fixture
+            .install("b", ["--offline"])
+            .expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
         assert!(!fixture.installed("b", "x").exists());
 
         fixture.install("b", []).expect_code(0);
@@ -209,7 +212,7 @@ fn modules_of_registries_come_from_the_cache_offline() {
     }
 
     fixture.base.cx.write("e/main.tf", call(">= 2"));
-    fixture.install("e", ["--offline"]).expect_failure(12, "`--offline` forbids");
+    fixture.install("e", ["--offline"]).expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
     assert_eq!(fixture.requests(), [""; 0]);
 }
 
@@ -231,7 +234,7 @@ fn newly_signed_address_adds_nothing_to_the_cache() {
     assert_eq!(names(&fixture.cx.cache()), first);
 
     // An address that fails does not hide the cached package.
-    install_from("./expired.zip").expect_failure(12, "the server answered 404");
+    install_from("./expired.zip").expect_failure(exit_code::NOT_FOUND, "the server answered 404");
     fixture.install(["--modules-only", "--offline"]).expect_code(0);
 }
 
@@ -268,7 +271,7 @@ fn source_cannot_claim_the_commit_of_another() {
     public.commit([("main.tf", "# public\n")], "v1");
     fixture.root("b", [("x", &public.source(&query))]);
 
-    fixture.install("b", []).expect_failure(12, "has no branch, tag or commit");
+    fixture.install("b", []).expect_failure(exit_code::NOT_FOUND, "has no branch, tag or commit");
 }
 
 #[test]
@@ -376,7 +379,9 @@ fn verify_finds_changed_packages_of_modules_and_drops_them() {
     let archive = trees.filter(is_from_archive).collect::<Vec<_>>();
     fs::write(archive[0].join("main.tf"), "# evil\n").unwrap();
 
-    let outcome = without_digests(&fixture.base.run(["cache", "verify"]).expect_code(10));
+    let outcome = without_digests(
+        &fixture.base.run(["cache", "verify"]).expect_code(exit_code::VERIFICATION),
+    );
     let expected = " of http://[HOST]/a.zip?token=*** has [DIGEST], expected [DIGEST]\n";
     assert!(outcome.stdout.contains(expected), "{outcome}");
 

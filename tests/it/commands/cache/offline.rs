@@ -2,6 +2,7 @@
 
 use insta::assert_snapshot;
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::remote_module::{
@@ -84,12 +85,14 @@ fn installed_and_mirrored_packages_are_kept() {
 fn other_commands_report_missing_packages() {
     let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net");
-    fixture.run(["versions", &address, "--offline"]).expect_failure(12, "the list is never cached");
-    let outcome = fixture.mirror([&address, "--offline"]).expect_code(12);
+    fixture
+        .run(["versions", &address, "--offline"])
+        .expect_failure(exit_code::NOT_FOUND, "the list is never cached");
+    let outcome = fixture.mirror([&address, "--offline"]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("has to ask the source"), "{outcome}");
 
     let outcome = fixture.run(["--offline", "--json", "install", &address, "--dir", "d"]);
-    let error = &outcome.expect_code(12).errors()[0];
+    let error = &outcome.expect_code(exit_code::NOT_FOUND).errors()[0];
     assert_eq!(error["kind"], "not_found");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
@@ -103,7 +106,8 @@ fn assert_names_reason(fixture: &Fixture, cache: &str, reason: &str) {
         fixture.install_in(root, [cache]).expect_code(0);
         fixture.uninstall_in(root);
 
-        let outcome = fixture.install_in(root, [cache, "--offline"]).expect_code(12);
+        let outcome =
+            fixture.install_in(root, [cache, "--offline"]).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains(reason), "{outcome}");
         assert!(!outcome.stderr.contains("once without"), "{outcome}");
     }

@@ -10,7 +10,7 @@ use std::process::{Child, Command, Stdio};
 use provender_foundation::fs::{ConfinedPath, FcntlLock};
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
-use provender_test_support::{process, tree};
+use provender_test_support::{exit_code, process, tree};
 
 const WAITS: &str = "waiting for another process that is adding `registry.example.test/acme/net` 1.0.0 for \
                      `linux_amd64` to the plugin cache";
@@ -100,7 +100,7 @@ fn waiting_for_the_lock_can_be_interrupted() {
     process::send_signal(&waiting.child, "INT");
     let (code, stderr) = waiting.finish();
 
-    assert_eq!(code, Some(130), "{stderr}");
+    assert_eq!(code, Some(exit_code::INTERRUPTED), "{stderr}");
     assert_eq!(version_files(&fixture), [""; 0]);
     assert_eq!(fixture.lock_file(), None);
 }

@@ -6,7 +6,7 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::{Fixture, lock_header};
 use provender_test_support::fixtures::names::{EXECUTABLE, HOST, LINUX};
 use provender_test_support::registry::paths;
-use provender_test_support::{ProviderSpec, tree};
+use provender_test_support::{ProviderSpec, exit_code, tree};
 
 /// Installs root module `a`, and writes a root module `b` that requires the same provider.
 fn with_warm_cache() -> Fixture {
@@ -276,7 +276,9 @@ fn verification_of_one_address_does_not_cover_another_with_the_same_bytes() {
     fixture.cx.write("b/.terraform.lock.hcl", lock_file.replace("acme/", "other/"));
 
     // The package was never verified for this address, so the lock file's hash does not suffice.
-    fixture.install_in("b", ["--offline"]).expect_failure(12, "it is not in the package cache");
+    fixture
+        .install_in("b", ["--offline"])
+        .expect_failure(exit_code::NOT_FOUND, "it is not in the package cache");
     fixture.registry.clear_requests();
     fixture.install_in("b", []).expect_code(0);
     assert!(!fixture.registry.request_lines().is_empty());
@@ -290,7 +292,9 @@ fn verification_of_one_address_does_not_cover_another_with_the_same_bytes() {
 
     fixture.root_in("c", [("third/net", "1.0.0")]);
     fixture.cx.write("c/.terraform.lock.hcl", lock_file.replace("acme/", "third/"));
-    fixture.install_in("c", ["--offline"]).expect_failure(12, "it is not in the package cache");
+    fixture
+        .install_in("c", ["--offline"])
+        .expect_failure(exit_code::NOT_FOUND, "it is not in the package cache");
 }
 
 #[test]
@@ -305,7 +309,7 @@ fn same_bytes_for_another_type_are_checked_again() {
     fixture.install_in("a", []).expect_code(0);
 
     fixture.root_in("b", [("acme/dns", "1.0.0")]);
-    let outcome = fixture.install_in("b", []).expect_code(10);
+    let outcome = fixture.install_in("b", []).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("terraform-provider-dns"), "{outcome}");
 
     fixture.uninstall_in("a");

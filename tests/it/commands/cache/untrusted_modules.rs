@@ -9,6 +9,7 @@ use provender_foundation::fs::hash_tree;
 use provender_foundation::hash::PackageIdentity;
 use provender_test_support::Reply;
 use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, edit_json, run_lock, write_program};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
@@ -141,7 +142,9 @@ fn forged_package_is_downloaded_again_and_repaired() {
         let fixture = locked_checkout();
         forge(&fixture, edit);
 
-        fixture.install(["--offline"]).expect_failure(12, "the package cache is untrusted");
+        fixture
+            .install(["--offline"])
+            .expect_failure(exit_code::NOT_FOUND, "the package cache is untrusted");
         fixture.install([]).expect_code(0);
         fixture.uninstall_in(".");
         fixture.install(["--offline"]).expect_code(0);
@@ -169,7 +172,7 @@ fn link_out_of_the_package_is_not_installed_even_if_the_lock_fits() {
     let fitting = forge(&fixture, |tree| symlink("../../../secret", tree.join("link")).unwrap());
     fixture.cx.write(MODULE_LOCK, fitting);
 
-    fixture.install([]).expect_failure(10, "has changed since it was locked");
+    fixture.install([]).expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
 
     assert!(!fixture.cx.work_dir().join(INSTALLED).exists());
 }
@@ -207,7 +210,10 @@ fn fitting_lock_passes_no_check_and_reaches_no_mirror() {
         fixture.install([]).expect_code(0);
         assert_eq!(fixture.cx.read(INSTALLED), FORGED);
 
-        fixture.cx.run(command).expect_failure(10, "has changed since it was locked");
+        fixture
+            .cx
+            .run(command)
+            .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
         assert_eq!(fixture.registry.requests_for(REMOTE_MODULE_ARCHIVE).len(), 1, "{command:?}");
     }
 }
@@ -218,7 +224,8 @@ fn fitting_lock_is_not_copied_to_a_new_call() {
     let before = fixture.cx.read(MODULE_LOCK);
     fixture.cx.write("main.tf", call("renamed", &format!("{HOST}/acme/far/any")));
 
-    run_lock(&fixture, &[]).expect_failure(10, "has changed since it was locked");
+    run_lock(&fixture, &[])
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
 
     assert_eq!(fixture.cx.read(MODULE_LOCK), before);
 }
@@ -230,7 +237,8 @@ fn new_lock_has_the_published_hash() {
     forge(&fixture, replace_code);
     fs::remove_file(fixture.cx.work_dir().join(MODULE_LOCK)).unwrap();
 
-    run_lock(&fixture, &["--offline"]).expect_failure(12, "the package cache is untrusted");
+    run_lock(&fixture, &["--offline"])
+        .expect_failure(exit_code::NOT_FOUND, "the package cache is untrusted");
     run_lock(&fixture, &[]).expect_code(0);
 
     assert_eq!(fixture.cx.read(MODULE_LOCK), published);

@@ -10,7 +10,7 @@ use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::module::call;
 use provender_test_support::registry::paths;
-use provender_test_support::{ProviderSpec, Reply, TestRegistry};
+use provender_test_support::{ProviderSpec, Reply, TestRegistry, exit_code};
 
 fn block_page() -> Reply {
     Reply::file("text/html", "<html>Blocked by policy</html>")
@@ -42,7 +42,7 @@ fn block_page_is_a_failed_download_of_any_file() {
         fixture.root([("acme/net", "1.0.0")]);
         fixture.registry.route(&path, block_page());
 
-        let outcome = fixture.install([]).expect_code(13);
+        let outcome = fixture.install([]).expect_code(exit_code::REMOTE);
         assert!(outcome.stderr.contains("a web page instead of the file"), "{outcome}");
         assert!(outcome.stderr.contains("hint: a proxy or a firewall may block"), "{outcome}");
         assert_eq!(fixture.lock_file(), None, "{path}");
@@ -110,7 +110,7 @@ fn refused_login_of_an_archive_is_named() {
     for (login, expected) in [("", "logins`; correct"), ("ci:mistyped@", "from the address")] {
         fixture.root("a", [("x", &format!("http://{login}{}/a.zip", fixture.server.host()))]);
 
-        let outcome = fixture.install("a", []).expect_code(4);
+        let outcome = fixture.install("a", []).expect_code(exit_code::AUTHENTICATION);
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 }
@@ -125,7 +125,7 @@ fn stale_variable_that_hides_a_good_token_is_named() {
     fixture.cx.env("TF_TOKEN_registry_example_test", "stale");
     fixture.root([("acme/net", "")]);
 
-    let outcome = fixture.install([]).expect_code(4);
+    let outcome = fixture.install([]).expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("`TF_TOKEN_registry_example_test`"), "{outcome}");
     assert!(outcome.stderr.contains("unset it to use the token in"), "{outcome}");
 
@@ -143,10 +143,10 @@ fn unreachable_registry_names_the_option_for_the_network_mirror() {
     fixture.cx.env("HTTPS_PROXY", refusing_proxy("403 Forbidden"));
     fixture.root([("acme/net", "")]);
 
-    let outcome = fixture.run(["providers", "lock"]).expect_code(13);
+    let outcome = fixture.run(["providers", "lock"]).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains(&format!("pass `--mirror {url}`")), "{outcome}");
 
-    let outcome = fixture.mirror(["--root", "."]).expect_code(13);
+    let outcome = fixture.mirror(["--root", "."]).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains(&format!("pass `--from {url}`")), "{outcome}");
 }
 

@@ -7,7 +7,9 @@ use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::NET;
 use provender_test_support::registry::paths;
 use provender_test_support::server::Transport;
-use provender_test_support::{Fault, ProviderSpec, Reply, TestRegistry, TestServer, When};
+use provender_test_support::{
+    Fault, ProviderSpec, Reply, TestRegistry, TestServer, When, exit_code,
+};
 
 #[test]
 fn refused_connection_is_reported() {
@@ -51,7 +53,7 @@ fn dead_host_is_discovered_once_and_reported_once() {
 
     for (arguments, roots) in [(&["lock"][..], ""), (&["lock", "--recursive"], " in `.`, `b`")] {
         server.clear_requests();
-        let outcome = fixture.cx.run(arguments).expect_code(13);
+        let outcome = fixture.cx.run(arguments).expect_code(exit_code::REMOTE);
 
         let causes = outcome.stderr.matches("responded with status 503").count();
         assert_eq!(causes, 1, "{outcome}");
@@ -95,7 +97,9 @@ fn host_without_discovery_offers_nothing() {
     let fixture = Fixture::standard();
     let server = TestServer::empty();
     let address = format!("{}/acme/net", server.host());
-    fixture.run(["versions", &address]).expect_failure(12, "does not offer a registry");
+    fixture
+        .run(["versions", &address])
+        .expect_failure(exit_code::NOT_FOUND, "does not offer a registry");
 }
 
 #[test]
@@ -104,7 +108,7 @@ fn discovery_is_tried_four_times() {
     fixture.cx.env_remove("TF_REGISTRY_DISCOVERY_RETRY");
     let address = format!("{}/acme/net", fixture.registry.host());
 
-    for (failures, code) in [(3, 0), (4, 13)] {
+    for (failures, code) in [(3, 0), (4, exit_code::REMOTE)] {
         fixture.registry.clear_requests();
         fixture.registry.clear_faults();
         let busy = Fault::retry_after(503, "0");

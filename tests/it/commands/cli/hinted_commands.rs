@@ -7,7 +7,7 @@ use provender_test_support::fixtures::names::{HOST, NET};
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
-use provender_test_support::{Outcome, ProviderSpec, TestRegistry};
+use provender_test_support::{Outcome, ProviderSpec, TestRegistry, exit_code};
 
 /// The arguments of the first `provender` command in the hints.
 fn hinted_command(outcome: &Outcome) -> &str {
@@ -42,7 +42,7 @@ fn hint_creates_a_missing_lock_file() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "")]);
 
-    assert_hint_works(&fixture, "verify --registry", 1, "does not exist");
+    assert_hint_works(&fixture, "verify --registry", exit_code::LOCAL, "does not exist");
 }
 
 #[test]
@@ -51,7 +51,12 @@ fn hint_locks_a_new_provider_in_its_root_module() {
     fixture.root_in("envs/prod", [("acme/net", "")]);
     fixture.backend_in("envs/prod");
 
-    assert_hint_works(&fixture, "install --locked --recursive", 11, "is not locked");
+    assert_hint_works(
+        &fixture,
+        "install --locked --recursive",
+        exit_code::DIFFERENCE,
+        "is not locked",
+    );
 }
 
 #[test]
@@ -59,7 +64,12 @@ fn hint_locks_a_new_module() {
     let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", remote_module_call());
 
-    assert_hint_works(&fixture, "lock --check", 11, "far/any` 1.0.0 is not locked");
+    assert_hint_works(
+        &fixture,
+        "lock --check",
+        exit_code::DIFFERENCE,
+        "far/any` 1.0.0 is not locked",
+    );
 }
 
 #[test]
@@ -67,7 +77,7 @@ fn hint_follows_a_changed_constraint() {
     let fixture = locked();
     fixture.root([("acme/net", "~> 1.0")]);
 
-    assert_hint_works(&fixture, "install", 11, "does not match `~> 1.0`");
+    assert_hint_works(&fixture, "install", exit_code::DIFFERENCE, "does not match `~> 1.0`");
 }
 
 #[test]
@@ -75,7 +85,7 @@ fn hint_removes_an_unused_lock_entry() {
     let fixture = locked();
     fixture.root([]);
 
-    assert_hint_works(&fixture, "install --locked", 11, "no longer required");
+    assert_hint_works(&fixture, "install --locked", exit_code::DIFFERENCE, "no longer required");
 }
 
 #[test]
@@ -83,7 +93,7 @@ fn hint_replaces_a_denied_version() {
     let fixture = locked();
     fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{ reason = \"broken\" }}\n"));
 
-    assert_hint_works(&fixture, "install", 12, "is denied");
+    assert_hint_works(&fixture, "install", exit_code::NOT_FOUND, "is denied");
 }
 
 #[test]
@@ -91,7 +101,7 @@ fn hint_installs_a_missing_module() {
     let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", remote_module_call());
 
-    assert_hint_works(&fixture, "providers lock", 1, "is not installed");
+    assert_hint_works(&fixture, "providers lock", exit_code::LOCAL, "is not installed");
 }
 
 #[test]
@@ -100,7 +110,12 @@ fn hint_adds_a_provider_to_the_mirror() {
     run_line(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
     fixture.root([("acme/dns", "")]);
 
-    assert_hint_works(&fixture, "install --mirror mirror", 12, "in an air gap, add it outside");
+    assert_hint_works(
+        &fixture,
+        "install --mirror mirror",
+        exit_code::NOT_FOUND,
+        "in an air gap, add it outside",
+    );
 }
 
 #[test]
@@ -109,7 +124,12 @@ fn hint_adds_a_module_to_the_mirror() {
     run_line(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
     fixture.cx.write("main.tf", remote_module_call());
 
-    assert_hint_works(&fixture, "install --mirror mirror", 12, "in an air gap, add it outside");
+    assert_hint_works(
+        &fixture,
+        "install --mirror mirror",
+        exit_code::NOT_FOUND,
+        "in an air gap, add it outside",
+    );
 }
 
 #[test]
@@ -118,7 +138,12 @@ fn hint_repairs_a_damaged_mirror() {
     fixture.mirror([NET]).expect_code(0);
     fs::write(only_file(&fixture.mirrored("net"), ".zip"), "damaged").unwrap();
 
-    assert_hint_works(&fixture, "mirror export all.tar --mirror mirror", 10, ".zip");
+    assert_hint_works(
+        &fixture,
+        "mirror export all.tar --mirror mirror",
+        exit_code::VERIFICATION,
+        ".zip",
+    );
 }
 
 #[test]
@@ -131,7 +156,7 @@ fn hint_logs_in_to_a_private_registry() {
     fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
     fs::write(fixture.cx.home().join(".terraformrc"), fixture.registry.host_block(HOST)).unwrap();
 
-    let failure = fixture.run(["versions", NET]).expect_code(4);
+    let failure = fixture.run(["versions", NET]).expect_code(exit_code::AUTHENTICATION);
 
     // The test has no browser, so it supplies the token itself.
     let arguments = hinted_command(&failure).split(' ').chain(["--token-stdin"]);

@@ -1,6 +1,7 @@
 //! A hint names the real cause.
 
 use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::module::call;
@@ -15,7 +16,7 @@ fn provider_without_a_source_is_explained() {
     fixture.cx.write("calls.tf", call("m", "./m"));
     fixture.cx.write("m/main.tf", "resource \"net_x\" \"a\" {}\n");
 
-    let outcome = fixture.install(["--tool=terraform"]).expect_code(12);
+    let outcome = fixture.install(["--tool=terraform"]).expect_code(exit_code::NOT_FOUND);
     let expected = format!("hint: if you mean `{HOST}/acme/net`, add it to `required_providers`");
     assert!(outcome.stderr.contains(&expected) && !outcome.stderr.contains("token"), "{outcome}");
 }
@@ -29,7 +30,7 @@ fn version_zero_is_explained() {
 
     for constraint in ["", "0.0.0"] {
         fixture.root([("acme/net", constraint)]);
-        let outcome = fixture.install([]).expect_code(12);
+        let outcome = fixture.install([]).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("only version 0.0.0 of"), "{outcome}");
     }
 }
@@ -44,8 +45,10 @@ fn lock_repairs_constraints_as_the_hint_says() {
     for (constraint, command) in [(">= 1.0", "lock"), (">=1.0.0", "lock --upgrade"), ("^1", "lock")]
     {
         fixture.cx.write(".terraform.lock.hcl", canonical.replace(">= 1.0.0", constraint));
-        fixture.install([]).expect_failure(1, "cannot use the lock file");
-        fixture.run(["lock", "--check"]).expect_failure(11, "in a `constraints` line");
+        fixture.install([]).expect_failure(exit_code::LOCAL, "cannot use the lock file");
+        fixture
+            .run(["lock", "--check"])
+            .expect_failure(exit_code::DIFFERENCE, "in a `constraints` line");
 
         fixture.cx.run(command.split(' ')).expect_code(0);
         assert_eq!(fixture.lock_file().unwrap(), canonical, "{constraint}");

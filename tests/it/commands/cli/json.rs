@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use provender_cli::sections;
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{LINUX, NET};
 use serde_json::{Value, json};
@@ -77,7 +78,7 @@ fn all_errors_are_listed_with_the_most_severe_first() {
 
     let outcome = fixture.mirror(["--json", "registry.example.test/acme/absent", NET]);
 
-    let errors = outcome.expect_code(10).errors();
+    let errors = outcome.expect_code(exit_code::VERIFICATION).errors();
     let kinds: Vec<_> = errors.as_array().unwrap().iter().map(|error| &error["kind"]).collect();
     assert_eq!(kinds, ["verification", "not_found"]);
 }
@@ -101,7 +102,7 @@ fn usage_error_names_the_command_and_the_similar_option() {
 
     for format in ["--json", "--format json", "--format=json"] {
         let line = format!("mirror prune --recursiv {format}");
-        let document = fixture.cx.run(line.split(' ')).expect_code(2).json();
+        let document = fixture.cx.run(line.split(' ')).expect_code(exit_code::USAGE).json();
 
         assert_eq!(document["command"], "mirror prune");
         assert_eq!(document.get("result"), Some(&Value::Null));

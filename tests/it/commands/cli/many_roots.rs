@@ -2,6 +2,7 @@
 
 use insta::assert_snapshot;
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::LINUX;
 #[cfg(target_os = "linux")]
@@ -139,7 +140,7 @@ fn json_has_the_error_of_each_root_module() {
     }
 
     for command in ["lock", "install", "list", "tree", "outdated", "upgrade"] {
-        let outcome = fixture.cx.run([command, "-r", "--json"]).expect_code(1);
+        let outcome = fixture.cx.run([command, "-r", "--json"]).expect_code(exit_code::LOCAL);
 
         assert_eq!(outcome.errors().as_array().unwrap().len(), 2, "{outcome}");
     }
@@ -152,7 +153,7 @@ fn hint_for_a_merge_conflict_has_the_path_of_the_lock_file() {
         fixture.root_in("a", [("acme/net", "")]);
         fixture.cx.write(path, "<<<<<<< HEAD\n=======\n>>>>>>> other\n");
 
-        let outcome = fixture.run(["lock", "-r"]).expect_code(1);
+        let outcome = fixture.run(["lock", "-r"]).expect_code(exit_code::LOCAL);
 
         assert!(outcome.stderr.contains(&format!("`git checkout --ours {path}`")), "{outcome}");
     }

@@ -7,7 +7,7 @@ use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
-use provender_test_support::{Outcome, ProviderSpec, Reply, TestRegistry, TestServer};
+use provender_test_support::{Outcome, ProviderSpec, Reply, TestRegistry, TestServer, exit_code};
 
 fn run(fixture: &Fixture, line: &str) -> Outcome {
     fixture.cx.run(line.split(' ').map(|word| word.trim_matches('\'')))
@@ -60,11 +60,11 @@ fn changed_ref_has_one_line_for_any_number_of_calls() {
     run(fixture, "lock -r").expect_code(0);
     write("v2");
 
-    let json = run(fixture, "lock --check -r --json").expect_code(11);
+    let json = run(fixture, "lock --check -r --json").expect_code(exit_code::DIFFERENCE);
     assert_eq!(json.errors().as_array().unwrap().len(), 200);
 
-    let install = run(fixture, "install --locked -r").expect_code(11);
-    let check = repair(fixture, "lock --check -r", 11);
+    let install = run(fixture, "install --locked -r").expect_code(exit_code::DIFFERENCE);
+    let check = repair(fixture, "lock --check -r", exit_code::DIFFERENCE);
     assert_eq!(install.to_string(), check.to_string());
     assert_snapshot!(check, @"
 code: 11
@@ -99,7 +99,7 @@ fn hint_moves_only_the_versions_that_no_longer_fit() {
         write("lower-dns", "1.0.0", "");
         write("lower-net", "", "< 1.1");
         write("raise", "", "~> 2.0");
-        let failure = repair(&fixture, &format!("{command} -r"), 11);
+        let failure = repair(&fixture, &format!("{command} -r"), exit_code::DIFFERENCE);
 
         assert_eq!(failure.stderr.matches("hint: ").count(), 1, "{failure}");
         let versions =
@@ -122,7 +122,7 @@ fn hint_has_the_options_and_variables_of_the_run() {
     fixture.cx.env("PROVENDER_TOOL", "terraform");
 
     let line = "-C live --config ci.hcl lock --check -r --exclude ol* --platform linux_amd64";
-    assert_snapshot!(repair(&fixture, line, 11), @"
+    assert_snapshot!(repair(&fixture, line, exit_code::DIFFERENCE), @"
 code: 11
 --- stdout
 --- stderr
@@ -140,7 +140,8 @@ fn hint_does_not_show_the_values_of_variables() {
     fixture.root([("acme/net", "")]);
     fixture.cx.write("variables.tf", "variable \"token\" {}");
 
-    let outcome = run(&fixture, "lock --check --var token=hunter2").expect_code(11);
+    let outcome =
+        run(&fixture, "lock --check --var token=hunter2").expect_code(exit_code::DIFFERENCE);
 
     assert!(outcome.stderr.contains("`--var`") && !outcome.stderr.contains("hunter2"), "{outcome}");
 }
@@ -165,7 +166,7 @@ fn one_command_accepts_moved_tags_under_any_names() {
 
     let checks = ["lock --check -r --no-cache", "verify --registry -r"];
     for check in checks {
-        let failure = run(&modules.base, check).expect_code(10);
+        let failure = run(&modules.base, check).expect_code(exit_code::VERIFICATION);
         let commands: Vec<_> =
             failure.stderr.split('`').filter(|text| text.starts_with("provender ")).collect();
 
@@ -193,7 +194,7 @@ fn denied_versions_move_only_where_they_are_locked() {
     }
     let blocks = ["dns", "net"].map(|name| format!("deny \"{HOST}/acme/{name}@1.0.0\" {{}}\n"));
     fixture.cx.write("provender.hcl", blocks.concat());
-    repair(&fixture, "install --locked -r", 12);
+    repair(&fixture, "install --locked -r", exit_code::NOT_FOUND);
 
     assert_eq!(
         ["a", "b"].map(|dir| locked_versions(&fixture, dir)),
@@ -210,7 +211,7 @@ fn outdated_names_root_modules_only_if_upgrade_would_change_another() {
         run(&fixture, "lock -r").expect_code(0);
         fixture.root_in("behind", [("acme/net", "~> 1.0")]);
 
-        let failure = repair(&fixture, "outdated --check -r", 11);
+        let failure = repair(&fixture, "outdated --check -r", exit_code::DIFFERENCE);
 
         assert!(failure.stderr.contains(&format!("`provender upgrade {selection}`")), "{failure}");
         assert_eq!(locked_versions(&fixture, "pinned"), pinned);
@@ -275,7 +276,7 @@ fn hint_repeats_no_option_with_a_secret() {
         ("https://m.test/a/", " --mirror https://m.test/a/`"),
     ] {
         let words = "install --locked --offline --allow-env A=s3cret --mirror".split(' ');
-        let outcome = fixture.cx.run(words.chain([mirror])).expect_code(11);
+        let outcome = fixture.cx.run(words.chain([mirror])).expect_code(exit_code::DIFFERENCE);
 
         assert!(outcome.stderr.contains(expected), "{outcome}");
         assert!(!outcome.stderr.contains("s3cret"), "{outcome}");
@@ -293,7 +294,7 @@ fn each_status_of_a_host_is_one_error() {
     });
     fixture.cx.write("main.tf", calls.concat());
 
-    let outcome = run(&fixture, "install").expect_code(4);
+    let outcome = run(&fixture, "install").expect_code(exit_code::AUTHENTICATION);
 
     for text in ["status 401", "status 403", "status 407", "3 failures"] {
         assert_eq!(outcome.to_string().matches(text).count(), 1, "{outcome}");
@@ -314,7 +315,7 @@ fn checks_reject_an_overridden_entry_once_git_tracks_the_override() {
         run(&fixture, line).expect_code(0);
 
         git(&fixture.cx.work_dir(), &["add", "a_override.tf"]);
-        let outcome = run(&fixture, line).expect_code(11);
+        let outcome = run(&fixture, line).expect_code(exit_code::DIFFERENCE);
         assert!(outcome.to_string().contains("run `provender lock"), "{outcome}");
 
         run(&fixture, "lock").expect_code(0);
@@ -340,7 +341,7 @@ fn locked_install_does_not_download_a_changed_module() {
     let modules = with_changed_module(&required_providers([("acme/net", "1.0.0")]));
     modules.server.clear_requests();
 
-    let failure = run(&modules.base, "install --locked").expect_code(11);
+    let failure = run(&modules.base, "install --locked").expect_code(exit_code::DIFFERENCE);
 
     assert!(failure.stderr.contains("run `provender lock` and commit"), "{failure}");
     assert_eq!(modules.requests(), [""; 0]);
@@ -350,7 +351,7 @@ fn locked_install_does_not_download_a_changed_module() {
 fn lock_says_that_it_needs_a_downgrade() {
     let modules = with_changed_module(&required_providers([("acme/net", "1.0.0")]));
 
-    let failure = repair(&modules.base, "lock", 11);
+    let failure = repair(&modules.base, "lock", exit_code::DIFFERENCE);
 
     assert!(failure.stderr.contains("error: cannot lock without a downgrade\n"), "{failure}");
 }
@@ -366,7 +367,7 @@ fn unused_provider_is_neither_missing_nor_fixed() {
         run(fixture, "lock").expect_code(0);
         assert_eq!(locked_versions(fixture, "."), "1.1.0");
 
-        let before = run(fixture, "verify -v").expect_code(11);
+        let before = run(fixture, "verify -v").expect_code(exit_code::DIFFERENCE);
         assert!(!before.stdout.contains("acme/net"), "{before}");
 
         let fixed = run(fixture, "verify --fix").expect_code(0);
@@ -413,7 +414,7 @@ fn verify_has_one_hint_for_changed_new_and_uninstalled_root_modules() {
             std::fs::remove_dir_all(fixture.cx.work_dir().join(dir).join(".terraform")).unwrap();
         }
 
-        let failure = repair(fixture, line, 11);
+        let failure = repair(fixture, line, exit_code::DIFFERENCE);
         assert_eq!(failure.stderr.matches("`provender lock").count(), 1, "{failure}");
     }
 }
@@ -435,7 +436,7 @@ fn verify_tells_an_older_commit_of_a_branch_from_an_edit() {
             std::fs::write(modules.installed(".", "net/added.tf"), "").unwrap();
         }
 
-        let failure = repair(&modules.base, "verify", 10);
+        let failure = repair(&modules.base, "verify", exit_code::VERIFICATION);
         assert!(failure.stderr.contains(command), "{failure}");
     }
 }
@@ -445,7 +446,7 @@ fn verify_asks_for_install_after_new_versions_are_locked() {
     let modules = with_raised_versions();
     run(&modules.base, "lock -r").expect_code(0);
 
-    let failure = repair(&modules.base, "verify -r", 10);
+    let failure = repair(&modules.base, "verify -r", exit_code::VERIFICATION);
 
     assert_eq!(failure.stdout.lines().count(), 5, "{failure}");
     assert!(
@@ -484,7 +485,7 @@ fn summary_counts_the_root_modules_that_have_failed() {
     modules.base.root_in("fine", [("acme/net", "")]);
     run(&modules.base, "lock -C fine").expect_code(0);
 
-    let outcome = run(&modules.base, "install --locked -r").expect_code(11);
+    let outcome = run(&modules.base, "install --locked -r").expect_code(exit_code::DIFFERENCE);
 
     assert!(outcome.stdout.ends_with(", 4 root modules failed\n"), "{outcome}");
 }

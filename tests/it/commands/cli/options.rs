@@ -3,6 +3,7 @@
 use clap::error::ErrorKind;
 use clap::{Command, CommandFactory as _, Parser as _};
 use provender_cli::Cli;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 
 fn parse_error(line: &str) -> Option<ErrorKind> {
@@ -85,7 +86,7 @@ fn durations_in_variables_need_a_unit() {
 
     for variable in ["PROVENDER_MIN_AGE", "PROVENDER_STALL_TIMEOUT"] {
         fixture.cx.env(variable, "30");
-        let outcome = fixture.run(["list"]).expect_code(2);
+        let outcome = fixture.run(["list"]).expect_code(exit_code::USAGE);
         assert!(outcome.stderr.contains(variable), "{outcome}");
 
         fixture.cx.env(variable, "30m");
@@ -101,7 +102,7 @@ fn prune_refuses_less_than_a_day() {
 
 #[test]
 fn unknown_option_is_not_suggested_as_a_value() {
-    let refused = Fixture::standard().run(["install", "--zzz"]).expect_code(2);
+    let refused = Fixture::standard().run(["install", "--zzz"]).expect_code(exit_code::USAGE);
 
     assert!(!refused.stderr.contains("-- --zzz"), "{refused}");
 }
@@ -113,7 +114,7 @@ fn mistyped_subcommand_suggests_a_whole_command() {
     for (line, expected) in
         [("update", "provender upgrade"), ("cache inof", "provender cache info")]
     {
-        let refused = fixture.cx.run(line.split(' ')).expect_code(2);
+        let refused = fixture.cx.run(line.split(' ')).expect_code(exit_code::USAGE);
         assert!(refused.stderr.contains(expected), "{refused}");
     }
 }

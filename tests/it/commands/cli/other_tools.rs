@@ -1,6 +1,7 @@
 //! Command lines as typed for `terraform`.
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
@@ -69,7 +70,7 @@ fn providers_commands_need_installed_modules() {
     "#);
     assert_eq!(fixture.lock_file(), None);
 
-    let outcome = fixture.run(["providers", "mirror", "mirror"]).expect_code(1);
+    let outcome = fixture.run(["providers", "mirror", "mirror"]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("module `far` is not available"), "{outcome}");
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use insta::assert_snapshot;
 use provender_foundation::address::Platform;
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::fixtures::remote_module::{
@@ -78,7 +79,7 @@ fn partial_failure_as_json_has_packages_and_error() {
     let bad = "registry.example.test/acme/bad";
     let good = "registry.example.test/acme/good";
 
-    let outcome = fixture.mirror(["--json", bad, good]).expect_code(10);
+    let outcome = fixture.mirror(["--json", bad, good]).expect_code(exit_code::VERIFICATION);
     let document = outcome.json();
 
     let actions: Vec<_> = document["result"]["packages"]
@@ -89,7 +90,7 @@ fn partial_failure_as_json_has_packages_and_error() {
         .collect();
     assert_eq!(actions, ["failed", "mirrored"]);
     assert_eq!(document["errors"][0]["kind"], "verification");
-    assert_eq!(document["errors"][0]["exit_code"], 10);
+    assert_eq!(document["errors"][0]["exit_code"], exit_code::VERIFICATION);
     assert_eq!(
         document["result"]["packages"][0]["error"]["message"],
         document["errors"][0]["message"]
@@ -101,10 +102,14 @@ fn partial_failure_as_json_has_packages_and_error() {
 fn errors_are_reported_as_json() {
     let fixture = Fixture::standard();
     for (arguments, kind, code) in [
-        (&["mirror", "--to", "m", "registry.example.test/acme/dns"][..], "not_found", 12),
-        (&["versions", "registry.example.test/acme/dns"], "not_found", 12),
-        (&["versions", "registry.example.test/acme/net@x"], "usage", 2),
-        (&["install"], "local", 1),
+        (
+            &["mirror", "--to", "m", "registry.example.test/acme/dns"][..],
+            "not_found",
+            exit_code::NOT_FOUND,
+        ),
+        (&["versions", "registry.example.test/acme/dns"], "not_found", exit_code::NOT_FOUND),
+        (&["versions", "registry.example.test/acme/net@x"], "usage", exit_code::USAGE),
+        (&["install"], "local", exit_code::LOCAL),
     ] {
         let outcome = fixture.cx.run(arguments.iter().copied().chain(["--json"]));
         let outcome = outcome.expect_code(code);
@@ -124,10 +129,10 @@ fn errors_are_reported_as_json() {
 #[test]
 fn usage_errors_are_reported_as_json() {
     let fixture = Fixture::standard();
-    let outcome = fixture.run(["versions", "--json"]).expect_code(2);
+    let outcome = fixture.run(["versions", "--json"]).expect_code(exit_code::USAGE);
     let document = outcome.json();
     assert_eq!(document["errors"][0]["kind"], "usage");
-    assert_eq!(document["errors"][0]["exit_code"], 2);
+    assert_eq!(document["errors"][0]["exit_code"], exit_code::USAGE);
     let message = "the following required arguments were not provided: <ADDRESS>";
     assert_eq!(document["errors"][0]["message"], message);
     assert_eq!(outcome.stderr, "");
@@ -204,10 +209,11 @@ fn labels_are_coloured_only_on_request() {
     let mut fixture = Fixture::standard();
     let absent = "registry.example.test/acme/dns";
 
-    let plain = fixture.run(["versions", absent]).expect_code(12);
+    let plain = fixture.run(["versions", absent]).expect_code(exit_code::NOT_FOUND);
     assert!(!plain.stderr.contains('\u{1b}'), "{plain}");
 
-    let coloured = fixture.run(["versions", "--color", "always", absent]).expect_code(12);
+    let coloured =
+        fixture.run(["versions", "--color", "always", absent]).expect_code(exit_code::NOT_FOUND);
     assert!(coloured.stderr.starts_with("\u{1b}[31;1merror:\u{1b}[0m "), "{coloured}");
     assert_eq!(coloured.stdout, "");
 

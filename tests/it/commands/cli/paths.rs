@@ -6,7 +6,7 @@ use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::names::NET;
 use provender_test_support::registry::paths;
 use provender_test_support::repository::git;
-use provender_test_support::{Reply, tree};
+use provender_test_support::{Reply, exit_code, tree};
 
 const ROOTS: [&str; 3] = ["envs/dev", "envs/prod", "other"];
 
@@ -45,7 +45,8 @@ fn paths_select_root_modules_even_in_a_recursive_project() {
     run_line(&fixture, "install ./envs/dev --locked").expect_code(0);
     let absolute = fixture.cx.work_dir().join("envs/dev");
     fixture.run(["verify", absolute.to_str().unwrap()]).expect_code(0);
-    run_line(&fixture, "verify ./envs/dev ./other").expect_failure(11, "missing");
+    run_line(&fixture, "verify ./envs/dev ./other")
+        .expect_failure(exit_code::DIFFERENCE, "missing");
 }
 
 #[test]
@@ -63,9 +64,9 @@ fn argument_that_names_no_root_module_is_refused() {
 
     for command in ["install", "lock", "verify"] {
         for (arguments, code, text) in [
-            ("-r ./envs", 2, "`--chdir ./envs`"),
-            ("./other ./missing", 1, "missing` is not a directory"),
-            ("./other/main.tf", 1, "main.tf` is not a directory"),
+            ("-r ./envs", exit_code::USAGE, "`--chdir ./envs`"),
+            ("./other ./missing", exit_code::LOCAL, "missing` is not a directory"),
+            ("./other/main.tf", exit_code::LOCAL, "main.tf` is not a directory"),
         ] {
             assert_refused(&fixture, &format!("{command} {arguments}"), code, text);
         }
@@ -80,14 +81,19 @@ fn argument_that_names_no_root_module_is_refused() {
         ("lock acme/net --modules-only", "`--modules-only` cannot be used with addresses"),
         ("install acme/net --dir out --check", "cannot be used with"),
     ] {
-        assert_refused(&fixture, line, 2, text);
+        assert_refused(&fixture, line, exit_code::USAGE, text);
     }
 
-    assert_refused(&fixture, "verify .", 1, "add `--recursive`");
-    assert_refused(&fixture, "verify --registry ./envs", 1, "`--chdir envs --recursive`");
-    assert_refused(&fixture, "lock ./envs", 1, "`--chdir envs --recursive`");
-    assert_refused(&fixture, "install ./other --dir out", 2, "cannot be used with");
-    assert_refused(&fixture, &format!("install ./other {NET}"), 2, "`--dir DIR`");
+    assert_refused(&fixture, "verify .", exit_code::LOCAL, "add `--recursive`");
+    assert_refused(
+        &fixture,
+        "verify --registry ./envs",
+        exit_code::LOCAL,
+        "`--chdir envs --recursive`",
+    );
+    assert_refused(&fixture, "lock ./envs", exit_code::LOCAL, "`--chdir envs --recursive`");
+    assert_refused(&fixture, "install ./other --dir out", exit_code::USAGE, "cannot be used with");
+    assert_refused(&fixture, &format!("install ./other {NET}"), exit_code::USAGE, "`--dir DIR`");
 }
 
 #[test]
@@ -123,14 +129,14 @@ fn mirror_refuses_a_path_that_could_mean_something_else() {
         ("./a --to b", "already named"),
         ("./a --mirror b", "already named"),
     ] {
-        assert_refused(&fixture, &format!("mirror {NET} {arguments}"), 2, text);
+        assert_refused(&fixture, &format!("mirror {NET} {arguments}"), exit_code::USAGE, text);
     }
 
     fixture.cx.write("other/provender.hcl", "mirror = \"b\"\n");
-    assert_refused(&fixture, "-C other mirror ./a", 2, "already named");
+    assert_refused(&fixture, "-C other mirror ./a", exit_code::USAGE, "already named");
 
     fixture.cx.env("PROVENDER_MIRROR", "b");
-    assert_refused(&fixture, "mirror -r ./a", 2, "already named");
+    assert_refused(&fixture, "mirror -r ./a", exit_code::USAGE, "already named");
 }
 
 #[test]
@@ -140,12 +146,12 @@ fn verify_of_a_mirror_names_the_right_command() {
 
     for arguments in ["./mirror", "-C mirror", "-C other . ../mirror --registry"] {
         let line = format!("verify {arguments}");
-        assert_refused(&fixture, &line, 2, "`provender mirror verify mirror`");
+        assert_refused(&fixture, &line, exit_code::USAGE, "`provender mirror verify mirror`");
     }
     for line in ["verify -C other ../mirror --fix", "verify --fix ./mirror"] {
-        assert_refused(&fixture, line, 2, "`provender mirror verify mirror --fix`");
+        assert_refused(&fixture, line, exit_code::USAGE, "`provender mirror verify mirror --fix`");
     }
-    assert_refused(&fixture, "verify mirror", 2, "`provender mirror verify`");
+    assert_refused(&fixture, "verify mirror", exit_code::USAGE, "`provender mirror verify`");
 }
 
 #[test]
@@ -201,6 +207,6 @@ fn verify_without_a_registry_says_that_it_ignores_the_mirror() {
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
     fixture.registry.route(&paths::versions("acme/net"), Reply::status(400));
 
-    assert_refused(&fixture, "verify --registry -r", 13, "pass `--mirror LOCATION`");
+    assert_refused(&fixture, "verify --registry -r", exit_code::REMOTE, "pass `--mirror LOCATION`");
     run_line(&fixture, "verify --registry -r --mirror mirror").expect_code(0);
 }

@@ -6,7 +6,7 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
-use provender_test_support::{Outcome, ProviderSpec};
+use provender_test_support::{Outcome, ProviderSpec, exit_code};
 
 /// `acme/net` with two major versions.
 fn fixture(project_file: &str) -> Fixture {
@@ -95,13 +95,13 @@ fn project_file_is_searched_up_to_the_repository_root_unless_named() {
     fixture.run(list).expect_code(0);
 
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
-    fixture.run(list).expect_failure(2, "unknown argument `tol`");
+    fixture.run(list).expect_failure(exit_code::USAGE, "unknown argument `tol`");
 
     fixture.cx.write("other.hcl", "");
     fixture.run(["-C", "infra/prod", "--config", "../../other.hcl", "list"]).expect_code(0);
     fixture
         .run(["-C", "infra/prod", "--config", "other.hcl", "list"])
-        .expect_failure(1, "cannot read `infra/prod/other.hcl`");
+        .expect_failure(exit_code::LOCAL, "cannot read `infra/prod/other.hcl`");
 
     fixture.cx.env("PROVENDER_CONFIG", "other.hcl");
     fixture.run(list).expect_code(0);
@@ -126,7 +126,7 @@ fn tool_from_the_project_file_does_not_count_as_explicit() {
     let install = |tool: &[&str]| fixture.cx.run(["install"].iter().chain(tool));
     install(&["--tool", "tofu"]).expect_code(0);
     let outcome = install(&[]);
-    assert_eq!(outcome.code, 12, "{outcome}");
+    assert_eq!(outcome.code, exit_code::NOT_FOUND, "{outcome}");
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn platform_option_overrides_the_project_file() {
 
     fs::remove_file(fixture.mirrored("net").join("terraform-provider-net_1.0.0_darwin_arm64.zip"))
         .unwrap();
-    fixture.run(lock).expect_failure(11, "its file is missing");
+    fixture.run(lock).expect_failure(exit_code::DIFFERENCE, "its file is missing");
 
     // A root module is installed for this machine alone.
     fixture.run(["install", "--platform", LINUX]).expect_code(0);
@@ -318,12 +318,12 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
         &["mirror", "--to", "mirror", "--lock", ".terraform.lock.hcl", "--platform", LINUX],
         &["mirror", "--to", "mirror", "--root", ".", "--platform", LINUX],
     ] {
-        let outcome = fixture.cx.run(arguments).expect_code(12);
+        let outcome = fixture.cx.run(arguments).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains(DENIED), "{outcome}");
     }
     assert_eq!(fixture.lock_file(), lock_file);
 
-    let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains(DENIED), "{outcome}");
 
     let allow = format!("{}allow \"{NET}@2.1.0\" {{ reason = \"fixed\" }}\n", deny());
@@ -340,7 +340,7 @@ fn error_explains_that_all_matching_versions_are_denied() {
     let fixture = fixture(&format!("deny \"{NET}@~> 2.0\" {{ reason = \"no\" }}\n"));
     fixture.root([("acme/net", ">= 2.0")]);
 
-    let outcome = fixture.install([]).expect_code(12);
+    let outcome = fixture.install([]).expect_code(exit_code::NOT_FOUND);
     let expected = "error: `registry.example.test/acme/net` 2.1.0 is denied: no (";
     assert!(outcome.stderr.contains(expected), "{outcome}");
 }
@@ -372,7 +372,7 @@ fn denied_modules_are_replaced_and_refused_where_they_are_locked() {
     for outcome in
         [install(), fixture.run(["lock", "--modules-only"]), fixture.mirror(["--root", "."])]
     {
-        assert!(outcome.expect_code(12).stderr.contains(&denied));
+        assert!(outcome.expect_code(exit_code::NOT_FOUND).stderr.contains(&denied));
     }
 
     let outcome = fixture.mirror([&base]).expect_code(0);

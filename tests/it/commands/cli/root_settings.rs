@@ -3,7 +3,7 @@
 use provender_test_support::fixtures::basic::{Fixture, lock_header};
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::signing::Signer;
-use provender_test_support::{ProviderSpec, Signing};
+use provender_test_support::{ProviderSpec, Signing, exit_code};
 use serde_json::json;
 
 const DENY: &str = "deny \"registry.example.test/acme/net@1.1.0\" {}\n";
@@ -75,7 +75,7 @@ fn nested_file_cannot_allow_what_the_top_denies() {
 fn config_option_reads_no_other_file() {
     let fixture = repository(Fixture::standard(), "", "tol = 1\n");
 
-    let outcome = fixture.run(["lock", "--recursive"]).expect_code(2);
+    let outcome = fixture.run(["lock", "--recursive"]).expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("team/provender.hcl"), "{outcome}");
 
     fixture.run(["lock", "--recursive", "--config", "provender.hcl"]).expect_code(0);
@@ -122,7 +122,7 @@ fn each_root_module_treats_expired_keys_as_its_tool_does() {
 
         fixture
             .run([command, "--recursive", "--platform", LINUX])
-            .expect_failure(10, "which has expired");
+            .expect_failure(exit_code::VERIFICATION, "which has expired");
 
         assert!(lock_file(&fixture, "app").contains("\"1.0.0\""), "{command}");
         assert!(!fixture.cx.work_dir().join("team/db/.terraform.lock.hcl").exists(), "{command}");
@@ -134,7 +134,9 @@ fn recursive_setting_applies_to_commands_for_root_modules() {
     let fixture = repository(Fixture::standard(), "recursive = true\n", "");
 
     fixture.run(["lock", "--exclude", "team"]).expect_code(0);
-    fixture.run(["lock", "--check"]).expect_failure(11, "out of date in `team/db`");
+    fixture
+        .run(["lock", "--check"])
+        .expect_failure(exit_code::DIFFERENCE, "out of date in `team/db`");
     fixture.install([]).expect_code(0);
     fixture.run(["lock", "--check"]).expect_code(0);
     fixture.run(["verify", "--platform", LINUX]).expect_code(0);
@@ -174,7 +176,10 @@ fn allow_env_variable_adds_to_the_option() {
     fixture.cx.env("TF_VAR_b", "y");
 
     let outcome = fixture.install(["--allow-env", "TF_VAR_a"]);
-    assert!(outcome.code == 12 && outcome.stderr.contains("TF_VAR_b"), "{outcome}");
+    assert!(
+        outcome.code == exit_code::NOT_FOUND && outcome.stderr.contains("TF_VAR_b"),
+        "{outcome}"
+    );
 
     fixture.cx.env("PROVENDER_ALLOW_ENV", "OTHER, TF_VAR_b");
     fixture.install(["--allow-env", "TF_VAR_a"]).expect_code(0);

@@ -5,7 +5,7 @@ use std::fs;
 
 use provender_test_support::fixtures::basic::lock_header;
 use provender_test_support::fixtures::names::LINUX;
-use provender_test_support::{Outcome, ProviderSpec, TestContext, TestRegistry};
+use provender_test_support::{Outcome, ProviderSpec, TestContext, TestRegistry, exit_code};
 
 /// The registries of both tools, which offer `hashicorp/net`, and a repository that requires it.
 struct ToolChoiceFixture {
@@ -230,6 +230,6 @@ fn one_mirror_serves_both_tools() {
         fixture.cx.read("second/registry.opentofu.org/hashicorp/net/index.json").contains("1.0.0")
     );
 
-    let outcome = fixture.cx.run(["lock", "--tool", "both"]).expect_code(2);
+    let outcome = fixture.cx.run(["lock", "--tool", "both"]).expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("`--tool both` works only with `mirror`"), "{outcome}");
 }

@@ -2,6 +2,7 @@
 
 use insta::assert_snapshot;
 use provender_foundation::address::Platform;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::NET;
 
@@ -72,7 +73,7 @@ fn invalid_command_lines_fail_without_a_request() {
         &["versions", "--tool", "pulumi", NET],
         &[],
     ] {
-        let outcome = fixture.cx.run(arguments).expect_code(2);
+        let outcome = fixture.cx.run(arguments).expect_code(exit_code::USAGE);
         assert_eq!(outcome.stdout, "", "{arguments:?}");
         assert!(!outcome.stderr.is_empty(), "{arguments:?}");
     }
@@ -150,7 +151,7 @@ fn command_of_another_package_manager_gets_a_tip() {
         ("run", "`provender exec -- COMMAND`"),
         ("whoami", "`provender auth status`"),
     ] {
-        let outcome = fixture.run(["-q", command, "acme/net"]).expect_code(2);
+        let outcome = fixture.run(["-q", command, "acme/net"]).expect_code(exit_code::USAGE);
         assert!(outcome.stderr.contains(tip), "{outcome}");
     }
 }
@@ -165,7 +166,8 @@ fn mirror_is_an_argument_or_an_option() {
 
         let outcome = run(&["mirror"]).expect_code(0);
         assert_eq!(outcome.stdout, run(&["--mirror", "mirror"]).stdout);
-        run(&["mirror", "--mirror", "other"]).expect_failure(2, "cannot be used with '--mirror");
+        run(&["mirror", "--mirror", "other"])
+            .expect_failure(exit_code::USAGE, "cannot be used with '--mirror");
     }
 }
 
@@ -196,7 +198,7 @@ fn token_among_the_arguments_of_login_is_not_repeated() {
         "auth login a.atlasv1.s3cret --token-stdin --json",
         "logout a.atlasv1.s3cret",
     ] {
-        let output = fixture.cx.run(line.split(' ')).expect_code(2).to_string();
+        let output = fixture.cx.run(line.split(' ')).expect_code(exit_code::USAGE).to_string();
         assert!(output.contains("standard input") && !output.contains("s3cret"), "{output}");
     }
 }

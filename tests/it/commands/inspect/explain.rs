@@ -4,7 +4,7 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::registry::paths;
-use provender_test_support::{Reply, TestServer};
+use provender_test_support::{Reply, TestServer, exit_code};
 use serde_json::{Value, json};
 
 fn explain(fixture: &Fixture, code: i32) -> Value {
@@ -118,7 +118,7 @@ fn failing_method_is_shown_and_the_run_fails_as_an_installation_would() {
         server.url("/")
     ));
 
-    let explanation = explain(&fixture, 4);
+    let explanation = explain(&fixture, exit_code::AUTHENTICATION);
 
     let failure = explanation["methods"][0]["failure"].as_str().expect("text");
     assert!(failure.contains("without credentials"), "{failure}");

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use serde_json::json;
 
@@ -194,8 +195,12 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     assert!(older["signed"].is_string() && newer["requested"].is_string(), "{document}");
 
     fixture.cx.write("other/file", "");
-    fixture.run(["mirror", "list", "--mirror", "other"]).expect_failure(1, "is not a mirror");
-    fixture.run(["mirror", "list", "--mirror", "nowhere"]).expect_failure(1, "is not a directory");
+    fixture
+        .run(["mirror", "list", "--mirror", "other"])
+        .expect_failure(exit_code::LOCAL, "is not a mirror");
+    fixture
+        .run(["mirror", "list", "--mirror", "nowhere"])
+        .expect_failure(exit_code::LOCAL, "is not a directory");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::registry::paths;
-use provender_test_support::{ProviderSpec, Reply};
+use provender_test_support::{ProviderSpec, Reply, exit_code};
 use serde_json::json;
 
 /// `acme/net` up to 2.0.0 with a newer prerelease, and `acme/dns` with only a prerelease.
@@ -84,7 +84,7 @@ fn check_fails_where_a_newer_version_is_allowed() {
     fixture.run(["outdated", "--check"]).expect_code(0);
 
     locked(&fixture, ".", "1.0.0");
-    let behind = fixture.run(["outdated", "--check"]).expect_code(11);
+    let behind = fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(behind.stderr.contains("`provender upgrade`"), "{behind}");
 
     locked(&fixture, ".", "1.1.0");
@@ -97,7 +97,7 @@ fn summary_counts_an_allowed_major_version() {
     fixture.root([("acme/net", ">= 1.0")]);
     locked(&fixture, ".", "1.1.0");
 
-    let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
 
     let summary = "1 of 1 provider can be upgraded, 1 within the constraints";
     assert!(outcome.stdout.contains(summary), "{outcome}");
@@ -113,7 +113,8 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
     fixture.root_in("c", [("acme/gone", "")]);
     fixture.backend_in("c");
 
-    let outcome = fixture.run(["outdated", "--recursive", "--json"]).expect_code(12);
+    let outcome =
+        fixture.run(["outdated", "--recursive", "--json"]).expect_code(exit_code::NOT_FOUND);
 
     let document = outcome.result();
     let row = |root: &str, constraints: &str, locked: &str, allowed: &str| {
@@ -151,7 +152,7 @@ fn check_names_the_package_whose_constraints_allow_a_new_major_version() {
     fixture.root([("acme/net", ">= 1.0")]);
     locked(&fixture, ".", "1.1.0");
 
-    let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
     let expected = format!("allow a new major version of `{HOST}/acme/net`");
     assert!(outcome.stderr.contains(&expected), "{outcome}");
 

@@ -7,7 +7,7 @@ use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::upgrade::publish_module_releases;
 use provender_test_support::module::versioned_call;
-use provender_test_support::{ProviderSpec, Reply};
+use provender_test_support::{ProviderSpec, Reply, exit_code};
 use serde_json::{Value, json};
 
 /// A registry of `acme/net` and of modules: `acme/far/any` up to 2.0.0 and `acme/deep/any`, which has a prerelease, too.
@@ -95,7 +95,7 @@ fn check_fails_for_modules_that_are_installed_and_older() {
     fixture.run(["outdated", "--check"]).expect_code(0);
 
     mark_installed(&fixture, ".", &[("far", "far/any", "1.0.0", String::new())]);
-    let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
     let expected = "error: the constraints allow a newer version of `registry.example.test/acme/far/any`\n\nhint: run `provender upgrade`, then commit the changes\n";
     assert_eq!(outcome.stderr, expected);
 
@@ -106,7 +106,7 @@ fn check_fails_for_modules_that_are_installed_and_older() {
     // A version that the call no longer allows is still shown as current, but its calls are not followed.
     let below = registry_call("inner", "deep/any", "< 1.0");
     mark_installed(&fixture, ".", &[("far", "far/any", "2.0.0", below)]);
-    let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains("2.0.0    1.2.0"), "{outcome}");
     assert_eq!(requests(&fixture, "deep"), 0);
 }
@@ -122,11 +122,11 @@ fn locked_version_takes_precedence_over_the_installed_one() {
 
     // In a fresh checkout nothing is installed.
     locked("1.0.0");
-    let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains("1.0.0    1.2.0"), "{outcome}");
 
     mark_installed(&fixture, ".", &[("far", "far/any", "1.2.0", String::new())]);
-    let json = fixture.run(["outdated", "--check", "--json"]).expect_code(11);
+    let json = fixture.run(["outdated", "--check", "--json"]).expect_code(exit_code::DIFFERENCE);
     let row = &json.result()["outdated"][0];
     assert_eq!((&row["locked"], &row["current"]), (&json!("1.0.0"), &json!("1.0.0")));
 
@@ -146,7 +146,8 @@ fn root_modules_share_module_requests() {
     fixture.root_in("c", [("acme/net", "")]);
     fixture.cx.write("d/main.tf", registry_call("gone", "gone/any", "1.0.0"));
 
-    let outcome = fixture.run(["outdated", "--recursive", "--json"]).expect_code(12);
+    let outcome =
+        fixture.run(["outdated", "--recursive", "--json"]).expect_code(exit_code::NOT_FOUND);
 
     let row = |root: &str, constraints: &str, allowed: &str| {
         json!({
@@ -169,11 +170,11 @@ fn root_modules_share_module_requests() {
 fn summary_is_omitted_if_an_error_leaves_no_rows() {
     let fixture = fixture();
     fixture.cx.write("main.tf", registry_call("far", "far/any", "1.0.0"));
-    let outcome = fixture.run(["outdated", "--offline"]).expect_code(12);
+    let outcome = fixture.run(["outdated", "--offline"]).expect_code(exit_code::NOT_FOUND);
     assert_eq!(outcome.stdout, "");
 
     fs::remove_file(fixture.cx.work_dir().join("main.tf")).unwrap();
-    let outcome = fixture.run(["outdated"]).expect_code(1);
+    let outcome = fixture.run(["outdated"]).expect_code(exit_code::LOCAL);
     assert_eq!(outcome.stdout, "");
 
     fixture.cx.write("main.tf", "locals {}\n");

@@ -1,6 +1,7 @@
 //! `outdated` for modules from git repositories.
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::git::mirror_root_a;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::repository::git;
@@ -50,6 +51,6 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     assert_eq!(fixture.requests(), [""; 0]);
 
     cx.run(["lock", "-C", "a"]).expect_code(0);
-    let outcome = cx.run(["outdated", "-C", "a", "--offline"]).expect_code(12);
+    let outcome = cx.run(["outdated", "-C", "a", "--offline"]).expect_code(exit_code::NOT_FOUND);
     assert_eq!(outcome.stderr.matches("cannot list the tags").count(), 1, "{outcome}");
 }

@@ -1,5 +1,6 @@
 //! `list --format cyclonedx`.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_tree::with_module_tree;
 use provender_test_support::fixtures::names::{HOST, LINUX};
@@ -126,5 +127,8 @@ fn sbom_follows_the_configuration_and_warns_of_a_stale_lock() {
 fn sbom_is_not_printed_if_a_dependency_cannot_be_resolved() {
     let fixture = with_module_tree(">= 2.0");
 
-    assert_eq!(fixture.run(["list", "--format", "cyclonedx"]).expect_code(12).stdout, "");
+    assert_eq!(
+        fixture.run(["list", "--format", "cyclonedx"]).expect_code(exit_code::NOT_FOUND).stdout,
+        ""
+    );
 }

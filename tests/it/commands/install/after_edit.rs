@@ -5,7 +5,7 @@ use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::module::call;
 use provender_test_support::registry::paths;
-use provender_test_support::{ProviderSpec, Reply};
+use provender_test_support::{ProviderSpec, Reply, exit_code};
 
 const NOTE: &str = "`provender lock` completes them";
 
@@ -63,7 +63,7 @@ fn refused_downgrade_changes_neither_lock_file() {
     use_release(&fixture, "1.0.0");
 
     for outcome in [fixture.install([]), fixture.run(["lock"])] {
-        assert!(outcome.expect_code(11).stderr.contains("--allow-downgrade"));
+        assert!(outcome.expect_code(exit_code::DIFFERENCE).stderr.contains("--allow-downgrade"));
     }
     assert_eq!(lock_files(&fixture), before);
 }
@@ -119,7 +119,8 @@ fn changed_version_is_printed_although_another_root_module_fails() {
     fixture.root_in("lower", [("acme/net", "1.0.0")]);
     fixture.root_in("raise", [("acme/net", "2.0.0")]);
 
-    let outcome = fixture.install(["--recursive"]).expect_failure(11, "--allow-downgrade");
+    let outcome =
+        fixture.install(["--recursive"]).expect_failure(exit_code::DIFFERENCE, "--allow-downgrade");
 
     assert!(outcome.stderr.contains("1.1.0 -> 2.0.0"), "{outcome}");
 }

@@ -1,6 +1,7 @@
 //! `install` with addresses.
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::tree;
@@ -143,11 +144,13 @@ fn root_module_options_conflict_with_addresses() {
     let address = "registry.example.test/acme/net";
     fixture
         .install(["--upgrade", address, "--dir", "plugins"])
-        .expect_failure(2, "cannot be used with '--dir");
+        .expect_failure(exit_code::USAGE, "cannot be used with '--dir");
     fixture
         .install(["--locked", address, "--dir", "plugins"])
-        .expect_failure(2, "cannot be used with '--dir");
-    fixture.install(["--dir", "plugins"]).expect_failure(2, "required arguments were not provided");
+        .expect_failure(exit_code::USAGE, "cannot be used with '--dir");
+    fixture
+        .install(["--dir", "plugins"])
+        .expect_failure(exit_code::USAGE, "required arguments were not provided");
 
     fixture.root([("acme/net", "")]);
     assert_snapshot!(fixture.install(["--platform", "darwin_arm64"]), @"

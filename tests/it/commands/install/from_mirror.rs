@@ -14,7 +14,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::module::call;
 use provender_test_support::oci::{OciAuth, TestOciRegistry};
 use provender_test_support::repository::git;
-use provender_test_support::{Outcome, Reply, TestBucket, TestServer, tree};
+use provender_test_support::{Outcome, Reply, TestBucket, TestServer, exit_code, tree};
 
 /// A root module that calls a registry module, an archive, and a repository with a submodule.
 fn root_with_every_source() -> Fixture {
@@ -127,7 +127,7 @@ fn signed_provider_is_locked_as_from_its_registry_but_only_for_users_of_the_mirr
     fixture.uninstall_in(".");
     fixture
         .install(["--offline", "--no-mirror"])
-        .expect_failure(12, "it is not in the package cache");
+        .expect_failure(exit_code::NOT_FOUND, "it is not in the package cache");
 }
 
 #[test]
@@ -192,7 +192,7 @@ fn cache_replaces_a_remote_mirror_offline_except_for_archives() {
     fixture.uninstall_in(".");
     server.clear_requests();
 
-    let outcome = fixture.install(["--offline"]).expect_code(12);
+    let outcome = fixture.install(["--offline"]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("cannot install module `archive`"), "{outcome}");
     assert!(fixture.cx.read(".terraform/modules/app.base/main.tf").contains("acme/net"));
     assert_eq!(fixture.cx.read(".terraform/modules/git/inner/main.tf"), "# inner\n");
@@ -225,7 +225,7 @@ fn missing_package_is_not_requested_from_its_origin() {
 
     for source in sources {
         fixture.cx.write("main.tf", call("other", &source));
-        let outcome = fixture.install(["--mirror", "mirror"]).expect_code(12);
+        let outcome = fixture.install(["--mirror", "mirror"]).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("mirror` does not have"), "{outcome}");
     }
 
@@ -248,7 +248,7 @@ fn changed_package_of_any_kind_is_refused() {
         let mut changed = original.clone();
         changed[original.len() / 2] ^= 1;
         fs::write(&path, changed).unwrap();
-        fixture.install(["--mirror", "mirror", "--no-cache"]).expect_code(10);
+        fixture.install(["--mirror", "mirror", "--no-cache"]).expect_code(exit_code::VERIFICATION);
         fs::write(&path, original).unwrap();
         drop(fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")));
     }
@@ -266,7 +266,7 @@ fn provider_that_was_replaced_along_with_its_digest_is_refused() {
         package["size"] = archive.len().into();
     });
 
-    let outcome = fixture.install(["--mirror", "mirror"]).expect_code(10);
+    let outcome = fixture.install(["--mirror", "mirror"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("the publisher lists SHA-256"), "{outcome}");
 }
 
@@ -289,9 +289,11 @@ fn reason_for_a_denied_version_is_given_with_and_without_a_lock_file() {
     fixture.mirror([&format!("{HOST}/acme/dns"), "--config", "rules.hcl"]).expect_code(0);
 
     for (root, lock) in [("provider", ".terraform.lock.hcl"), ("module", ".provender.lock.hcl")] {
-        let locked = fixture.install_in(root, ["--mirror", &from]).expect_code(12);
+        let locked =
+            fixture.install_in(root, ["--mirror", &from]).expect_code(exit_code::NOT_FOUND);
         fs::remove_file(fixture.cx.work_dir().join(root).join(lock)).unwrap();
-        let unlocked = fixture.install_in(root, ["--mirror", &from]).expect_code(12);
+        let unlocked =
+            fixture.install_in(root, ["--mirror", &from]).expect_code(exit_code::NOT_FOUND);
         for outcome in [locked, unlocked] {
             assert!(outcome.stderr.contains("is denied: CVE-1"), "{outcome}");
         }

@@ -2,6 +2,7 @@
 
 use insta::assert_snapshot;
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, without_digests};
 use provender_test_support::fixtures::names::HOST;
 
@@ -52,7 +53,7 @@ fn package_that_matches_no_locked_hash_is_a_difference_under_locked() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
 
-    fixture.install(["--locked"]).expect_failure(11, "but the lock file allows");
+    fixture.install(["--locked"]).expect_failure(exit_code::DIFFERENCE, "but the lock file allows");
     assert_eq!(fixture.lock_file(), Some(lock_with_hash(WRONG)));
 }
 
@@ -62,7 +63,9 @@ fn hashes_of_unknown_schemes_are_enforced_only_under_locked() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write(".terraform.lock.hcl", lock_with_hash("h9:abc"));
 
-    fixture.install(["--locked"]).expect_failure(11, "the lock file allows none");
+    fixture
+        .install(["--locked"])
+        .expect_failure(exit_code::DIFFERENCE, "the lock file allows none");
     fixture.install([]).expect_code(0);
     assert!(!fixture.lock_file().unwrap().contains("h9:abc"));
 }
@@ -198,5 +201,7 @@ fn unreadable_lock_file_is_reported_with_its_line() {
 #[test]
 fn upgrade_and_locked_exclude_each_other() {
     let fixture = Fixture::standard();
-    fixture.install(["--upgrade", "--locked"]).expect_failure(2, "cannot be used with '--locked'");
+    fixture
+        .install(["--upgrade", "--locked"])
+        .expect_failure(exit_code::USAGE, "cannot be used with '--locked'");
 }

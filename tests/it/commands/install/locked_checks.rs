@@ -5,6 +5,7 @@ use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
@@ -16,7 +17,10 @@ use provender_test_support::module::call;
 fn is_refused_by_checks(fixture: &Fixture, reason: &str) {
     for check in [&["install", "--locked"][..], &["lock", "--check"]] {
         let outcome = fixture.cx.run(check.iter().chain(&["--recursive"]));
-        assert!(outcome.code == 11 && outcome.stderr.contains(reason), "{outcome}");
+        assert!(
+            outcome.code == exit_code::DIFFERENCE && outcome.stderr.contains(reason),
+            "{outcome}"
+        );
     }
 }
 
@@ -76,7 +80,7 @@ fn providers_in_the_state_are_checked() {
         for (workspace, dir) in [("default", ""), ("..", ""), ("a/b", "terraform.tfstate.d/a/b/")] {
             fixture.cx.write(&format!("{dir}terraform.tfstate"), &state);
             fixture.cx.write(".terraform/environment", workspace);
-            let outcome = fixture.install(["--locked"]).expect_code(11);
+            let outcome = fixture.install(["--locked"]).expect_code(exit_code::DIFFERENCE);
             assert!(outcome.stderr.contains("acme/net"), "{outcome}");
         }
     }
@@ -88,7 +92,9 @@ fn providers_in_the_state_are_checked() {
         fixture.cx.write(&format!("{dir}terraform.tfstate"), &state);
         let backend = format!("terraform {{\n  backend \"local\" {{\n    {backend}\n  }}\n}}\n");
         fixture.cx.write("main.tf", backend);
-        fixture.install(["--locked"]).expect_failure(11, "acme/net` is not locked");
+        fixture
+            .install(["--locked"])
+            .expect_failure(exit_code::DIFFERENCE, "acme/net` is not locked");
     }
 }
 
@@ -105,7 +111,7 @@ fn state_is_located_as_by_the_tools() {
     };
 
     fixture.cx.write("twice", format!(r#"{state},"Resources":[{{}}]}}"#));
-    refused("path = \"twice\"", 1, "duplicate field `resources`");
+    refused("path = \"twice\"", exit_code::LOCAL, "duplicate field `resources`");
 
     for path in ["1e40", "\"$${p}\""] {
         refused(&format!("path = {path}"), 0, "is not a plain string");
@@ -113,20 +119,20 @@ fn state_is_located_as_by_the_tools() {
 
     fixture.cx.write("plain", format!("{state}}}"));
     if cfg!(target_os = "linux") {
-        refused("path = \"/proc/self/cwd/plain\"", 1, "/proc");
+        refused("path = \"/proc/self/cwd/plain\"", exit_code::LOCAL, "/proc");
     }
 
     fixture.cx.write("odd", format!(r#"{state},"encrypted_data":1}}"#));
-    refused("path = \"odd\"", 11, "acme/net");
+    refused("path = \"odd\"", exit_code::DIFFERENCE, "acme/net");
 
     // `init` replaces a workspace that does not exist.
     fixture.cx.write(".terraform/environment", "missing");
     fixture.cx.write("\u{e9}", format!("{state}}}"));
-    refused("path = \"e\u{301}\"", 11, "acme/net");
+    refused("path = \"e\u{301}\"", exit_code::DIFFERENCE, "acme/net");
 
     let saved = r#"{"version":3,"backend":{"type":"local","config":{"path":"plain"}}}"#;
     fixture.cx.write(".terraform/terraform.tfstate", saved);
-    refused("", 11, "acme/net` is not locked");
+    refused("", exit_code::DIFFERENCE, "acme/net` is not locked");
 }
 
 #[test]
@@ -144,13 +150,13 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
         fixture.install(["--locked", "--recursive"]).expect_code(0);
 
         symlink(target, fixture.cx.work_dir().join(link)).unwrap();
-        fixture.install(["--locked", "--recursive"]).expect_failure(1, reason);
+        fixture.install(["--locked", "--recursive"]).expect_failure(exit_code::LOCAL, reason);
     }
 
     let fixture = registry_with_remote_module();
     fixture.cx.write(".terraform/modules/m/main.tf", "");
     fixture.cx.write("main.tf", call("x", "./.terraform/modules/m"));
-    let outcome = fixture.install([]).expect_code(1);
+    let outcome = fixture.install([]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("is part of an installed package"), "{outcome}");
 }
 

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::module::call;
 use provender_test_support::repository::{Repository, git};
-use provender_test_support::{Outcome, tree};
+use provender_test_support::{Outcome, exit_code, tree};
 
 /// The root module `a`, with the locked and installed calls `x` and `y` of one package.
 fn installed() -> (ModuleFixture, Repository) {
@@ -334,7 +334,7 @@ fn forged_file_list_is_ignored() {
         fs::write(list.unwrap().path(), "{}").unwrap();
     }
 
-    let outcome = run(&fixture, &["verify"]).expect_code(10);
+    let outcome = run(&fixture, &["verify"]).expect_code(exit_code::VERIFICATION);
 
     assert!(outcome.stdout.contains("removed main.tf"), "{outcome}");
 }
@@ -361,7 +361,7 @@ fn verify_notes_added_files_and_fails_for_added_configuration() {
     assert!(outcome.stderr.contains("added `fn.zip`"), "{outcome}");
 
     write(&fixture, "x/more.tofu.json", "{}");
-    let outcome = run(&fixture, &["verify"]).expect_code(10);
+    let outcome = run(&fixture, &["verify"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stdout.contains("added more.tofu.json"), "{outcome}");
 
     run(&fixture, &["verify", "--fix"]).expect_code(0);
@@ -446,9 +446,11 @@ fn checkout_cannot_replace_a_pinned_commit() {
 
 #[test]
 fn preview_agrees_with_install_about_changed_files() {
-    for (path, option, code) in
-        [("x/env.txt", "--locked", 0), ("x/env.txt", "--upgrade", 0), ("x/main.tf", "--locked", 11)]
-    {
+    for (path, option, code) in [
+        ("x/env.txt", "--locked", 0),
+        ("x/env.txt", "--upgrade", 0),
+        ("x/main.tf", "--locked", exit_code::DIFFERENCE),
+    ] {
         let (fixture, _) = installed();
         write(&fixture, path, "# edited");
         fs::remove_dir_all(fixture.installed("a", ".provender")).unwrap();

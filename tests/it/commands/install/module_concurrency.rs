@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 
 use provender_foundation::fs::sha256_path_text;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::tree;
 
@@ -125,7 +126,7 @@ fn modules_of_two_root_modules_do_not_share_a_directory() {
     let data = fixture.base.cx.work_dir().join("data");
     fixture.base.cx.env("TF_DATA_DIR", &data);
 
-    let outcome = fixture.install(".", ["--recursive"]).expect_code(1);
+    let outcome = fixture.install(".", ["--recursive"]).expect_code(exit_code::LOCAL);
 
     assert!(outcome.stderr.contains("have the same data directory"), "{outcome}");
     assert!(!data.exists());
@@ -141,7 +142,7 @@ fn roots_with_local_modules_cannot_share_a_relative_data_directory() {
     }
     fixture.base.cx.env("TF_DATA_DIR", "../data");
 
-    let outcome = fixture.install(".", ["--recursive"]).expect_code(1);
+    let outcome = fixture.install(".", ["--recursive"]).expect_code(exit_code::LOCAL);
 
     assert!(outcome.stderr.contains("have the same data directory"), "{outcome}");
     assert!(!fixture.base.cx.work_dir().join("data").exists());

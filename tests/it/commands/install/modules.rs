@@ -4,6 +4,7 @@ use insta::assert_snapshot;
 use provender_foundation::fs::to_slash_string;
 use provender_test_support::Reply;
 use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::required_providers;
 use provender_test_support::fixtures::names::{HOST, MANIFEST};
 use provender_test_support::fixtures::remote_module::{
@@ -128,7 +129,7 @@ fn providers_and_modules_can_be_installed_separately() {
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
     fixture
         .install(["--providers-only", "--modules-only"])
-        .expect_failure(2, "cannot be used with '--modules-only'");
+        .expect_failure(exit_code::USAGE, "cannot be used with '--modules-only'");
 }
 
 #[test]
@@ -141,7 +142,7 @@ fn refuses_a_location_on_the_local_disk() {
         let reply = Reply::status(204).header("X-Terraform-Get", &location);
         fixture.registry.route("/v1/modules/acme/far/any/1.0.0/download", reply);
         fixture.cx.write("main.tf", remote_module_call());
-        let outcome = fixture.install(["--modules-only"]).expect_code(13);
+        let outcome = fixture.install(["--modules-only"]).expect_code(exit_code::REMOTE);
         assert!(outcome.stderr.contains("it is a path on this machine"), "{outcome}");
     }
 
@@ -155,7 +156,7 @@ fn rejects_archives_with_path_traversal_and_leaves_nothing() {
     fixture.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(archive));
     fixture.cx.write("main.tf", remote_module_call());
 
-    let outcome = fixture.install(["--modules-only"]).expect_code(10);
+    let outcome = fixture.install(["--modules-only"]).expect_code(exit_code::VERIFICATION);
 
     assert!(outcome.stderr.contains("leads out of its directory"), "{outcome}");
     assert!(!fixture.cx.work_dir().join(".terraform/modules/far").exists());
@@ -189,7 +190,7 @@ fn repository_is_cloned_at_its_ref_without_password_prompts() {
         calls.iter().map(|(name, query)| call(name, &format!("{url}{query}"))).collect();
     fixture.cx.write("main.tf", calls + &call("gone", &format!("{url}-nope")));
 
-    let outcome = fixture.install(["--modules-only"]).expect_code(12);
+    let outcome = fixture.install(["--modules-only"]).expect_code(exit_code::NOT_FOUND);
 
     assert!(outcome.stderr.contains("there is no git repository at"), "{outcome}");
     for (name, content) in
@@ -256,8 +257,12 @@ fn versions_of_modules_are_listed_with_the_newest_first() {
 
     let json = fixture.run(["versions", "--json", &format!("{far}@~>0")]).expect_code(0).result();
     assert_eq!(json["versions"][0]["version"], "1.0.0");
-    fixture.run(["versions", &format!("{far}@>=3")]).expect_failure(12, "matches `>=3`");
-    fixture.run(["versions", "--offline", &far]).expect_failure(12, "`--offline` forbids");
+    fixture
+        .run(["versions", &format!("{far}@>=3")])
+        .expect_failure(exit_code::NOT_FOUND, "matches `>=3`");
+    fixture
+        .run(["versions", "--offline", &far])
+        .expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! `-plugin-dir` in the arguments that the environment adds to `init`.
 
 use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 
@@ -58,6 +59,6 @@ fn installed_providers_can_be_the_plugin_directory() {
     fixture.run(["verify", "--platform", LINUX]).expect_code(0);
 
     fixture.root([("acme/dns", "")]);
-    let outcome = fixture.install([]).expect_code(12);
+    let outcome = fixture.install([]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("searched: `-plugin-dir=.terraform/providers`"), "{outcome}");
 }

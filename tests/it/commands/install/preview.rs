@@ -1,6 +1,7 @@
 //! `install --dry-run` and `install --check`.
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::LINUX;
 use provender_test_support::fixtures::remote_module::{
@@ -50,7 +51,7 @@ fn check_fails_until_modules_are_installed() {
     let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", remote_module_call());
 
-    let outcome = fixture.install(["--modules-only", "--check"]).expect_code(11);
+    let outcome = fixture.install(["--modules-only", "--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("hint: run `provender install --modules-only"), "{outcome}");
     assert_eq!(fixture.names("."), ["main.tf"]);
 
@@ -69,7 +70,7 @@ fn check_reports_a_change_of_the_module_lock_without_writing_it() {
     fixture.install(["--modules-only"]).expect_code(0);
     fixture.cx.write("main.tf", remote_module_call());
 
-    let outcome = fixture.install(["--modules-only", "--check"]).expect_code(11);
+    let outcome = fixture.install(["--modules-only", "--check"]).expect_code(exit_code::DIFFERENCE);
 
     assert!(outcome.stderr.contains("`.provender.lock.hcl` would change"), "{outcome}");
     assert!(fixture.cx.read(".provender.lock.hcl").contains("\"more\""));
@@ -87,7 +88,9 @@ fn preview_names_files_that_would_change_without_a_new_package() {
         fixture.install(["--dry-run"]).expect_code(0).stdout.replace('`', ""),
         "modules.json would change\n.terraform.lock.hcl would change\n"
     );
-    fixture.install(["--check"]).expect_failure(11, "`modules.json` would change");
+    fixture
+        .install(["--check"])
+        .expect_failure(exit_code::DIFFERENCE, "`modules.json` would change");
 
     fixture.install([]).expect_code(0);
     fixture.install(["--check"]).expect_code(0);
@@ -97,7 +100,9 @@ fn preview_names_files_that_would_change_without_a_new_package() {
 fn dry_run_follows_locked_and_upgrade() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
-    fixture.install(["--dry-run", "--locked"]).expect_failure(11, "acme/net` is not locked");
+    fixture
+        .install(["--dry-run", "--locked"])
+        .expect_failure(exit_code::DIFFERENCE, "acme/net` is not locked");
     fixture.install([]).expect_code(0);
     let lock = fixture.lock_file();
 

@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 
@@ -56,7 +57,7 @@ fn provider_is_not_linked_if_a_failure_prevents_the_lock_file() {
     fixture.root_in("a", [("acme/net", ""), ("acme/dns", "")]);
     fixture.cx.write("a/.terraform/providers/registry.example.test/acme/dns", "not a directory");
 
-    fixture.install_in("a", []).expect_failure(1, "cannot create the directory");
+    fixture.install_in("a", []).expect_failure(exit_code::LOCAL, "cannot create the directory");
 
     assert!(!is_shared(&fixture, "a"));
 }

@@ -9,7 +9,7 @@ use provender_test_support::fixtures::basic::{
 };
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::registry::paths;
-use provender_test_support::{Outcome, ProviderSpec, tree};
+use provender_test_support::{Outcome, ProviderSpec, exit_code, tree};
 use serde_json::json;
 
 /// Root modules `a` and `b/c`, which share `acme/net` 1.1.0. `b/c` also requires `acme/dns`.
@@ -148,7 +148,7 @@ fn shared_data_directory_is_rejected() {
     fixture.cx.env("TF_DATA_DIR", &data);
     fixture.cx.write("data/modules/far/main.tf", "");
 
-    let outcome = recursive(&fixture, []).expect_code(1);
+    let outcome = recursive(&fixture, []).expect_code(exit_code::LOCAL);
 
     assert!(outcome.stderr.contains("have the same data directory"), "{outcome}");
     assert!(!data.join("providers").exists());
@@ -265,7 +265,7 @@ fn typo_in_several_root_modules_is_reported_once_with_all_locations() {
         fixture.root_in(dir, [("acme/nett", "")]);
     }
 
-    let outcome = recursive(&fixture, []).expect_code(12);
+    let outcome = recursive(&fixture, []).expect_code(exit_code::NOT_FOUND);
 
     let expected = "error: cannot install the root modules `a`, `b`
   caused by: cannot use the provider that is required in `a/main.tf:3, b/main.tf:3`
@@ -286,7 +286,7 @@ fn failure_of_one_root_module_does_not_affect_the_next() {
     );
     fixture.cx.write("a/.terraform.lock.hcl", &locked);
 
-    let outcome = recursive(&fixture, ["--no-cache", "-v"]).expect_code(10);
+    let outcome = recursive(&fixture, ["--no-cache", "-v"]).expect_code(exit_code::VERIFICATION);
 
     assert!(outcome.stdout.contains("a: 1 failure\nb/c: installed 2"), "{outcome}");
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1, "{outcome}");
@@ -396,7 +396,7 @@ fn each_root_module_has_the_tool_that_it_is_written_for() {
     // The tools treat registry responses differently, but share the downloaded archive.
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1, "{outcome}");
 
-    let tofu = recursive(&fixture, ["--tool", "terraform"]).expect_code(1);
+    let tofu = recursive(&fixture, ["--tool", "terraform"]).expect_code(exit_code::LOCAL);
     assert!(tofu.stderr.contains("`t` contains no configuration"), "{tofu}");
 }
 
@@ -405,7 +405,7 @@ fn json_reports_the_root_module_of_each_package() {
     let fixture = two_roots();
     fixture.cx.write("d/main.tf", "x {");
 
-    let outcome = recursive(&fixture, ["--json"]).expect_code(1);
+    let outcome = recursive(&fixture, ["--json"]).expect_code(exit_code::LOCAL);
     let document = outcome.result();
 
     let packages = document["packages"].as_array().unwrap();
@@ -505,7 +505,7 @@ fn root_modules_are_counted_if_their_names_are_long() {
 fn addresses_and_recursive_exclude_each_other() {
     let fixture = Fixture::standard();
     recursive(&fixture, ["acme/net", "--dir", "plugins"])
-        .expect_failure(2, "cannot be used with '--dir");
+        .expect_failure(exit_code::USAGE, "cannot be used with '--dir");
 }
 
 #[test]
@@ -526,7 +526,9 @@ fn excluded_directories_are_skipped() {
     assert!(outcome.stdout.starts_with("a: installed 1 provider"), "{outcome}");
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
 
-    fixture.install(["--exclude", "c"]).expect_failure(2, "works only with `--recursive`");
+    fixture
+        .install(["--exclude", "c"])
+        .expect_failure(exit_code::USAGE, "works only with `--recursive`");
     let outcome = recursive(&fixture, ["--exclude", "d,c", "-v"]).expect_code(0);
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
     assert!(outcome.stderr.contains("note: `--exclude d` matches no directory\n"), "{outcome}");

@@ -8,7 +8,7 @@ use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::repository::Repository;
 use provender_test_support::tree::names;
-use provender_test_support::{Outcome, Reply};
+use provender_test_support::{Outcome, Reply, exit_code};
 
 /// A registry with `acme/far/any` 1.0.0 and 2.0.0, whose package has a submodule.
 fn fixture() -> ModuleFixture {
@@ -134,7 +134,7 @@ fn web_server_without_the_header_for_modules_is_reported() {
     let page = format!("module \"page\" {{\n  source = \"{}\"\n}}\n", fixture.server.url("/page"));
     fixture.base.cx.write("main.tf", page);
     fixture.server.route("/page", Reply::body("<html></html>"));
-    let outcome = install(&fixture, []).expect_code(13);
+    let outcome = install(&fixture, []).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("nor a `terraform-get` meta element"), "{outcome}");
 }
 
@@ -142,10 +142,10 @@ fn web_server_without_the_header_for_modules_is_reported() {
 fn failed_download_leaves_no_directory() {
     let fixture = fixture();
     for (rest, code, reason) in [
-        ("@>= 3", 12, "matches `>= 3`"),
-        ("//nope", 12, "has no directory"),
-        ("//..", 10, "is outside the package"),
-        ("//../x", 10, "is outside the package"),
+        ("@>= 3", exit_code::NOT_FOUND, "matches `>= 3`"),
+        ("//nope", exit_code::NOT_FOUND, "has no directory"),
+        ("//..", exit_code::VERIFICATION, "is outside the package"),
+        ("//../x", exit_code::VERIFICATION, "is outside the package"),
     ] {
         install(&fixture, [&remote_module_source(rest), "--dir", "new"])
             .expect_failure(code, reason);
@@ -166,18 +166,19 @@ fn invalid_arguments_for_a_module_are_usage_errors() {
     ");
 
     for other in [&remote_module_source("//modules/inner"), "acme/net"] {
-        let outcome =
-            install(&fixture, [&remote_module_source(""), other, "--dir", "new"]).expect_code(2);
+        let outcome = install(&fixture, [&remote_module_source(""), other, "--dir", "new"])
+            .expect_code(exit_code::USAGE);
         let expected = "is a module, and modules are installed one at a time";
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 
     let platform = ["--platform", "linux_amd64"];
     let arguments = [&remote_module_source(""), "--dir", "new", platform[0], platform[1]];
-    let outcome = install(&fixture, arguments).expect_code(2);
+    let outcome = install(&fixture, arguments).expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("do not depend on the platform"), "{outcome}");
 
-    let outcome = install(&fixture, [&remote_module_source("@=>1"), "--dir", "new"]).expect_code(2);
+    let outcome = install(&fixture, [&remote_module_source("@=>1"), "--dir", "new"])
+        .expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("no valid version constraint"), "{outcome}");
 }
 

@@ -1,6 +1,7 @@
 //! Sources of modules that depend on values: where values come from, and what happens without one.
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::MANIFEST;
 use provender_test_support::fixtures::remote_module::{
@@ -48,12 +49,12 @@ fn values_come_from_options_files_and_the_environment() {
     fixture.cx.env("TF_CLI_ARGS", "-var v=a");
     assert_eq!(resolved_dir(&fixture, ["--tool", "tofu"]), "a");
 
-    let outcome = fixture.install([]).expect_code(12);
+    let outcome = fixture.install([]).expect_code(exit_code::NOT_FOUND);
     let expected = "`TF_CLI_ARGS`, which is only used if you specify the tool";
     assert!(outcome.stderr.contains(expected), "{outcome}");
     assert_eq!(resolved_dir(&fixture, ["--var", "v=b"]), "b");
 
-    let outcome = fixture.install(["--var-file", "y.tfvars"]).expect_code(1);
+    let outcome = fixture.install(["--var-file", "y.tfvars"]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("is not a file"), "{outcome}");
 }
 
@@ -97,7 +98,7 @@ fn source_without_a_value_does_not_stop_other_packages() {
     assert_eq!(fixture.cx.read(".terraform.lock.hcl"), lock);
 
     fixture.cx.write("main.tf", locked + &remote_module_call());
-    let outcome = fixture.run(["install"]).expect_code(12);
+    let outcome = fixture.run(["install"]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stdout.contains("kept 1 provider"), "{outcome}");
 
     for command in [
@@ -108,7 +109,7 @@ fn source_without_a_value_does_not_stop_other_packages() {
         &["verify"],
         &["mirror", "--root", ".", "--to", "mirror"],
     ] {
-        let outcome = fixture.cx.run(command).expect_code(12);
+        let outcome = fixture.cx.run(command).expect_code(exit_code::NOT_FOUND);
         let expected = "the variable `v` has no value";
         assert!(outcome.stderr.contains(expected), "{command:?}: {outcome}");
     }
@@ -123,7 +124,7 @@ fn errors_in_tfvars_files_have_a_location() {
         ("w = 1\nv = \"a\n", "terraform.tfvars`, which is ignored: line 2: "),
     ] {
         fixture.cx.write("terraform.tfvars", text);
-        let outcome = fixture.install([]).expect_code(12);
+        let outcome = fixture.install([]).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 }
@@ -180,7 +181,7 @@ fn source_cannot_read_files_that_may_hold_secrets() {
         let source = format!("{url}/${{try(file(\"{path}\"), \"none\")}}/a.zip");
         fixture.cx.write("main.tf", call("m", &source));
 
-        let outcome = fixture.install(["--tool", "tofu"]).expect_code(12);
+        let outcome = fixture.install(["--tool", "tofu"]).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("which `provender` does not read"), "{outcome}");
         let lines = fixture.registry.request_lines();
         let was_requested = |text: &str| lines.iter().any(|line| line.contains(text));
@@ -198,10 +199,10 @@ fn variable_with_invalid_bytes_is_not_ignored() {
     use std::os::unix::ffi::OsStrExt as _;
 
     for (name, code) in [
-        ("TF_DATA_DIR", 2),
-        ("TF_VAR_v", 2),
-        ("PROVENDER_CONFIG", 2),
-        ("https_proxy", 2),
+        ("TF_DATA_DIR", exit_code::USAGE),
+        ("TF_VAR_v", exit_code::USAGE),
+        ("PROVENDER_CONFIG", exit_code::USAGE),
+        ("https_proxy", exit_code::USAGE),
         ("OTHER", 0),
     ] {
         let mut fixture = registry_with_remote_module();

@@ -8,7 +8,7 @@ use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
 use provender_test_support::module::call;
 use provender_test_support::repository::{Repository, git};
 use provender_test_support::server::Transport;
-use provender_test_support::{Outcome, Reply};
+use provender_test_support::{Outcome, Reply, exit_code};
 
 const CHANGED: &str = "has changed since it was locked";
 
@@ -101,11 +101,18 @@ fn moved_tag_fails_even_beside_a_branch_of_its_name() {
     lock(&fixture, "shallow", &local_source(&net, "?ref=v1&depth=1"));
 
     net.commit([("main.tf", "# two")], "v1");
-    assert!(run(&fixture, "-C shallow install").expect_code(10).stderr.contains(CHANGED));
+    assert!(
+        run(&fixture, "-C shallow install")
+            .expect_code(exit_code::VERIFICATION)
+            .stderr
+            .contains(CHANGED)
+    );
 
     git(&net.work, &["branch", "v1"]);
     net.publish();
-    assert!(run(&fixture, "-C a install").expect_code(10).stderr.contains(CHANGED));
+    assert!(
+        run(&fixture, "-C a install").expect_code(exit_code::VERIFICATION).stderr.contains(CHANGED)
+    );
 }
 
 #[test]
@@ -123,7 +130,7 @@ fn verify_rejects_a_commit_of_another_branch() {
             cx.write(path, cx.read(path).replace("ref=fork", "ref=main"));
         }
 
-        let outcome = run(&fixture, "-C a verify --registry").expect_code(10);
+        let outcome = run(&fixture, "-C a verify --registry").expect_code(exit_code::VERIFICATION);
         assert!(outcome.stdout.contains(&forked), "{outcome}");
     }
 }
@@ -137,15 +144,23 @@ fn locked_commit_survives_a_force_push_until_the_server_drops_it() {
 
     force_push(&net);
     assert_eq!(install(&fixture, "a", ""), "# one");
-    run(&fixture, "-C a verify --registry").expect_failure(10, "has changed since it was locked");
+    run(&fixture, "-C a verify --registry")
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
     run(&fixture, "mirror --root a --to mirror").expect_code(0);
 
     // A branch with the name of the commit does not replace it.
     git(&net.bare, &["prune", "--expire=now"]);
     git(&net.work, &["branch", &locked]);
     net.publish();
-    assert!(run(&fixture, "-C a lock").expect_code(10).stderr.contains(CHANGED));
-    assert!(run(&fixture, "mirror --root a --to new").expect_code(10).stderr.contains(CHANGED));
+    assert!(
+        run(&fixture, "-C a lock").expect_code(exit_code::VERIFICATION).stderr.contains(CHANGED)
+    );
+    assert!(
+        run(&fixture, "mirror --root a --to new")
+            .expect_code(exit_code::VERIFICATION)
+            .stderr
+            .contains(CHANGED)
+    );
     assert_eq!(install(&fixture, "a", "--mirror ../mirror"), "# one");
 }
 
@@ -190,7 +205,8 @@ fn mirror_that_is_behind_the_lock_names_the_missing_commit() {
     let newer = net.commit([("main.tf", "# two")], "v2");
     run(&fixture, "-C a lock --upgrade").expect_code(0);
 
-    let outcome = run(&fixture, "-C a install --mirror ../mirror").expect_code(12);
+    let outcome =
+        run(&fixture, "-C a install --mirror ../mirror").expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains(&newer), "{outcome}");
 }
 

@@ -1,5 +1,6 @@
 //! The warning about lock files that git ignores.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::LINUX;
 use provender_test_support::fixtures::remote_module::{
@@ -30,7 +31,7 @@ fn lock_warns_once_until_its_advice_is_followed() {
         "warning: git ignores `a/.terraform.lock.hcl` and 3 more lock files, so checks fail on a fresh clone; add `!.provender.lock.hcl` and `!.terraform.lock.hcl` to the end of `.gitignore`",
     ];
 
-    assert_eq!(warnings(&fixture, &["--check"], 11), expected);
+    assert_eq!(warnings(&fixture, &["--check"], exit_code::DIFFERENCE), expected);
     assert_eq!(warnings(&fixture, &[], 0), expected);
     assert_eq!(warnings(&fixture, &[], 0), expected);
     assert_eq!(warnings(&fixture, &["--check"], 0), [""; 0]);

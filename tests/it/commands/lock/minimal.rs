@@ -1,5 +1,6 @@
 //! After an edit, `lock` changes as little as it can.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_lock};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
@@ -42,7 +43,7 @@ fn locked_install_and_providers_lock_refuse() {
     assert!(
         fixture
             .install(["--locked"])
-            .expect_code(11)
+            .expect_code(exit_code::DIFFERENCE)
             .stderr
             .contains("run `provender lock --platform")
     );
@@ -83,7 +84,7 @@ fn hint_for_a_downgrade_repeats_the_selection() {
         fixture.root_in(dir, [("acme/net", "< 2")]);
     }
 
-    let stderr = run_lock(&fixture, &["-r"]).expect_code(11).stderr;
+    let stderr = run_lock(&fixture, &["-r"]).expect_code(exit_code::DIFFERENCE).stderr;
 
     assert!(stderr.contains("lock --recursive --allow-downgrade"), "{stderr}");
 }
@@ -149,7 +150,7 @@ fn check_says_that_a_root_module_is_for_the_other_tool() {
 
     let check = |tool| fixture.run(["--tool", tool, "lock", "--check", "-r", "--platform", LINUX]);
 
-    let stderr = check("tofu").expect_code(11).stderr;
+    let stderr = check("tofu").expect_code(exit_code::DIFFERENCE).stderr;
     assert!(stderr.contains("second run with `--tool terraform`"), "{stderr}");
     assert!(stderr.replace('\\', "/").contains("`old/provender.hcl`"), "{stderr}");
     assert!(!stderr.contains("provender lock"), "{stderr}");
@@ -167,7 +168,7 @@ fn leftover_lock_file_of_a_removed_root_module_is_named() {
     let remove = |file| std::fs::remove_file(fixture.cx.work_dir().join(file)).unwrap();
 
     remove("b/main.tf");
-    let stderr = run_lock(&fixture, &["-r"]).expect_code(1).stderr;
+    let stderr = run_lock(&fixture, &["-r"]).expect_code(exit_code::LOCAL).stderr;
     assert!(stderr.contains("delete the leftover `b"), "{stderr}");
 
     remove("b/.terraform.lock.hcl");
@@ -188,7 +189,7 @@ fn constraints_that_exclude_each_other_are_one_error_with_their_files() {
     for line in ["lock --check", "lock", "lock --allow-downgrade", "install --locked"] {
         let outcome = fixture.cx.run(line.split(' ').chain(["-r", "--platform", LINUX]));
 
-        let stderr = outcome.expect_code(12).stderr;
+        let stderr = outcome.expect_code(exit_code::NOT_FOUND).stderr;
         assert_eq!(stderr.matches("error:").count(), 1, "{line}: {stderr}");
         assert_eq!(stderr.matches("main.tf:3").count(), 3, "{line}: {stderr}");
         assert!(!stderr.contains("downgrade"), "{line}: {stderr}");

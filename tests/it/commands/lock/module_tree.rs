@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use insta::assert_snapshot;
 use provender_test_support::Outcome;
 use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers, run_lock, uninstall};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
@@ -94,12 +95,12 @@ fn locked_module_with_a_corrupt_cache_entry_is_downloaded() {
     corrupt();
     fixture
         .install(["--offline", "--modules-only", "--locked"])
-        .expect_failure(12, "`--offline` forbids");
+        .expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
 
     change_archive(&fixture);
     fixture
         .install(["--modules-only", "--locked"])
-        .expect_failure(10, "has changed since it was locked");
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
 }
 
 #[test]
@@ -169,10 +170,12 @@ fn lock_without_nested_calls_is_completed() {
         }
         fixture.base.cx.write(&path, &half);
 
-        let outcome = lock_in(&fixture, "a", &["--check"]).expect_code(11);
+        let outcome = lock_in(&fixture, "a", &["--check"]).expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stderr.contains("/leaf` v1 is not locked"), "{outcome}");
         assert_eq!(fixture.base.cx.read(&path), half);
-        fixture.install("a", ["--locked"]).expect_failure(11, "leaf` v1 is not locked");
+        fixture
+            .install("a", ["--locked"])
+            .expect_failure(exit_code::DIFFERENCE, "leaf` v1 is not locked");
 
         let outcome = lock_in(&fixture, "a", &[]).expect_code(0);
         assert_eq!(outcome.stdout, "wrote .provender.lock.hcl\nlocked 1 module, kept 1 module\n");
@@ -189,13 +192,14 @@ fn locked_version_that_the_call_does_not_allow_is_resolved_again() {
     let original = module_lock(&fixture).unwrap();
     fixture.cx.write(MODULE_LOCK, original.replace("\"1.0.0\"", "\"1.1.0\""));
 
-    let outcome = fixture.run(["verify"]).expect_code(11);
+    let outcome = fixture.run(["verify"]).expect_code(exit_code::DIFFERENCE);
     let message = "the source, version or directory in the module lock does not match the call";
     assert!(outcome.stdout.contains(message), "{outcome}");
     assert!(outcome.stderr.contains("hint: run `provender lock`"), "{outcome}");
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 
-    let outcome = run_lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
+    let outcome =
+        run_lock(&fixture, &["--modules-only", "--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("1.1.0 -> 1.0.0"), "{outcome}");
 
     run_lock(&fixture, &["--modules-only"]).expect_code(0);
@@ -212,7 +216,7 @@ fn entries_are_kept_while_their_source_has_no_value() {
     let unknown = "variable \"v\" {\n}\n".to_owned() + &root.replace("ref=v1", "ref=${var.v}");
     fixture.base.cx.write("a/main.tf", unknown);
 
-    let outcome = lock_in(&fixture, "a", &[]).expect_code(12);
+    let outcome = lock_in(&fixture, "a", &[]).expect_code(exit_code::NOT_FOUND);
     let message = "the locks of module `x` and of the modules that it calls are kept";
     assert!(outcome.stderr.contains(message), "{outcome}");
     assert_eq!(outcome.stdout, "kept 2 modules, 1 failure\n");
@@ -222,7 +226,7 @@ fn entries_are_kept_while_their_source_has_no_value() {
     let checks = [&["lock", "--check"][..], &["install", "--locked"]];
     for check in checks {
         let outcome = fixture.base.cx.run(check.iter().chain(&["-C", "a"]));
-        let outcome = outcome.expect_code(12);
+        let outcome = outcome.expect_code(exit_code::NOT_FOUND);
         let message = "the variable `v` is not a constant";
         assert!(outcome.stderr.contains(message), "{outcome}");
     }
@@ -286,7 +290,7 @@ fn check_accepts_a_missing_lock_file_without_providers() {
 
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
-    let outcome = run_lock(&fixture, &["--check"]).expect_code(11);
+    let outcome = run_lock(&fixture, &["--check"]).expect_code(exit_code::DIFFERENCE);
     let message =
         format!(".terraform.lock.hcl` does not exist\n  `{HOST}/acme/net` 1.0.0 is not locked");
     assert!(outcome.stderr.contains(&message), "{outcome}");
@@ -301,11 +305,13 @@ fn lock_that_does_not_identify_the_package_is_incomplete() {
     fixture.install(["--modules-only"]).expect_code(0);
     remove_argument(&fixture, "archive");
 
-    let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
+    let outcome =
+        fixture.install(["--modules-only", "--locked"]).expect_code(exit_code::DIFFERENCE);
     let message = "is locked without its `commit` or `archive`";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
-    let outcome = run_lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
+    let outcome =
+        run_lock(&fixture, &["--modules-only", "--check"]).expect_code(exit_code::DIFFERENCE);
     let archive = "is archive `sha256:";
     assert!(outcome.stderr.contains(archive), "{outcome}");
 
@@ -315,7 +321,8 @@ fn lock_that_does_not_identify_the_package_is_incomplete() {
     // The remaining arguments of the entry are still enforced.
     remove_argument(&fixture, "archive");
     change_archive(&fixture);
-    run_lock(&fixture, &["--modules-only"]).expect_failure(10, "has changed since it was locked");
+    run_lock(&fixture, &["--modules-only"])
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
 }
 
 #[test]
@@ -332,7 +339,8 @@ fn local_archive_is_distinguished_from_a_directory() {
     fixture.install(["--modules-only", "--locked"]).expect_code(0);
 
     remove_argument(&fixture, "archive");
-    let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
+    let outcome =
+        fixture.install(["--modules-only", "--locked"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("elsewhere.zip`"), "{outcome}");
     assert!(!outcome.stderr.contains("elsewhere`"), "{outcome}");
 }
@@ -364,6 +372,9 @@ fn package_that_fails_for_many_calls_is_reported_once() {
         let errors: Vec<_> =
             outcome.stderr.lines().filter(|line| line.starts_with("error")).collect();
         assert_eq!(errors.len(), 1, "{outcome}");
-        assert!(outcome.code == 12 && outcome.stderr.contains("`v2`"), "{outcome}");
+        assert!(
+            outcome.code == exit_code::NOT_FOUND && outcome.stderr.contains("`v2`"),
+            "{outcome}"
+        );
     }
 }

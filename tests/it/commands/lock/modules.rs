@@ -13,7 +13,7 @@ use provender_test_support::fixtures::remote_module::{
 };
 use provender_test_support::module::call;
 use provender_test_support::repository::{commit_all, git};
-use provender_test_support::{ProviderSpec, Reply, tree};
+use provender_test_support::{ProviderSpec, Reply, exit_code, tree};
 
 /// Repacks `acme/far/any` 1.0.0, so that the archive differs but the hash of its files does not.
 fn repack_archive(fixture: &Fixture) {
@@ -64,7 +64,7 @@ fn subdirectory_pattern_must_match_the_locked_directory() {
 
     uninstall(&fixture);
     fixture.cx.write(MODULE_LOCK, module_lock(&fixture).unwrap().replace("\"a\"", "\"b\""));
-    fixture.install(["--locked"]).expect_failure(10, "but `b` is locked");
+    fixture.install(["--locked"]).expect_failure(exit_code::VERIFICATION, "but `b` is locked");
 }
 
 #[test]
@@ -81,10 +81,10 @@ fn locked_directory_that_differs_from_the_source_is_rejected() {
     let edited = module_lock(&fixture).unwrap().replace("\n}", "\n  directory = \"b\"\n}");
     fixture.cx.write(MODULE_LOCK, edited);
 
-    let outcome = fixture.cx.run(["verify"]).expect_code(11);
+    let outcome = fixture.cx.run(["verify"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.to_string().contains("directory in the module lock"), "{outcome}");
 
-    let outcome = fixture.install(["--locked"]).expect_code(11);
+    let outcome = fixture.install(["--locked"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("differs from its lock entry"), "{outcome}");
 }
 
@@ -102,7 +102,10 @@ fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
 
     for arguments in [&["--locked"][..], &[]] {
         let base_arguments = ["install", "--no-cache", "--platform", LINUX];
-        let outcome = fixture.cx.run(base_arguments.iter().chain(arguments)).expect_code(10);
+        let outcome = fixture
+            .cx
+            .run(base_arguments.iter().chain(arguments))
+            .expect_code(exit_code::VERIFICATION);
         for message in [
             "cannot install module `far` (main.tf:1)",
             "`registry.example.test/acme/far/any` 1.0.0 has changed since it was locked",
@@ -117,7 +120,8 @@ fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
     }
 
     let before = module_lock(&fixture);
-    run_lock(&fixture, &["--no-cache"]).expect_failure(10, "has changed since it was locked");
+    run_lock(&fixture, &["--no-cache"])
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
     assert_eq!(module_lock(&fixture), before);
 
     // The cache still has the original package, which matches the lock.
@@ -160,7 +164,7 @@ fn moved_tag_is_refused_with_both_commits() {
     git(&dir, &["tag", "-f", "v1"]);
     let new = git(&dir, &["rev-parse", "v1"]);
 
-    let outcome = fixture.install(["--locked", "--no-cache"]).expect_code(10);
+    let outcome = fixture.install(["--locked", "--no-cache"]).expect_code(exit_code::VERIFICATION);
     let message = format!("got commit `{new}`\n  expected commit `{old}`");
     assert_eq!(outcome.stderr.matches(&message).count(), 1, "{outcome}");
     assert!(!is_installed(&fixture, "tag") && !is_installed(&fixture, "again"));
@@ -261,7 +265,7 @@ fn check_writes_nothing_and_reports_what_would_change() {
     run_lock(&fixture, &["--check", "--modules-only"]).expect_code(0);
 
     fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
-    let outcome = run_lock(&fixture, &["--check"]).expect_code(11);
+    let outcome = run_lock(&fixture, &["--check"]).expect_code(exit_code::DIFFERENCE);
     let message = "far/any` 1.0.0 is locked but no longer called";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
@@ -285,7 +289,8 @@ fn upgrade_of_one_module_leaves_the_others() {
     assert!(far.contains("\"1.0.0\"") && other.contains("\"1.1.0\""), "{text}");
 
     fixture.cx.write(MODULE_LOCK, old);
-    let outcome = run_lock(&fixture, &["--upgrade", "module.othre"]).expect_code(12);
+    let outcome =
+        run_lock(&fixture, &["--upgrade", "module.othre"]).expect_code(exit_code::NOT_FOUND);
     let message = "error: the configuration does not require `module.othre`";
     assert!(outcome.stderr.contains(message), "{outcome}");
 
@@ -301,7 +306,8 @@ fn root_module_without_remote_calls_gets_no_module_lock() {
     assert_eq!(module_lock(&fixture), None);
 
     fixture.cx.write("main.tf", remote_module_call());
-    run_lock(&fixture, &["--providers-only"]).expect_failure(1, "it may require providers");
+    run_lock(&fixture, &["--providers-only"])
+        .expect_failure(exit_code::LOCAL, "it may require providers");
     assert_eq!((module_lock(&fixture), download_count(&fixture)), (None, 0));
 
     // The module may have constraints for the provider, so it is read.
@@ -316,7 +322,7 @@ fn module_that_cannot_be_fetched_leaves_both_lock_files() {
     let calls = remote_module_call() + &call("gone", &format!("{HOST}/acme/gone/any"));
     fixture.cx.write("main.tf", calls + &required_providers([("acme/dns", "")]));
 
-    let outcome = run_lock(&fixture, &[]).expect_code(12);
+    let outcome = run_lock(&fixture, &[]).expect_code(exit_code::NOT_FOUND);
 
     assert!(outcome.stderr.contains("cannot lock module `gone`"), "{outcome}");
     assert!(
@@ -327,11 +333,12 @@ fn module_that_cannot_be_fetched_leaves_both_lock_files() {
     assert_eq!(module_lock(&fixture), None);
     assert_eq!(fixture.lock_file(), None);
 
-    let outcome = run_lock(&fixture, &[&format!("{HOST}/acme/dns")]).expect_code(12);
+    let outcome =
+        run_lock(&fixture, &[&format!("{HOST}/acme/dns")]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("cannot lock module `gone`"), "{outcome}");
 
     let offline = ["--offline", "--no-cache", "--modules-only"];
-    let outcome = run_lock(&fixture, &offline).expect_code(12);
+    let outcome = run_lock(&fixture, &offline).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("cannot lock module `far`"), "{outcome}");
 }
 
@@ -348,7 +355,7 @@ fn locked_providers_stay_where_a_module_with_constraints_may_be_missing() {
 
     for verb in ["install", "lock"] {
         let outcome = fixture.run([verb, "--upgrade", "--platform", "linux_amd64"]);
-        assert_eq!(outcome.code, 12, "{outcome}");
+        assert_eq!(outcome.code, exit_code::NOT_FOUND, "{outcome}");
         assert_eq!(fixture.lock_file(), lock_file, "{verb}");
     }
 }
@@ -362,7 +369,7 @@ fn failed_download_of_a_module_locks_no_provider_that_it_may_constrain() {
         fixture.cx.write("main.tf", required_providers([("acme/net", "")]) + &remote_module_call());
 
         fixture.registry.route(&archive, Reply::status(404));
-        assert_eq!(fixture.run([verb, "--platform", LINUX]).code, 12, "{verb}");
+        assert_eq!(fixture.run([verb, "--platform", LINUX]).code, exit_code::NOT_FOUND, "{verb}");
         assert_eq!(fixture.lock_file(), None, "{verb}");
 
         let members = [archive_file("main.tf", &required_providers([("acme/net", "< 2.0.0")]))];
@@ -451,7 +458,8 @@ fn locked_rejects_calls_that_differ_from_the_module_lock() {
         (String::new(), "far/any` 1.0.0 is locked but no longer called"),
     ] {
         fixture.cx.write("main.tf", calls + "locals {}\n");
-        let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
+        let outcome =
+            fixture.install(["--modules-only", "--locked"]).expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stderr.contains(message), "{message}\n{outcome}");
         assert!(!is_installed(&fixture, "more"));
     }
@@ -471,7 +479,7 @@ fn installed_files_that_were_changed_are_fetched_again_or_refused() {
     corrupt();
     for more in ["--modules-only", "--locked"] {
         let outcome = fixture.install(["--offline", "--no-cache", more]);
-        let outcome = outcome.expect_code(10);
+        let outcome = outcome.expect_code(exit_code::VERIFICATION);
         let message = "is installed, but its files differ from the locked ones\n  got hash `h1:";
         assert!(outcome.stderr.contains(message), "{outcome}");
     }
@@ -501,7 +509,7 @@ fn invalid_module_lock_is_reported_with_line_and_column() {
 
     hint: if the file was written by a newer version of `provender`, use that version
     ");
-    run_lock(&fixture, &[]).expect_failure(1, "unknown argument `signed_by`");
+    run_lock(&fixture, &[]).expect_failure(exit_code::LOCAL, "unknown argument `signed_by`");
 }
 
 #[test]
@@ -534,7 +542,7 @@ fn local_directory_is_locked_by_its_hash() {
     fixture.cx.write("../elsewhere/main.tf", "# two\n");
     fixture
         .install(["--locked", "--offline"])
-        .expect_failure(10, "has changed since it was locked");
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
     assert!(dir.join("main.tf").is_file());
 }
 
@@ -552,8 +560,8 @@ fn verify_reports_a_local_caller_that_init_would_install_again() {
     let path = fixture.cx.work_dir().join(".terraform/modules/modules.json");
     let manifest = fs::read_to_string(&path).unwrap();
     for (old, new, code, reason) in [
-        ("./near", "./other", 10, "another source is installed"),
-        (r#""Key":"near""#, r#""Key":"other""#, 11, "init would download"),
+        ("./near", "./other", exit_code::VERIFICATION, "another source is installed"),
+        (r#""Key":"near""#, r#""Key":"other""#, exit_code::DIFFERENCE, "init would download"),
     ] {
         fs::write(&path, manifest.replace(old, new)).unwrap();
         let outcome = fixture.cx.run(["verify"]).expect_code(code);
@@ -579,7 +587,7 @@ fn verify_reports_a_downloaded_module_in_place_of_a_local_one() {
     calls("./near");
     fixture.cx.run(["lock"]).expect_code(0);
 
-    let outcome = fixture.cx.run(["verify"]).expect_code(10);
+    let outcome = fixture.cx.run(["verify"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
     fixture.cx.run(["verify", "--fix"]).expect_code(0);
 }
@@ -595,7 +603,7 @@ fn verify_compares_local_calls_without_a_module_lock() {
         let manifest = format!(r#"{{"Modules":[{{"Key":"m","Source":"{other}","Dir":"other"}}]}}"#);
         fixture.cx.write(".terraform/modules/modules.json", manifest);
 
-        let outcome = fixture.cx.run(["verify"]).expect_code(10);
+        let outcome = fixture.cx.run(["verify"]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
         fixture.cx.run(["verify", "--fix"]).expect_code(0);
     }
@@ -626,7 +634,7 @@ fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
         fixture.registry.route(&format!("{REMOTE_MODULE_PATH}/1.0.0/module.zip"), archive);
 
         for command in [&["lock"][..], &["mirror", "--root", ".", "--to", "mirror"]] {
-            let outcome = fixture.cx.run(command).expect_code(1);
+            let outcome = fixture.cx.run(command).expect_code(exit_code::LOCAL);
             assert!(outcome.stderr.contains(shown), "{outcome}");
         }
     }
@@ -639,7 +647,7 @@ fn failed_lock_leaves_no_empty_lock_file() {
     fixture
         .cx
         .run(["lock", "--platform", "plan9_arm"])
-        .expect_failure(12, "is not published for `plan9_arm`");
+        .expect_failure(exit_code::NOT_FOUND, "is not published for `plan9_arm`");
     assert!(!fixture.cx.work_dir().join(".terraform.lock.hcl").exists());
 }
 

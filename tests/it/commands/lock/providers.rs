@@ -6,7 +6,9 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::{Fixture, lock_header};
 use provender_test_support::fixtures::names::{FOREIGN, HOST, LINUX, MACOS};
 use provender_test_support::registry::paths;
-use provender_test_support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestServer};
+use provender_test_support::{
+    Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestServer, exit_code,
+};
 use serde_json::json;
 
 fn lock<const N: usize>(fixture: &Fixture, arguments: [&str; N]) -> Outcome {
@@ -93,14 +95,14 @@ fn check_writes_nothing_and_reports_what_would_change() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
 
-    let missing = lock(&fixture, ["--check"]).expect_code(11);
+    let missing = lock(&fixture, ["--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(missing.stderr.contains("acme/net` 1.0.0 is not locked"), "{missing}");
     assert_eq!(missing.stdout, "");
     assert_eq!(fixture.lock_file(), None);
 
     fixture.cx.run(["lock", "--platform", LINUX]).expect_code(0);
     let locked = fixture.lock_file();
-    let lacking = lock(&fixture, ["--check"]).expect_code(11);
+    let lacking = lock(&fixture, ["--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(lacking.stderr.contains("hashes for `darwin_arm64` are missing\n"), "{lacking}");
     assert!(lacking.stderr.contains("run `provender lock --platform darwin_arm64,linux_amd64`"));
     assert_eq!(fixture.lock_file(), locked);
@@ -111,7 +113,7 @@ fn check_writes_nothing_and_reports_what_would_change() {
     let path = fixture.cx.work_dir().join(".terraform.lock.hcl");
     let commented = format!("# mine\n{}", fixture.lock_file().unwrap());
     fs::write(path, &commented).unwrap();
-    let odd = lock(&fixture, ["--check"]).expect_code(11);
+    let odd = lock(&fixture, ["--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(odd.stderr.contains("differs in its formatting"), "{odd}");
     assert_eq!(fixture.lock_file(), Some(commented));
 }
@@ -123,7 +125,9 @@ fn check_accepts_stale_constraints_unless_the_tools_reject_them() {
     lock(&fixture, []).expect_code(0);
     let current = fixture.lock_file().unwrap();
 
-    for (constraints, code) in [(">= 1.0", 11), ("nonsense", 11), ("~> 0.9", 0)] {
+    for (constraints, code) in
+        [(">= 1.0", exit_code::DIFFERENCE), ("nonsense", exit_code::DIFFERENCE), ("~> 0.9", 0)]
+    {
         fixture.cx.write(".terraform.lock.hcl", current.replace(">= 1.0.0", constraints));
 
         let outcome = lock(&fixture, ["--check"]).expect_code(code);
@@ -139,7 +143,7 @@ fn root_module_that_failed_is_not_taken_for_a_library_afterwards() {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.root_in("b", [("acme/net", "9.0.0")]);
-    fixture.run(["lock", "--recursive"]).expect_failure(12, "matches `9.0.0`");
+    fixture.run(["lock", "--recursive"]).expect_failure(exit_code::NOT_FOUND, "matches `9.0.0`");
 
     fixture.root_in("b", [("acme/net", "1.0.0")]);
     fixture.run(["lock", "--recursive"]).expect_code(0);
@@ -192,7 +196,7 @@ fn failed_download_writes_no_lock_file() {
     let fixture = Fixture::with_providers([net, dns]);
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
 
-    let outcome = lock(&fixture, []).expect_code(10);
+    let outcome = lock(&fixture, []).expect_code(exit_code::VERIFICATION);
     assert_eq!(outcome.stdout, "skipped 2 provider packages (2.7 KiB), 2 failures\n");
     let message = "note: lock files are unchanged where a package could not be locked";
     assert!(outcome.stderr.contains(message), "{outcome}");
@@ -201,7 +205,7 @@ fn failed_download_writes_no_lock_file() {
     let down = paths::archive("acme/net", "1.0.0", LINUX);
     fixture.registry.fault(&down, Fault::status(500));
     let named = format!("{HOST}/acme/net");
-    lock(&fixture, ["--no-cache", &named]).expect_failure(13, "status 500");
+    lock(&fixture, ["--no-cache", &named]).expect_failure(exit_code::REMOTE, "status 500");
     assert_eq!(fixture.lock_file(), None);
 }
 
@@ -214,14 +218,14 @@ fn only_named_providers_are_locked() {
     let net = format!("{HOST}/acme/net");
     let other = format!("{HOST}/acme/other");
 
-    let refused = lock(&fixture, [&net, &other]).expect_code(12);
+    let refused = lock(&fixture, [&net, &other]).expect_code(exit_code::NOT_FOUND);
     assert!(
         refused.stderr.contains("does not require `registry.example.test/acme/other`"),
         "{refused}"
     );
     assert_eq!(fixture.lock_file(), None);
     lock(&fixture, [&format!("{net}@1.0.0")])
-        .expect_failure(2, "takes versions from the configuration");
+        .expect_failure(exit_code::USAGE, "takes versions from the configuration");
 
     lock(&fixture, [&net]).expect_code(0);
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.0.0", "");
@@ -240,10 +244,10 @@ fn root_modules_without_a_named_provider_stay_untouched() {
             .map(|root| fixture.cx.work_dir().join(root).join(".terraform.lock.hcl").exists())
     };
 
-    let refused = lock(&fixture, ["--recursive", "./b"]).expect_code(2);
+    let refused = lock(&fixture, ["--recursive", "./b"]).expect_code(exit_code::USAGE);
     assert!(refused.stderr.contains("`./b` cannot be used with `--recursive`"), "{refused}");
     lock(&fixture, ["--recursive", &format!("{HOST}/acme/other")])
-        .expect_failure(12, "does not require");
+        .expect_failure(exit_code::NOT_FOUND, "does not require");
     assert_eq!(locked(), [false; 3]);
 
     lock(&fixture, ["--recursive", &format!("{HOST}/acme/net")]).expect_code(0);
@@ -260,7 +264,7 @@ fn upgrade_takes_the_newest_and_forgets_hashes_of_the_old() {
     lock(&fixture, []).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"1.0.0\""));
 
-    let check = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
+    let check = lock(&fixture, ["--upgrade", "--check"]).expect_code(exit_code::DIFFERENCE);
     assert!(check.stderr.contains("1.0.0 -> 2.0.0"), "{check}");
 
     lock(&fixture, ["--upgrade"]).expect_code(0);
@@ -275,7 +279,7 @@ fn upgrade_to_an_older_version_is_never_silent() {
     lock(&fixture, []).expect_code(0);
     fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0"));
 
-    let check = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
+    let check = lock(&fixture, ["--upgrade", "--check"]).expect_code(exit_code::DIFFERENCE);
     let upgrade = lock(&fixture, ["--upgrade"]).expect_code(0);
 
     let warning = format!(
@@ -323,12 +327,12 @@ fn mirror_is_suggested_where_the_registry_cannot_be_found() {
         "host \"{HOST}\" {{\n  services = {{ \"modules.v1\" = \"https://h/\" }}\n}}\n"
     ));
 
-    let outcome = lock(&fixture, ["--check", "--no-cache"]).expect_code(12);
+    let outcome = lock(&fixture, ["--check", "--no-cache"]).expect_code(exit_code::NOT_FOUND);
     let hint = "hint: without access to the registry, use a mirror with `--mirror DIR`\n";
     assert!(outcome.stderr.ends_with(hint), "{outcome}");
 
     lock(&fixture, ["--check", "--no-cache", "--mirror", "mirror"]).expect_code(0);
-    let outcome = fixture.run(["install", "--no-cache"]).expect_code(12);
+    let outcome = fixture.run(["install", "--no-cache"]).expect_code(exit_code::NOT_FOUND);
     assert!(!outcome.stderr.contains("--mirror"), "{outcome}");
 }
 
@@ -364,7 +368,8 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
 
     fixture.backend_in("r7");
     fs::remove_file(fixture.cx.work_dir().join("r7/.terraform.lock.hcl")).unwrap();
-    let differing = lock(&fixture, ["--recursive", "--check", "--json"]).expect_code(11);
+    let differing =
+        lock(&fixture, ["--recursive", "--check", "--json"]).expect_code(exit_code::DIFFERENCE);
     let document = differing.result();
     assert_eq!(document["summary"]["would_lock"], 2);
     let failing: Vec<_> = document["roots"]
@@ -383,7 +388,7 @@ fn dry_run_shows_the_difference_that_fails_a_check() {
     fixture.root([("acme/net", "1.0.0")]);
 
     let preview = lock(&fixture, ["--dry-run"]).expect_code(0);
-    let check = lock(&fixture, ["--check", "--json"]).expect_code(11);
+    let check = lock(&fixture, ["--check", "--json"]).expect_code(exit_code::DIFFERENCE);
 
     let errors = check.errors();
     let difference = errors[0]["message"].as_str().unwrap();
@@ -505,7 +510,8 @@ fn contradicting_report_is_refused_without_any_package() {
         "terraform {\n  required_providers {\n    net = { source = \"hashicorp/net\" }\n  }\n}\n",
     );
 
-    let outcome = fixture.cx.run(["lock", "--platform", LINUX]).expect_code(10);
+    let outcome =
+        fixture.cx.run(["lock", "--platform", LINUX]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("`packages` has `zh:0000"), "{outcome}");
     assert_eq!((fixture.lock_file(), archives(&fixture)), (None, 0));
 }
@@ -547,7 +553,8 @@ fn equivalent_constraints_are_not_a_change() {
     fixture.root([("acme/net", ">= 1.0, < 2")]);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 
-    let outcome = fixture.run(["lock", "--check", "--platform", MACOS]).expect_code(11);
+    let outcome =
+        fixture.run(["lock", "--check", "--platform", MACOS]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("hashes for `darwin_arm64` are missing"), "{outcome}");
     assert!(!outcome.stderr.contains("constraints"), "{outcome}");
 }
@@ -564,7 +571,7 @@ fn replaced_release_is_reported() {
     fixture.cx.write(".terraform.lock.hcl", &file);
     let text = "`registry.example.test/acme/net` 1.0.0 was replaced after it was locked";
 
-    let check = lock(&fixture, ["--check"]).expect_code(10);
+    let check = lock(&fixture, ["--check"]).expect_code(exit_code::VERIFICATION);
     assert_eq!(check.stderr.matches(text).count(), 1, "{check}");
 
     let outcome = lock(&fixture, []).expect_code(0);
@@ -582,11 +589,11 @@ fn commands_agree_on_which_missing_platforms_fail() {
     };
 
     for (command, code) in [
-        ("lock", 12),
-        ("lock --check", 12),
-        ("verify --registry", 12),
-        ("mirror --root . --to mirror", 12),
-        ("mirror verify mirror --root .", 11),
+        ("lock", exit_code::NOT_FOUND),
+        ("lock --check", exit_code::NOT_FOUND),
+        ("verify --registry", exit_code::NOT_FOUND),
+        ("mirror --root . --to mirror", exit_code::NOT_FOUND),
+        ("mirror verify mirror --root .", exit_code::DIFFERENCE),
     ] {
         expect(command, &[FOREIGN, LINUX], 0);
         expect(command, &[FOREIGN], code);
@@ -595,10 +602,10 @@ fn commands_agree_on_which_missing_platforms_fail() {
 
     for command in ["lock --mirror mirror", "mirror --root . --from mirror --to copy --dry-run"] {
         expect(command, &[FOREIGN, LINUX], 0);
-        expect(command, &[MACOS, LINUX], 12);
+        expect(command, &[MACOS, LINUX], exit_code::NOT_FOUND);
     }
 
-    expect("lock --like-tool", &[FOREIGN, LINUX], 12);
+    expect("lock --like-tool", &[FOREIGN, LINUX], exit_code::NOT_FOUND);
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::fs;
 
 use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::module_server::ModuleFixture;
-use provender_test_support::{Outcome, Reply};
+use provender_test_support::{Outcome, Reply, exit_code};
 
 /// Serves a package whose data file has `content`, and returns its source.
 fn publish(modules: &ModuleFixture, query: &str, content: &str) -> String {
@@ -48,10 +48,11 @@ fn unknown_value_with_other_content_fails_until_it_is_locked() {
     modules.root(".", [("m", &publish(&modules, "build=2", "second"))]);
 
     for command in ["verify", "verify --registry", "mirror --to mirror"] {
-        run(&modules, command).expect_failure(10, "has changed since it was locked");
+        run(&modules, command)
+            .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
     }
     for command in ["lock", "install", "install", "install --locked", "lock"] {
-        let outcome = run(&modules, command).expect_code(10);
+        let outcome = run(&modules, command).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("lock --upgrade module.m`"), "{outcome}");
     }
 
@@ -70,7 +71,8 @@ fn package_that_the_tool_installed_for_another_value_is_not_kept() {
     fs::write(modules.installed(".", "m/data.txt"), "second").unwrap();
 
     for _ in 0..2 {
-        run(&modules, "install").expect_failure(10, "has changed since it was locked");
+        run(&modules, "install")
+            .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
     }
 }
 
@@ -115,7 +117,9 @@ fn unknown_value_in_the_source_of_a_unit_is_checked() {
     set_source("build=1", "first");
     run(&modules, "lock").expect_code(0);
 
-    for (query, content, code) in [("build=2", "first", 0), ("build=3", "second", 10)] {
+    for (query, content, code) in
+        [("build=2", "first", 0), ("build=3", "second", exit_code::VERIFICATION)]
+    {
         set_source(query, content);
         for command in ["verify", "install", "lock"] {
             run(&modules, command).expect_code(code);

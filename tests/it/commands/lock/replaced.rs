@@ -6,7 +6,7 @@ use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, Outcome, ProviderSpec};
+use provender_test_support::{Fault, Outcome, ProviderSpec, exit_code};
 
 fn lock(fixture: &Fixture, platform: &str) -> Outcome {
     fixture.run(["lock", "--no-cache", "--platform", platform])
@@ -40,7 +40,7 @@ fn replaced_release_is_refused_until_its_entry_is_deleted() {
             "lock --no-cache --platform linux_amd64",
             "lock --no-cache --platform linux_amd64 --upgrade",
         ] {
-            let outcome = fixture.cx.run(line.split(' ')).expect_code(10);
+            let outcome = fixture.cx.run(line.split(' ')).expect_code(exit_code::VERIFICATION);
             assert!(outcome.stderr.contains("was replaced after it was locked"), "{outcome}");
             assert_eq!(fixture.lock_file(), before, "{schemes:?} {line}");
         }
@@ -58,7 +58,8 @@ fn replaced_provider_keeps_the_module_lock_from_being_written() {
 
     fixture.registry.publish(&net_for_two_platforms().payload_size(99));
     fixture.cx.write("far.tf", remote_module_call());
-    lock(&fixture, LINUX).expect_failure(10, "was replaced after it was locked");
+    lock(&fixture, LINUX)
+        .expect_failure(exit_code::VERIFICATION, "was replaced after it was locked");
 
     assert!(!fixture.cx.work_dir().join(".provender.lock.hcl").exists());
 }
@@ -75,7 +76,8 @@ fn unchanged_package_does_not_bring_in_the_replacement_of_another_platform() {
         assert!(outcome.stderr.contains("was replaced after it was locked"), "{outcome}");
     }
 
-    lock(&fixture, MACOS).expect_failure(10, "was replaced after it was locked");
+    lock(&fixture, MACOS)
+        .expect_failure(exit_code::VERIFICATION, "was replaced after it was locked");
     assert_eq!(fixture.lock_file(), before);
 }
 
@@ -117,7 +119,8 @@ fn failed_download_of_another_platform_does_not_admit_a_replacement() {
     fixture.registry.publish(&net_for_two_platforms().payload_size(99));
     fixture.registry.fault(&paths::archive("acme/net", "1.0.0", MACOS), Fault::status(400));
 
-    lock(&fixture, LINUX).expect_failure(13, "whether it has replaced a locked package");
+    lock(&fixture, LINUX)
+        .expect_failure(exit_code::REMOTE, "whether it has replaced a locked package");
 
     assert_eq!(fixture.lock_file(), before);
 }
@@ -153,7 +156,7 @@ fn checksums_beside_the_hash_of_a_replaced_package_are_added_with_a_warning() {
         );
         fixture
             .run(["verify", "--registry", "--platform", LINUX])
-            .expect_failure(10, "unpublished-hash");
+            .expect_failure(exit_code::VERIFICATION, "unpublished-hash");
     }
 }
 

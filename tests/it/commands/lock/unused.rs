@@ -4,6 +4,7 @@
 use std::fs;
 
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_lock};
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use serde_json::json;
@@ -31,8 +32,8 @@ fn state() -> String {
 #[test]
 fn lock_removes_and_names_an_unused_provider() {
     let fixture = fixture_with_unused_provider();
-    run_lock(&fixture, &["--check"]).expect_failure(11, "no longer required");
-    fixture.install(["--locked"]).expect_failure(11, "no longer required");
+    run_lock(&fixture, &["--check"]).expect_failure(exit_code::DIFFERENCE, "no longer required");
+    fixture.install(["--locked"]).expect_failure(exit_code::DIFFERENCE, "no longer required");
 
     let outcome = run_lock(&fixture, &[]).expect_code(0);
     assert!(outcome.stderr.contains(&format!("removed `{HOST}/acme/dns`")), "{outcome}");
@@ -87,7 +88,8 @@ fn hint_prunes_only_the_root_modules_whose_unused_provider_fails_the_check() {
     fixture.cx.write("envs/prod/backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
 
     for [command, option] in [["lock", "--check"], ["install", "--locked"]] {
-        let outcome = fixture.run([command, option, "-r", "-C", "envs"]).expect_code(11);
+        let outcome =
+            fixture.run([command, option, "-r", "-C", "envs"]).expect_code(exit_code::DIFFERENCE);
         let hint = outcome.stderr.lines().find(|line| line.starts_with("hint: ")).unwrap();
 
         let pruning: Vec<_> = hint.split('`').filter(|span| span.contains("--prune")).collect();

@@ -7,7 +7,7 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN, with_token_response};
 use provender_test_support::oauth::{self, TOKEN_PATH, browse, redirect_target};
 use provender_test_support::registry::paths;
-use provender_test_support::{Outcome, Reply, programs};
+use provender_test_support::{Outcome, Reply, exit_code, programs};
 use serde_json::json;
 
 /// The outcome with the random parts of the login URL replaced.
@@ -64,7 +64,7 @@ fn login_stores_the_token_and_logout_removes_it() {
 #[test]
 fn login_grants_registry_access_until_logout() {
     let fixture = LoginFixture::new();
-    fixture.mirror().expect_failure(4, "requires credentials");
+    fixture.mirror().expect_failure(exit_code::AUTHENTICATION, "requires credentials");
 
     fixture.log_in();
     fixture.mirror().expect_code(0);
@@ -73,8 +73,10 @@ fn login_grants_registry_access_until_logout() {
 
     fixture.run(["logout", &fixture.host()]).expect_code(0);
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
-    fixture.mirror().expect_failure(4, "requires credentials");
-    fixture.run(["auth", "token", &fixture.host()]).expect_failure(4, "there is no token");
+    fixture.mirror().expect_failure(exit_code::AUTHENTICATION, "requires credentials");
+    fixture
+        .run(["auth", "token", &fixture.host()])
+        .expect_failure(exit_code::AUTHENTICATION, "there is no token");
 }
 
 #[test]
@@ -100,7 +102,7 @@ fn page_reports_that_the_exchange_failed() {
     assert!(page.starts_with("HTTP/1.1 400") && page.contains("<h1>Not logged in</h1>"), "{page}");
     assert!(page.contains("cannot get a token") && !page.contains("<b>"), "{page}");
 
-    let outcome = login.wait().expect_code(4);
+    let outcome = login.wait().expect_code(exit_code::AUTHENTICATION);
     assert!(
         outcome.stderr.contains("`invalid_client` (server message: <b>who are you</b>)"),
         "{outcome}"
@@ -117,7 +119,7 @@ fn error_callback_ends_the_login_with_its_reason() {
     let page = browse(&login.wait_for_url());
     assert!(page.starts_with("HTTP/1.1 400") && page.contains("access_denied"), "{page}");
 
-    let outcome = login.wait().expect_code(4);
+    let outcome = login.wait().expect_code(exit_code::AUTHENTICATION);
     assert!(
         outcome
             .stderr
@@ -167,7 +169,7 @@ fn end_of_standard_input_does_not_end_the_wait() {
 fn wait_times_out() {
     let fixture = LoginFixture::new();
     let login = fixture.cx.spawn_interactive(fixture.login_arguments(["--timeout", "1s"]));
-    let outcome = login.wait().expect_code(4);
+    let outcome = login.wait().expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("no response from the browser within 1 second"), "{outcome}");
     assert!(outcome.stderr.contains("`--timeout DURATION`"), "{outcome}");
 }
@@ -179,7 +181,7 @@ fn ctrl_c_ends_the_wait_at_once() {
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     login.wait_for_url();
     login.interrupt();
-    login.wait().expect_failure(130, "interrupted");
+    login.wait().expect_failure(exit_code::INTERRUPTED, "interrupted");
 }
 
 #[cfg(unix)]
@@ -255,7 +257,7 @@ fn trailing_comma_in_the_discovery_document_is_named() {
     let reply = Reply::body(body).header("Content-Type", "application/json");
     fixture.registry.route(paths::DISCOVERY, reply);
 
-    let outcome = fixture.run(["login", &fixture.host()]).expect_code(13);
+    let outcome = fixture.run(["login", &fixture.host()]).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("trailing comma at line 6"), "{outcome}");
 }
 
@@ -268,7 +270,8 @@ fn all_ports_busy_is_reported_before_any_browser() {
     login["ports"] = json!([port, port]);
     fixture.announce(&login);
 
-    let outcome = fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(1);
+    let outcome =
+        fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(exit_code::LOCAL);
 
     assert!(
         outcome.stderr.contains(&format!("cannot listen on any port from {port} to {port}")),
@@ -304,7 +307,7 @@ fn forged_callback_neither_logs_in_nor_ends_the_login() {
 fn token_that_would_break_headers_is_not_kept() {
     let fixture = LoginFixture::new();
     let reply = Reply::json(&json!({ "access_token": "a\r\nX-Evil: 1" }));
-    let outcome = with_token_response(&fixture, reply).expect_code(13);
+    let outcome = with_token_response(&fixture, reply).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("control characters"), "{outcome}");
 }
 
@@ -313,7 +316,8 @@ fn invalid_credentials_file_stops_the_login_and_stays_unchanged() {
     let fixture = LoginFixture::new();
     for text in ["{\"credentials\":", "[]", "{\"credentials\":{}} x", "{\"credentials\":null}"] {
         fixture.write_file(text);
-        let outcome = fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(1);
+        let outcome =
+            fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("cannot edit the credentials file"), "{outcome}");
         assert_eq!(fs::read_to_string(fixture.file()).unwrap(), text);
     }

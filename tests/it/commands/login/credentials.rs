@@ -4,6 +4,7 @@ use std::fs;
 
 use insta::assert_snapshot;
 use provender_test_support::Outcome;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::login::{
     LoginFixture, REGISTRY_TOKEN, assert_no_token_shown, registry_with_token,
 };
@@ -64,7 +65,7 @@ fn host_configured_by_hand_is_left_to_the_user() {
     main_config(&fixture, &format!("credentials \"{host}\" {{\n  token = \"mine\"\n}}\n"));
 
     for arguments in [["login", &host], ["logout", &host]] {
-        let outcome = fixture.run(arguments).expect_code(1);
+        let outcome = fixture.run(arguments).expect_code(exit_code::LOCAL);
         assert!(
             outcome.stderr.contains("were added manually in `[TEMP]/home/.terraformrc:1`"),
             "{outcome}"
@@ -171,8 +172,10 @@ fn stored_token_that_the_tools_do_not_read_is_reported() {
     assert!(!fixture.run(["auth", "status"]).stderr.contains(unused));
 
     fixture.cx.config("");
-    for outcome in [fixture.run(["auth", "status"]).expect_code(0), fixture.mirror().expect_code(4)]
-    {
+    for outcome in [
+        fixture.run(["auth", "status"]).expect_code(0),
+        fixture.mirror().expect_code(exit_code::AUTHENTICATION),
+    ] {
         assert!(outcome.stderr.contains(unused), "{outcome}");
     }
 
@@ -198,12 +201,13 @@ fn without_a_token_the_hint_names_the_variable() {
 fn hint_spells_the_variable_of_a_host_with_hyphens_and_port() {
     let mut fixture = registry_with_token();
     fixture.cx.config(&fixture.registry.host_block("my-host.example.test"));
-    let outcome = fixture.mirror(["my-host.example.test/acme/net"]).expect_code(4);
+    let outcome =
+        fixture.mirror(["my-host.example.test/acme/net"]).expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("`TF_TOKEN_my__host_example_test`"), "{outcome}");
 
     // No shell can set a variable with a colon.
     let address = format!("{}/acme/net", fixture.registry.host());
-    let outcome = fixture.mirror([address.as_str()]).expect_code(4);
+    let outcome = fixture.mirror([address.as_str()]).expect_code(exit_code::AUTHENTICATION);
     assert!(!outcome.stderr.contains("TF_TOKEN_"), "{outcome}");
     assert!(outcome.stderr.contains("`credentials \"localhost:[PORT]\"` block"), "{outcome}");
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN};
-use provender_test_support::{InteractiveProcess, Outcome};
+use provender_test_support::{InteractiveProcess, Outcome, exit_code};
 
 /// A helper that stores each host's token in a file, and logs its calls.
 const SCRIPT: &str = "#!/bin/sh
@@ -52,7 +52,9 @@ fn login_and_logout_go_through_the_helper() {
     assert!(outcome.stdout.contains("yes    the credentials helper foo"), "{outcome}");
 
     fixture.run(["logout", &host]).expect_code(0);
-    fixture.run(["auth", "token", &host]).expect_failure(4, "there is no token");
+    fixture
+        .run(["auth", "token", &host])
+        .expect_failure(exit_code::AUTHENTICATION, "there is no token");
     let outcome = fixture.run(["logout", &host]).expect_code(0);
     assert!(outcome.stdout.contains("no token for"), "{outcome}");
 
@@ -104,7 +106,9 @@ fn failing_helper_is_called_once() {
     let calls = fixture.cx.path("calls");
     install(&fixture, &format!("#!/bin/sh\necho \"$*\" >>{}\nexit 1\n", calls.display()));
 
-    fixture.run(["auth", "token", &fixture.host()]).expect_failure(1, "failed to get the token");
+    fixture
+        .run(["auth", "token", &fixture.host()])
+        .expect_failure(exit_code::LOCAL, "failed to get the token");
     assert_eq!(fs::read_to_string(calls).unwrap().lines().count(), 1);
 }
 
@@ -145,7 +149,7 @@ fn helper_in_the_repository_never_runs() {
         let dir = dir.to_str().unwrap();
         fixture
             .run(["auth", "token", &host, "--tool=tofu", "--chdir", dir])
-            .expect_failure(4, "configured but not installed");
+            .expect_failure(exit_code::AUTHENTICATION, "configured but not installed");
         assert!(!plugins.join("calls").exists(), "{dir}");
     }
 
@@ -176,7 +180,7 @@ fn helper_that_is_not_installed_stops_a_login() {
     let fixture = LoginFixture::new();
     configure(&fixture, "foo");
 
-    let outcome = fixture.run(["login", &fixture.host()]).expect_code(1);
+    let outcome = fixture.run(["login", &fixture.host()]).expect_code(exit_code::LOCAL);
     assert!(
         outcome.stderr.contains("the credentials helper `foo` is configured but not installed"),
         "{outcome}"
@@ -189,7 +193,7 @@ fn helper_that_is_not_installed_stops_a_login() {
 fn failing_helper_is_reported_and_requests_go_on_without_a_token() {
     let fixture = LoginFixture::new();
     install(&fixture, "#!/bin/sh\necho locked >&2\nexit 1\n");
-    let outcome = fixture.mirror().expect_code(4);
+    let outcome = fixture.mirror().expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("not using a token"), "{outcome}");
     assert!(outcome.stderr.contains("locked"), "{outcome}");
 }
@@ -210,7 +214,7 @@ fn install_helper_puts_this_program_where_the_tools_look() {
 
     fs::remove_file(&link).unwrap();
     fs::write(&link, "theirs").unwrap();
-    fixture.run(["auth", "install-helper"]).expect_failure(1, "is not this program");
+    fixture.run(["auth", "install-helper"]).expect_failure(exit_code::LOCAL, "is not this program");
     assert_eq!(fs::read_to_string(&link).unwrap(), "theirs");
 }
 
@@ -253,7 +257,7 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
     let get = ["get", "example.com"];
 
     for arguments in [&["--x", "store", "example.com"], &["forget", "example.com"][..]] {
-        let outcome = call_helper(&fixture, arguments, &input).expect_code(1);
+        let outcome = call_helper(&fixture, arguments, &input).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("no keyring is available"), "{outcome}");
         assert_eq!(outcome.stdout, "");
 
@@ -263,7 +267,7 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
     }
 
     record_keyring_host(&fixture, "example.com");
-    let outcome = call_helper(&fixture, &get, "").expect_code(1);
+    let outcome = call_helper(&fixture, &get, "").expect_code(exit_code::LOCAL);
     for part in [
         "cannot get the token for `example.com` from the keyring",
         "no keyring is available",
@@ -285,7 +289,8 @@ fn helper_rejects_invalid_calls() {
         (&["store", "example.com"], "[]", "not a JSON object"),
         (&["get", "not a host"], "", "not a host name"),
     ] {
-        let outcome = call_helper(&fixture, arguments, input).expect_failure(1, reason);
+        let outcome =
+            call_helper(&fixture, arguments, input).expect_failure(exit_code::LOCAL, reason);
         assert!(!outcome.stderr.contains("keyring"), "{arguments:?}\n{outcome}");
     }
 }
@@ -296,7 +301,7 @@ fn missing_keyring_is_reported_before_a_login_and_by_a_logout() {
     fixture.registry.clear_requests();
 
     for verb in ["login", "logout"] {
-        let outcome = fixture.run([verb, &fixture.host()]).expect_code(1);
+        let outcome = fixture.run([verb, &fixture.host()]).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("error: no keyring is available"), "{outcome}");
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -329,7 +334,7 @@ fn install_helper_hides_no_tokens_of_tofu() {
 
     for tool in ["tofu", "terraform"] {
         fixture.cx.env("PROVENDER_TOOL", tool);
-        let outcome = fixture.run(["auth", "install-helper"]).expect_code(1);
+        let outcome = fixture.run(["auth", "install-helper"]).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("in `[TEMP]/home/config/opentofu`"), "{outcome}");
         assert!(outcome.stderr.contains("XDG_DATA_HOME"), "{outcome}");
     }
@@ -356,11 +361,12 @@ fn helper_that_fails_is_reported_before_the_login() {
         "#!/bin/sh\nprintf 'error: no keyring\\n\\nhint: unlock it\\n' >&2; exit 7\n",
     );
 
-    let login = fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(1);
+    let login =
+        fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(exit_code::LOCAL);
     assert!(login.stderr.contains("(exit status: 7): error: no keyring\n"), "{login}");
     assert!(!login.stderr.contains("unlock it"), "{login}");
 
-    let token = fixture.run(["auth", "token", &fixture.host()]).expect_code(1);
+    let token = fixture.run(["auth", "token", &fixture.host()]).expect_code(exit_code::LOCAL);
     assert!(token.stderr.contains("error: no keyring"), "{token}");
 
     let status = fixture.run(["auth", "status", "--json", &fixture.host()]).result();

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN};
 use provender_test_support::oauth::browse;
 use serde_json::json;
@@ -22,7 +23,7 @@ fn login_through_another_host_needs_confirmation() {
         let mut login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
         login.send_line(REGISTRY_TOKEN);
         login.close_stdin();
-        let outcome = login.wait().expect_code(4);
+        let outcome = login.wait().expect_code(exit_code::AUTHENTICATION);
 
         let shown = fixture.cx.apply_filters(&outcome).stderr;
         assert!(shown.contains("sends its users to another host"), "{shown}");

@@ -4,7 +4,7 @@ use std::fs;
 
 use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN};
 use provender_test_support::oauth::{CLIENT_ID, TOKEN_PATH};
-use provender_test_support::{Outcome, Reply};
+use provender_test_support::{Outcome, Reply, exit_code};
 use serde_json::json;
 
 const ACCOUNT: &str = "/api/v2/account/details";
@@ -40,7 +40,7 @@ fn only_the_interactive_login_of_terraform_has_a_default_host() {
         (["login", "--tool=tofu", "--offline"], "needs a host"),
         (["login", "--tool=terraform", "--token-stdin"], "<HOST>"),
     ] {
-        let outcome = fixture.run(arguments).expect_code(2);
+        let outcome = fixture.run(arguments).expect_code(exit_code::USAGE);
         assert!(outcome.stderr.contains(reason), "{outcome}");
     }
 }
@@ -65,7 +65,8 @@ fn token_from_standard_input_is_kept_trimmed() {
 fn empty_or_broken_token_is_refused() {
     let fixture = LoginFixture::new();
     for line in ["", "   ", "a\u{7}b"] {
-        let outcome = send_input(&fixture, &["--token-stdin"], line).expect_code(4);
+        let outcome =
+            send_input(&fixture, &["--token-stdin"], line).expect_code(exit_code::AUTHENTICATION);
         assert!(outcome.stderr.contains("is not a token"), "{outcome}");
     }
     assert!(!fixture.file().exists());
@@ -76,7 +77,8 @@ fn token_from_standard_input_is_validated_unless_offline() {
     let fixture = LoginFixture::new();
     with_account(&fixture);
 
-    let outcome = send_input(&fixture, &["--token-stdin"], "wrong").expect_code(4);
+    let outcome =
+        send_input(&fixture, &["--token-stdin"], "wrong").expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("does not accept the token (401)"), "{outcome}");
     assert!(!fixture.file().exists());
 
@@ -116,7 +118,8 @@ fn host_with_a_token_page_has_the_token_pasted_and_checked() {
     let host = fixture.host();
     let page = format!("https://{host}/app/settings/tokens?source=terraform-login");
 
-    let outcome = send_input(&fixture, &["--no-browser"], "wrong").expect_code(4);
+    let outcome =
+        send_input(&fixture, &["--no-browser"], "wrong").expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.lines().any(|line| line == page), "{outcome}");
 
     let outcome = send_input(&fixture, &["--no-browser"], REGISTRY_TOKEN).expect_code(0);
@@ -130,17 +133,21 @@ fn login_method_is_chosen_as_by_the_tools() {
     let good = fixture.oauth.login_service();
 
     for (services, code, part) in [
-        (json!({ "login.v2": good }), 12, "`login.v2`"),
-        (json!({ "login.v1": { "authz": "/a" }, "tfe.v2": "/api/v2/" }), 4, "has no `client`"),
-        (json!({ "login.v1": { "authz": "/a" } }), 13, "has no `client`"),
-        (json!({ "tfe.v3": "/api" }), 12, "`tfe.v3`"),
-        (json!({ "tfe.v2": { "x": 1 } }), 12, "`tfe.v2`"),
-        (json!({ "tfe.v2": "ftp://x/" }), 13, "scheme"),
-        (json!({ "modules.v1": "/m/" }), 12, "does not support logins"),
-        (json!({}), 12, "does not support logins"),
+        (json!({ "login.v2": good }), exit_code::NOT_FOUND, "`login.v2`"),
+        (
+            json!({ "login.v1": { "authz": "/a" }, "tfe.v2": "/api/v2/" }),
+            exit_code::AUTHENTICATION,
+            "has no `client`",
+        ),
+        (json!({ "login.v1": { "authz": "/a" } }), exit_code::REMOTE, "has no `client`"),
+        (json!({ "tfe.v3": "/api" }), exit_code::NOT_FOUND, "`tfe.v3`"),
+        (json!({ "tfe.v2": { "x": 1 } }), exit_code::NOT_FOUND, "`tfe.v2`"),
+        (json!({ "tfe.v2": "ftp://x/" }), exit_code::REMOTE, "scheme"),
+        (json!({ "modules.v1": "/m/" }), exit_code::NOT_FOUND, "does not support logins"),
+        (json!({}), exit_code::NOT_FOUND, "does not support logins"),
         (
             json!({ "login.v1": { "client": "c", "token": "/t", "grant_types": ["password"] }, "tfe.v2": "/api/v2/" }),
-            13,
+            exit_code::REMOTE,
             "no supported login method, only `password`",
         ),
     ] {
@@ -153,10 +160,11 @@ fn login_method_is_chosen_as_by_the_tools() {
 #[test]
 fn login_without_network_is_a_usage_error() {
     let fixture = LoginFixture::new();
-    let outcome = fixture.run(["login", &fixture.host(), "--offline"]).expect_code(2);
+    let outcome =
+        fixture.run(["login", &fixture.host(), "--offline"]).expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("`--offline`"), "{outcome}");
 
-    let outcome = fixture.run(["login", "https://example.com"]).expect_code(2);
+    let outcome = fixture.run(["login", "https://example.com"]).expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("https://example.com"), "{outcome}");
 }
 
@@ -185,7 +193,7 @@ fn password_is_sent_only_to_hcp_terraform() {
         login.wait()
     };
 
-    let wrong = ask("app.terraform.io", "guess").expect_code(4);
+    let wrong = ask("app.terraform.io", "guess").expect_code(exit_code::AUTHENTICATION);
     assert!(wrong.stderr.contains("`invalid_grant`"), "{wrong}");
     assert!(!fixture.file().exists());
 
@@ -199,7 +207,7 @@ fn password_is_sent_only_to_hcp_terraform() {
     }
 
     let sent = fixture.registry.requests_for(TOKEN_PATH).len();
-    let other = ask("other.example.test", "pass word&1").expect_code(13);
+    let other = ask("other.example.test", "pass word&1").expect_code(exit_code::REMOTE);
     assert!(other.stderr.contains("`password`"), "{other}");
     assert_eq!(fixture.registry.requests_for(TOKEN_PATH).len(), sent);
 }
@@ -209,7 +217,8 @@ fn truncated_or_non_utf8_token_is_refused() {
     let fixture = LoginFixture::new();
     // Only slightly above the limit, so that the unread rest fits into the pipe's buffer.
     let long = "a".repeat((64 << 10) + 10);
-    let outcome = send_input(&fixture, &["--token-stdin"], &long).expect_code(4);
+    let outcome =
+        send_input(&fixture, &["--token-stdin"], &long).expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("is not a token"), "{outcome}");
     assert!(!fixture.file().exists());
 
@@ -233,7 +242,7 @@ fn wait_for_another_edit_can_be_interrupted() {
     login.wait_for_line(|line| line.contains("waiting for another process"));
 
     login.interrupt();
-    login.wait().expect_failure(130, "interrupted");
+    login.wait().expect_failure(exit_code::INTERRUPTED, "interrupted");
 
     drop(held);
     assert!(!fixture.file().exists());

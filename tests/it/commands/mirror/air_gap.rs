@@ -5,6 +5,7 @@ use std::fs;
 use insta::assert_snapshot;
 use provender_test_support::TestBucket;
 use provender_test_support::archive::archive_file;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::air_gap::{
     EXPORT_FILE, export_delta, fill_near_mirror, fill_with_modules, import_delta, indexed_versions,
     installed_vpc, mirror_files, mirror_root_to_near, mirrored_archive, transfer, try_export,
@@ -351,7 +352,9 @@ fn copy_can_be_limited_to_providers_and_platforms() {
 fn copy_skips_a_damaged_package_and_takes_the_others() {
     let fixture = with_near_mirror();
     damage_file(&fixture, &mirrored_archive("near", "1.1.0"));
-    let outcome = fixture.run(["mirror", "copy", "--from", "near", "--to", "far"]).expect_code(10);
+    let outcome = fixture
+        .run(["mirror", "copy", "--from", "near", "--to", "far"])
+        .expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("differs from its catalog"), "{outcome}");
     assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0"]);
 }

@@ -13,7 +13,7 @@ use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
 use provender_test_support::server::Transport;
-use provender_test_support::{Outcome, Reply, TestContext, TestServer};
+use provender_test_support::{Outcome, Reply, TestContext, TestServer, exit_code};
 
 /// A mirror behind a web server, and a client that knows no other source.
 struct AirGappedSide {
@@ -73,7 +73,7 @@ fn modules_behind_a_mirror_directory_get_a_hint() {
         [("filesystem_mirror {\n    path = \"mirror\"\n  }", true), ("direct {}", false)]
     {
         cx.config(&format!("provider_installation {{\n  {method}\n}}\n{host}"));
-        let outcome = cx.run(["install"]).expect_code(13);
+        let outcome = cx.run(["install"]).expect_code(exit_code::REMOTE);
         assert_eq!(outcome.stderr.contains(hint), is_behind_mirror, "{outcome}");
     }
 }
@@ -174,7 +174,9 @@ fn lock_from_the_connected_side_works_on_the_air_gapped_side() {
     air_gapped.run(&["install", "--modules-only"]).expect_code(0);
     fs::remove_dir_all(air_gapped.modules().join("zip")).unwrap();
     fs::remove_dir_all(air_gapped.modules().join("git")).unwrap();
-    air_gapped.run(&["verify"]).expect_failure(11, "its directory does not exist");
+    air_gapped
+        .run(&["verify"])
+        .expect_failure(exit_code::DIFFERENCE, "its directory does not exist");
     air_gapped.run(&["verify", "--fix"]).expect_code(0);
     assert_eq!(air_gapped.cx.read(MODULE_LOCK), before);
 }
@@ -206,13 +208,13 @@ fn repacked_archive_with_other_hidden_files_is_refused() {
     fs::write(archive, zip(&repacked)).unwrap();
 
     let outcome = air_gapped.run(&["install", "--modules-only", "--no-cache"]);
-    let outcome = outcome.expect_code(10);
+    let outcome = outcome.expect_code(exit_code::VERIFICATION);
     let message = "zip/any` 1.0.0 has changed since it was locked";
     assert_eq!(outcome.stderr.matches(message).count(), 1, "{outcome}");
     assert!(!air_gapped.modules().join("zip").exists());
 
     let outcome = air_gapped.run(&["lock", "--modules-only", "--upgrade", "--check"]);
-    let outcome = outcome.expect_code(11);
+    let outcome = outcome.expect_code(exit_code::DIFFERENCE);
     for message in ["is locked as archive `sha256:", ", but is archive `sha256:", "`h1:"] {
         assert!(outcome.stderr.contains(message), "{outcome}");
     }

@@ -6,7 +6,7 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::registry::paths;
-use provender_test_support::{ProviderSpec, Signing, symlink};
+use provender_test_support::{ProviderSpec, Signing, exit_code, symlink};
 
 /// Whether there is nothing in the mirror but directories.
 fn holds_no_files(fixture: &Fixture) -> bool {
@@ -190,7 +190,7 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     // The package is refused even though the mirror already has it.
     fixture
         .mirror(["--tool", "tofu", "--require-signature", address])
-        .expect_failure(10, "`--require-signature` is set");
+        .expect_failure(exit_code::VERIFICATION, "`--require-signature` is set");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use provender_test_support::fixtures::buckets::{
     MULTIPART_PAYLOAD, mirror_all_versions, with_empty_bucket,
 };
 use provender_test_support::fixtures::names::{HOST, LINUX};
-use provender_test_support::{Fault, ProviderSpec, Reply, TestBucket, TestServer, When};
+use provender_test_support::{Fault, ProviderSpec, Reply, TestBucket, TestServer, When, exit_code};
 
 /// An error document.
 fn error_response(status: u16, code: &str, message: &str) -> Reply {
@@ -17,13 +17,14 @@ fn error_response(status: u16, code: &str, message: &str) -> Reply {
 #[test]
 fn missing_bucket_and_credentials_are_explained() {
     let (mut fixture, bucket) = with_empty_bucket(["1.0.0"]);
-    let refused = mirror_all_versions(&fixture, "s3://others/mirror", &[]).expect_code(12);
+    let refused =
+        mirror_all_versions(&fixture, "s3://others/mirror", &[]).expect_code(exit_code::NOT_FOUND);
     assert!(refused.stderr.contains("NoSuchBucket"), "{refused}");
 
     for (status, code, exit, hint) in [
-        (400, "ExpiredToken", 4, "AWS_ACCESS_KEY_ID"),
-        (403, "AccessDenied", 4, "permission to list"),
-        (400, "AuthorizationHeaderMalformed", 13, "AWS_REGION"),
+        (400, "ExpiredToken", exit_code::AUTHENTICATION, "AWS_ACCESS_KEY_ID"),
+        (403, "AccessDenied", exit_code::AUTHENTICATION, "permission to list"),
+        (400, "AuthorizationHeaderMalformed", exit_code::REMOTE, "AWS_REGION"),
     ] {
         let reply = error_response(status, code, "It is so.");
         bucket.server.intercept(move |_| Some(reply.clone()));
@@ -33,7 +34,10 @@ fn missing_bucket_and_credentials_are_explained() {
 
     fixture.cx.env_remove("AWS_ACCESS_KEY_ID");
     let refused = mirror_all_versions(&fixture, &bucket.url("mirror"), &[]);
-    assert!(refused.code == 4 && refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
+    assert!(
+        refused.code == exit_code::AUTHENTICATION && refused.stderr.contains("AWS_ACCESS_KEY_ID"),
+        "{refused}"
+    );
 }
 
 #[test]
@@ -45,7 +49,8 @@ fn bucket_in_another_region_is_explained() {
         (Reply::redirect("https://eu-west-3.example.test/"), "redirects to another address"),
     ] {
         bucket.server.intercept(move |_| Some(reply.clone()));
-        let refused = mirror_all_versions(&fixture, &bucket.url("mirror"), &[]).expect_code(13);
+        let refused = mirror_all_versions(&fixture, &bucket.url("mirror"), &[])
+            .expect_code(exit_code::REMOTE);
         assert!(
             refused.stderr.contains(words) && refused.stderr.contains("AWS_REGION"),
             "{refused}"
@@ -64,12 +69,30 @@ fn errors_of_google_and_azure_are_explained() {
     fixture.cx.env("AZURE_STORAGE_ACCOUNT_KEY", "dGVzdA==");
 
     for (url, status, code, exit, hint) in [
-        ("gs://mirrors", 401, "AuthenticationRequired", 4, "GOOGLE_APPLICATION_CREDENTIALS"),
-        ("gs://mirrors", 403, "AccessDenied", 4, "permission to list"),
-        ("gs://mirrors", 404, "NoSuchBucket", 12, "create the bucket"),
-        ("az://mirrors", 403, "AuthenticationFailed", 4, "AZURE_STORAGE_ACCOUNT_KEY"),
-        ("az://mirrors", 403, "AuthorizationPermissionMismatch", 4, "permission to list"),
-        ("az://mirrors", 404, "ContainerNotFound", 12, "create the bucket"),
+        (
+            "gs://mirrors",
+            401,
+            "AuthenticationRequired",
+            exit_code::AUTHENTICATION,
+            "GOOGLE_APPLICATION_CREDENTIALS",
+        ),
+        ("gs://mirrors", 403, "AccessDenied", exit_code::AUTHENTICATION, "permission to list"),
+        ("gs://mirrors", 404, "NoSuchBucket", exit_code::NOT_FOUND, "create the bucket"),
+        (
+            "az://mirrors",
+            403,
+            "AuthenticationFailed",
+            exit_code::AUTHENTICATION,
+            "AZURE_STORAGE_ACCOUNT_KEY",
+        ),
+        (
+            "az://mirrors",
+            403,
+            "AuthorizationPermissionMismatch",
+            exit_code::AUTHENTICATION,
+            "permission to list",
+        ),
+        ("az://mirrors", 404, "ContainerNotFound", exit_code::NOT_FOUND, "create the bucket"),
     ] {
         // Azure appends a request id and a time to its messages.
         let reply = error_response(status, code, "It is so.\nRequestId:1\nTime:2");
@@ -86,11 +109,11 @@ fn run_whose_writes_are_refused_changes_nothing_for_clients_and_the_next_finishe
     let (fixture, bucket) = with_empty_bucket(["1.0.0", "1.1.0"]);
     let old = format!("{HOST}/acme/net@1.0.0");
     for (writes, status, code, exit, hint) in [
-        (0, 507, "InsufficientStorage", 13, "quota"),
-        (2, 403, "QuotaExceeded", 13, "quota"),
-        (3, 507, "", 13, "quota"),
-        (4, 500, "InternalError", 13, "try again later"),
-        (5, 403, "ExpiredToken", 4, "AWS_ACCESS_KEY_ID"),
+        (0, 507, "InsufficientStorage", exit_code::REMOTE, "quota"),
+        (2, 403, "QuotaExceeded", exit_code::REMOTE, "quota"),
+        (3, 507, "", exit_code::REMOTE, "quota"),
+        (4, 500, "InternalError", exit_code::REMOTE, "try again later"),
+        (5, 403, "ExpiredToken", exit_code::AUTHENTICATION, "AWS_ACCESS_KEY_ID"),
     ] {
         let prefix = format!("mirror{writes}");
         let url = bucket.url(&prefix);
@@ -120,7 +143,7 @@ fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
     let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
 
     let assert_fails = |words: &str| {
-        let refused = mirror_all_versions(&fixture, &url, &[]).expect_code(13);
+        let refused = mirror_all_versions(&fixture, &url, &[]).expect_code(exit_code::REMOTE);
         assert!(refused.stderr.contains(words), "{refused}");
         assert!(
             !bucket.has_open_uploads() && bucket.get(&format!("{provider}/index.json")).is_none()
@@ -151,7 +174,9 @@ fn credentials_that_expire_during_a_read_are_not_reported_as_damage() {
     // The token expires before the listing, before the catalog, or before the package.
     for reads in 0..3 {
         bucket.reject_after("GET", reads, 403, "ExpiredToken");
-        let refused = fixture.install(["--mirror", &url, "--no-cache"]).expect_code(4);
+        let refused = fixture
+            .install(["--mirror", &url, "--no-cache"])
+            .expect_code(exit_code::AUTHENTICATION);
         assert!(refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
     }
 

@@ -12,7 +12,7 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
-use provender_test_support::{Fault, Outcome, Reply, TestBucket};
+use provender_test_support::{Fault, Outcome, Reply, TestBucket, exit_code};
 
 /// A root module that calls a registry module and a git module. The repository has a branch and a
 /// tag.
@@ -104,7 +104,8 @@ fn damaged_modules_in_a_bucket_are_reported_and_repaired() {
     let versions = archive.replace("1.0.0/module.zip", "versions");
     bucket.put(&versions, "{");
 
-    let found = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    let found =
+        fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(exit_code::VERIFICATION);
     for name in [".bundle", "1.0.0/module.zip", "any/versions"] {
         assert!(found.stdout.contains(name), "{found}");
     }

@@ -9,7 +9,7 @@ use provender_test_support::fixtures::buckets::{
 };
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, ProviderSpec, Reply, TestBucket};
+use provender_test_support::{Fault, ProviderSpec, Reply, TestBucket, exit_code};
 
 #[test]
 fn bucket_has_the_files_that_a_directory_would_have() {
@@ -64,7 +64,8 @@ fn damaged_bucket_is_reported_and_repaired() {
     bucket.put(&format!("{provider}/index.json"), "{}");
     bucket.put(&format!("{provider}/page.html"), "<html>");
 
-    let found = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    let found =
+        fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(exit_code::VERIFICATION);
     for name in ["index.json", "page.html", "linux_amd64.zip"] {
         let location = format!("{url}/{HOST}/acme/net");
         assert!(found.stdout.contains(name) && found.stdout.contains(&location), "{found}");
@@ -190,7 +191,7 @@ fn later_of_two_first_runs_sees_which_key_the_other_has_stored() {
     fixture.registry.route(&metadata, Reply::status(404));
     fixture.registry.resume_stalled();
 
-    let outcome = late.wait().expect_code(10);
+    let outcome = late.wait().expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("but this provider is known to use `"), "{outcome}");
     let index = |version: &str| bucket.get(&format!("mirror/{HOST}/acme/net/{version}.json"));
     assert!(index("1.0.0").is_some() && index("2.0.0").is_none(), "{:#?}", bucket.keys());
@@ -231,7 +232,7 @@ fn fill_read_and_empty(fixture: &Fixture, url: &str) {
 
     let prune =
         ["mirror", "prune", "--mirror", url, "--unused-for", "0d", "--grace", "0d", "--yes"];
-    fixture.run(prune).expect_failure(1, "would become empty");
+    fixture.run(prune).expect_failure(exit_code::LOCAL, "would become empty");
     fixture.cx.run(prune.into_iter().chain(["--allow-empty"])).expect_code(0);
     let empty = fixture.run(["mirror", "list", "--mirror", url]);
     assert!(!empty.stdout.contains("MiB"), "{empty}");
@@ -273,13 +274,14 @@ fn unusual_endpoint_urls_do_not_panic() {
     let url = bucket.url("mirror");
 
     fixture.cx.env("AWS_ENDPOINT_URL", "localhost:9000");
-    let outcome = fixture.run(["mirror", "list", "--mirror", &url]).expect_code(4);
+    let outcome =
+        fixture.run(["mirror", "list", "--mirror", &url]).expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("`AWS_ENDPOINT_URL` is not a URL"), "{outcome}");
 
     // An empty variable counts as unset. Tests cannot reach Amazon's endpoint, hence `--offline`.
     fixture.cx.env("AWS_ENDPOINT_URL", "");
     let outcome = fixture.run(["--offline", "mirror", "list", "--mirror", &url]);
-    assert!(outcome.code == 12 && !outcome.stderr.contains("bug"), "{outcome}");
+    assert!(outcome.code == exit_code::NOT_FOUND && !outcome.stderr.contains("bug"), "{outcome}");
 }
 
 #[test]

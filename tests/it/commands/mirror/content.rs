@@ -8,7 +8,7 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::signing::Signer;
-use provender_test_support::{Dialect, ProviderSpec, TestRegistry, TestServer, tree};
+use provender_test_support::{Dialect, ProviderSpec, TestRegistry, TestServer, exit_code, tree};
 use serde_json::{Value, json};
 
 fn index_entry(fixture: &Fixture, version: &str, url: &str) -> Value {
@@ -308,7 +308,9 @@ fn h1_that_a_registry_reports_is_marked_and_verify_computes_it() {
     let wrong = format!("h1:{}", STANDARD.encode([0; 32]));
     fixture.cx.write(&catalog, fixture.cx.read(&catalog).replace(&h1, &wrong));
 
-    let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
+    let outcome = fixture
+        .run(["mirror", "verify", "--mirror", "mirror"])
+        .expect_code(exit_code::VERIFICATION);
     assert!(outcome.to_string().contains("its registry reported another h1 hash"), "{outcome}");
 
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);

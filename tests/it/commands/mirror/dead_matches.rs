@@ -11,7 +11,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::listing::list;
 use provender_test_support::module::call;
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, Outcome, ProviderSpec, Reply};
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, exit_code};
 use serde_json::json;
 
 const ALL: &str = "registry.example.test/**";
@@ -105,7 +105,9 @@ fn dead_matches_are_skipped_and_counted() {
         ("beta/any", "has no versions of module"),
         ("gone/any", "has no module"),
     ] {
-        fixture.mirror([ALL, &format!("{HOST}/acme/{named}")]).expect_failure(12, reason);
+        fixture
+            .mirror([ALL, &format!("{HOST}/acme/{named}")])
+            .expect_failure(exit_code::NOT_FOUND, reason);
     }
 }
 
@@ -169,7 +171,7 @@ fn hints_for_broken_releases_make_the_next_run_pass() {
     registry.route("/v1/modules/acme/zip/any/1.0.0/module.zip", Reply::body("no archive"));
     locate(&fixture, "acme/location/any", "1.0.0", "file:///modules");
 
-    let outcome = fixture.mirror([ALL]).expect_code(10);
+    let outcome = fixture.mirror([ALL]).expect_code(exit_code::VERIFICATION);
     fixture.mirror([&format!("{HOST}/acme/base/any"), "--check"]).expect_code(0);
 
     let blocks = suggested_blocks(&outcome);
@@ -183,11 +185,11 @@ fn hints_for_broken_releases_make_the_next_run_pass() {
 #[test]
 fn other_failures_fail_without_a_deny_hint_unless_the_address_is_denied() {
     for (path, status, code) in [
-        (paths::versions("acme/dns"), 403, 4),
-        (paths::archive("acme/dns", "1.0.0", LINUX), 503, 13),
-        (paths::download("acme/dns", "1.0.0", LINUX), 401, 4),
-        ("/v1/modules/acme/app/any/versions".to_owned(), 503, 13),
-        ("/v1/modules/acme/app/any/1.0.0/download".to_owned(), 403, 4),
+        (paths::versions("acme/dns"), 403, exit_code::AUTHENTICATION),
+        (paths::archive("acme/dns", "1.0.0", LINUX), 503, exit_code::REMOTE),
+        (paths::download("acme/dns", "1.0.0", LINUX), 401, exit_code::AUTHENTICATION),
+        ("/v1/modules/acme/app/any/versions".to_owned(), 503, exit_code::REMOTE),
+        ("/v1/modules/acme/app/any/1.0.0/download".to_owned(), 403, exit_code::AUTHENTICATION),
     ] {
         let fixture = listing(&["acme/dns"], &["acme/app/any"]);
         publish_module_files(&fixture, "acme/app/any", &["1.0.0"], &[archive_file("main.tf", "")]);

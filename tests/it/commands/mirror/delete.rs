@@ -9,7 +9,7 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::module::call;
 use provender_test_support::oci::{OciAuth, TestOciRegistry};
-use provender_test_support::{ProviderSpec, Reply, TestBucket};
+use provender_test_support::{ProviderSpec, Reply, TestBucket, exit_code};
 
 fn package_files(fixture: &Fixture) -> Vec<String> {
     let mut names = fixture.names("mirror");
@@ -30,7 +30,8 @@ fn denied_provider_loses_its_files_and_stays_denied_in_every_backend() {
         let delete = format!("mirror delete {NET}@1.0.0 --mirror {mirror} --yes");
         let list = || run_line(&fixture, &format!("mirror list --mirror {mirror} --json")).result();
         run_line(&fixture, &add).expect_code(0);
-        run_line(&fixture, &delete).expect_failure(12, "is not published or denied");
+        run_line(&fixture, &delete)
+            .expect_failure(exit_code::NOT_FOUND, "is not published or denied");
 
         fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"malware\" }}\n"));
         run_line(&fixture, &format!("{delete} --dry-run")).expect_code(0);
@@ -70,7 +71,7 @@ fn short_address_deletes_a_public_provider_and_keeps_its_digests() {
     fixture.registry.publish(&ProviderSpec::new("acme/net").payload_size(77).version("1.0.0"));
     fixture
         .mirror(["acme/net@1.0.0", "--tool", "tofu", CONFIG])
-        .expect_failure(10, "differs from what the mirror has");
+        .expect_failure(exit_code::VERIFICATION, "differs from what the mirror has");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use std::fs;
 
 use provender_test_support::Outcome;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::module_mirror::{
     app_address, locate, registry_with_app_module, tagged_repository,
@@ -41,15 +42,19 @@ fn lock_files_list_the_public_packages_of_a_direct_module() {
     let base = format!("{HOST}/acme/base/any");
     let inner = tagged_repository(&fixture, "inner", &[("main.tf", &call("base", &base))]);
     fixture.cx.write("main.tf", call("inner", &inner) + &required_providers([("acme/dns", "")]));
-    assert_prints(inside(&fixture, "lock"), 12, "add it to `direct`");
+    assert_prints(inside(&fixture, "lock"), exit_code::NOT_FOUND, "add it to `direct`");
 
     fixture.cx.write("provender.hcl", INNER_GIT);
-    assert_prints(inside(&fixture, "lock"), 12, "acme/base/any");
+    assert_prints(inside(&fixture, "lock"), exit_code::NOT_FOUND, "acme/base/any");
     for name in [MODULE_LOCK, ".terraform.lock.hcl"] {
         assert!(!fixture.cx.work_dir().join(name).exists(), "{name}");
     }
 
-    assert_prints(fixture.mirror([&base, "--root", "."]), 1, "matches `direct` and is not locked");
+    assert_prints(
+        fixture.mirror([&base, "--root", "."]),
+        exit_code::LOCAL,
+        "matches `direct` and is not locked",
+    );
     inside(&fixture, "lock").expect_code(0);
 
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
@@ -60,10 +65,14 @@ fn lock_files_list_the_public_packages_of_a_direct_module() {
     run_prune(&fixture, ["--root", ".", "--yes", "--grace", "0d"]).expect_code(0);
     inside(&fixture, "install --locked --no-cache").expect_code(0);
 
-    assert_prints(inside(&fixture, "verify --registry"), 12, "ignores `direct` in the checkout");
+    assert_prints(
+        inside(&fixture, "verify --registry"),
+        exit_code::NOT_FOUND,
+        "ignores `direct` in the checkout",
+    );
 
     fixture.cx.write("provender.hcl", format!("{INNER_GIT}deny \"git.example.test/**\" {{}}\n"));
-    assert_prints(inside(&fixture, "lock"), 12, "is denied");
+    assert_prints(inside(&fixture, "lock"), exit_code::NOT_FOUND, "is denied");
 }
 
 #[test]
@@ -98,7 +107,11 @@ fn empty_mirror_names_a_missing_module() {
     fixture.cx.write("main.tf", call("app", &app_address()));
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
 
-    assert_prints(inside(&fixture, "lock"), 12, &format!("does not have `{}`", app_address()));
+    assert_prints(
+        inside(&fixture, "lock"),
+        exit_code::NOT_FOUND,
+        &format!("does not have `{}`", app_address()),
+    );
 }
 
 #[test]
@@ -106,7 +119,7 @@ fn unreachable_host_suggests_direct() {
     let fixture = Fixture::standard();
     fixture.cx.write("main.tf", call("inner", "git::https://127.0.0.1:1/team/inner.git"));
 
-    assert_prints(mirror_root(&fixture), 13, "add `direct = [");
+    assert_prints(mirror_root(&fixture), exit_code::REMOTE, "add `direct = [");
 }
 
 #[test]
@@ -114,5 +127,5 @@ fn pattern_with_a_version_is_refused() {
     let fixture = Fixture::standard();
     fixture.cx.write("provender.hcl", "direct = [\"acme/net@1.0.0\"]\n");
 
-    assert_prints(fixture.run(["lock"]), 2, "cannot have a version");
+    assert_prints(fixture.run(["lock"]), exit_code::USAGE, "cannot have a version");
 }

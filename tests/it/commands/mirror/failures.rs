@@ -7,7 +7,7 @@ use provender_test_support::fixtures::basic::{
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::registry::paths;
 use provender_test_support::{
-    Dialect, Fault, Outcome, ProviderSpec, Signing, TestRegistry, When, tree,
+    Dialect, Fault, Outcome, ProviderSpec, Signing, TestRegistry, When, exit_code, tree,
 };
 
 /// Runs `mirror` on a provider that must be refused, and expects an untouched disk.
@@ -127,7 +127,7 @@ fn wrong_bytes_from_the_server_are_refused() {
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     fixture.registry.fault(&path, Fault::WrongBytes);
 
-    fixture.mirror([NET]).expect_failure(10, "the archive has SHA-256");
+    fixture.mirror([NET]).expect_failure(exit_code::VERIFICATION, "the archive has SHA-256");
 
     fixture.registry.clear_faults();
     fixture.mirror([NET]).expect_code(0);
@@ -141,7 +141,7 @@ fn package_of_another_size_than_reported_is_refused() {
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(spec);
     let fixture = Fixture::from_builder(builder);
 
-    fixture.mirror([NET]).expect_failure(10, "bytes instead of 17");
+    fixture.mirror([NET]).expect_failure(exit_code::VERIFICATION, "bytes instead of 17");
     let files = fixture.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
 }
@@ -237,7 +237,7 @@ fn replaced_release_is_refused_until_the_user_accepts_it() {
     std::fs::remove_file(fixture.mirrored("net").join(archive)).unwrap();
 
     let before = mirror_digests(&fixture);
-    let outcome = fixture.mirror([NET]).expect_code(10);
+    let outcome = fixture.mirror([NET]).expect_code(exit_code::VERIFICATION);
     let message = "registry.example.test/acme/net 1.0.0 differs from what the mirror has";
     assert!(outcome.stderr.replace('`', "").contains(message), "{outcome}");
     assert_eq!(mirror_digests(&fixture), before);

@@ -7,7 +7,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::provider_mirror::{
     archive_digests, mirror_from, with_source_mirror,
 };
-use provender_test_support::{ProviderSpec, TestServer};
+use provender_test_support::{ProviderSpec, TestServer, exit_code};
 
 #[test]
 fn directory_and_network_mirror_give_the_same_archives() {
@@ -16,7 +16,7 @@ fn directory_and_network_mirror_give_the_same_archives() {
 
     assert!(
         mirror_from(&fixture, "mirror", &["--keys", "new.txt"])
-            .expect_code(1)
+            .expect_code(exit_code::LOCAL)
             .stderr
             .contains("new.txt")
     );
@@ -60,7 +60,7 @@ fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
     mirror_from(&fixture, &server.url("/"), &[]).expect_code(0);
 
     let verify = ["mirror", "verify", "--mirror", "copy", "--require-signature"];
-    fixture.run(verify).expect_failure(10, "--require-signature is set");
+    fixture.run(verify).expect_failure(exit_code::VERIFICATION, "--require-signature is set");
 
     for version in ["1.1.0", "1.2.0-Beta1"] {
         let address = format!("{HOST}/acme/net@{version}");
@@ -88,14 +88,14 @@ fn whole_copy_with_require_signature_takes_only_signed_packages() {
     mirror_from(&fixture, "plain", &[]).expect_code(0);
 
     for from in ["plain", "copy"] {
-        let refused = whole(from, "target").expect_code(10);
+        let refused = whole(from, "target").expect_code(exit_code::VERIFICATION);
         assert!(refused.stderr.contains("`--require-signature` is set"), "{refused}");
         assert_eq!(archive_digests(&fixture, "target"), [""; 0]);
     }
 
     // Unsigned packages are refused even if an earlier run has copied them.
     fixture.run(["mirror", "copy", "--from", "copy", "--to", "target"]).expect_code(0);
-    whole("copy", "target").expect_failure(10, "`--require-signature` is set");
+    whole("copy", "target").expect_failure(exit_code::VERIFICATION, "`--require-signature` is set");
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn options_that_cannot_be_obeyed_are_rejected() {
         ("import a.tar", "--min-age=7d"),
     ] {
         let command = format!("mirror {source} --mirror copy {option}");
-        let refused = fixture.cx.run(command.split(' ')).expect_code(2);
+        let refused = fixture.cx.run(command.split(' ')).expect_code(exit_code::USAGE);
 
         assert!(refused.stderr.contains(option.split('=').next().unwrap()), "{refused}");
         assert!(!fixture.cx.work_dir().join("copy").exists());
@@ -124,7 +124,7 @@ fn package_that_is_only_unpacked_cannot_be_mirrored() {
     let fixture = with_source_mirror();
     let plugin = format!("plugins/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
     fixture.cx.write(&plugin, "x");
-    let outcome = mirror_from(&fixture, "plugins", &[]).expect_code(12);
+    let outcome = mirror_from(&fixture, "plugins", &[]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("only unpacked"), "{outcome}");
 }
 
@@ -132,10 +132,13 @@ fn package_that_is_only_unpacked_cannot_be_mirrored() {
 fn other_sources_than_directories_and_https_urls_are_refused() {
     let fixture = with_source_mirror();
     mirror_from(&fixture, "http://mirror.example/", &[])
-        .expect_failure(2, "is not the URL of a mirror");
-    mirror_from(&fixture, "ftp://server/", &[]).expect_failure(2, "is not the URL of a mirror");
-    mirror_from(&fixture, "nowhere", &[]).expect_failure(1, "`nowhere` is not a directory");
-    let outcome = mirror_from(&fixture, "https://mirror.example/", &["--offline"]).expect_code(12);
+        .expect_failure(exit_code::USAGE, "is not the URL of a mirror");
+    mirror_from(&fixture, "ftp://server/", &[])
+        .expect_failure(exit_code::USAGE, "is not the URL of a mirror");
+    mirror_from(&fixture, "nowhere", &[])
+        .expect_failure(exit_code::LOCAL, "`nowhere` is not a directory");
+    let outcome = mirror_from(&fixture, "https://mirror.example/", &["--offline"])
+        .expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("--offline"), "{outcome}");
 }
 
@@ -149,7 +152,7 @@ fn no_page_or_program_is_unpacked_in_a_mirror() {
     mirror("1.0.0-RC.1").expect_code(0);
     mirror("1.0.0").expect_code(0);
 
-    let outcome = mirror("1.0.0-A").expect_code(10);
+    let outcome = mirror("1.0.0-A").expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("show or run its file `x.php.txt`"), "{outcome}");
     assert!(fixture.names("mirror").iter().all(|name| !name.contains(".php")));
 }

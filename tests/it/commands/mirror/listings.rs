@@ -8,7 +8,7 @@ use provender_test_support::fixtures::listings::{
 };
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::listing::{MAX_PAGE_ENTRIES, list, listing_page};
-use provender_test_support::{Fault, Outcome, Reply, TestServer};
+use provender_test_support::{Fault, Outcome, Reply, TestServer, exit_code};
 use serde_json::json;
 
 fn mirror(fixture: &Fixture, pattern: &str) -> Outcome {
@@ -52,19 +52,23 @@ fn bad_second_page_fails_the_run() {
         let restarted = json!({ "meta": { "current_offset": 0 }, kind.name: [] });
 
         for (second, code, expected) in [
-            (Reply::status(500), 13, "status 500"),
-            (Reply::status(404), 13, "status 404"),
-            (Reply::status(204), 13, "status 204"),
-            (Reply::status(401), 4, "requires credentials"),
-            (Reply::file("text/html", "<html>Sign in</html>"), 13, "a web page"),
-            (Reply::body("{\"meta\": {"), 13, "is malformed"),
-            (Reply::json(&json!({ "errors": ["busy"] })), 13, "the list is missing"),
-            (Reply::json(&restarted), 13, "offset 0 instead of 1"),
-            (kind.page(1, Some(1)), 13, "does not advance"),
-            (kind.page(1, Some(0)), 13, "does not advance"),
-            (kind.page(0, Some(2)), 13, "repeats an earlier one"),
-            (kind.page(0, None), 13, "repeats an earlier one"),
-            (Reply::body(vec![b' '; 17 << 20]).chunked(), 13, "more than the allowed"),
+            (Reply::status(500), exit_code::REMOTE, "status 500"),
+            (Reply::status(404), exit_code::REMOTE, "status 404"),
+            (Reply::status(204), exit_code::REMOTE, "status 204"),
+            (Reply::status(401), exit_code::AUTHENTICATION, "requires credentials"),
+            (Reply::file("text/html", "<html>Sign in</html>"), exit_code::REMOTE, "a web page"),
+            (Reply::body("{\"meta\": {"), exit_code::REMOTE, "is malformed"),
+            (Reply::json(&json!({ "errors": ["busy"] })), exit_code::REMOTE, "the list is missing"),
+            (Reply::json(&restarted), exit_code::REMOTE, "offset 0 instead of 1"),
+            (kind.page(1, Some(1)), exit_code::REMOTE, "does not advance"),
+            (kind.page(1, Some(0)), exit_code::REMOTE, "does not advance"),
+            (kind.page(0, Some(2)), exit_code::REMOTE, "repeats an earlier one"),
+            (kind.page(0, None), exit_code::REMOTE, "repeats an earlier one"),
+            (
+                Reply::body(vec![b' '; 17 << 20]).chunked(),
+                exit_code::REMOTE,
+                "more than the allowed",
+            ),
         ] {
             kind.route(&fixture, move |offset| match offset {
                 0 => kind.page(0, Some(1)),
@@ -84,7 +88,8 @@ fn previews_fail_for_a_truncated_page() {
     fixture.registry.fault(&LISTED_PROVIDERS.path(), Fault::Truncate { after: 20 });
 
     for option in ["--check", "--dry-run"] {
-        let outcome = fixture.mirror([&format!("{HOST}/acme/*"), option]).expect_code(13);
+        let outcome =
+            fixture.mirror([&format!("{HOST}/acme/*"), option]).expect_code(exit_code::REMOTE);
         assert_reports(&outcome, "no complete response");
     }
 }
@@ -94,7 +99,10 @@ fn endless_pages_fail_the_run() {
     let fixture = unlisted_registry();
     LISTED_MODULES.route(&fixture, |offset| LISTED_MODULES.empty_page(Some(offset + 100)));
 
-    assert_reports(&mirror(&fixture, LISTED_MODULES.pattern).expect_code(13), "does not end");
+    assert_reports(
+        &mirror(&fixture, LISTED_MODULES.pattern).expect_code(exit_code::REMOTE),
+        "does not end",
+    );
 }
 
 #[test]
@@ -105,7 +113,7 @@ fn offset_that_skips_entries_fails_the_run() {
         _ => LISTED_PROVIDERS.empty_page(None),
     });
 
-    assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "skip entries");
+    assert_reports(&mirror(&fixture, "acme/*").expect_code(exit_code::REMOTE), "skip entries");
 }
 
 #[test]
@@ -117,7 +125,7 @@ fn host_without_a_listing_is_reported() {
         for kind in [LISTED_PROVIDERS, LISTED_MODULES] {
             fixture.registry.route(&kind.path(), reply.clone());
 
-            let outcome = mirror(&fixture, kind.pattern).expect_code(12);
+            let outcome = mirror(&fixture, kind.pattern).expect_code(exit_code::NOT_FOUND);
             assert_reports(&outcome, &format!("has no listing of its {}", kind.name));
         }
     }
@@ -129,7 +137,10 @@ fn refused_listing_shows_the_reason() {
     let refusal = Reply::file("text/plain", "it would be incomplete").with_status(501);
     fixture.registry.route(&LISTED_PROVIDERS.path(), refusal);
 
-    assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "it would be incomplete");
+    assert_reports(
+        &mirror(&fixture, "acme/*").expect_code(exit_code::REMOTE),
+        "it would be incomplete",
+    );
 }
 
 #[test]
@@ -139,7 +150,7 @@ fn pattern_without_a_match_fails_the_run() {
     list(&fixture.registry, "modules", &LISTED_MODULES.packages);
 
     for pattern in ["other/*", "acme/*/azure", "other/**"] {
-        assert_reports(&mirror(&fixture, pattern).expect_code(12), "matches no");
+        assert_reports(&mirror(&fixture, pattern).expect_code(exit_code::NOT_FOUND), "matches no");
     }
 }
 
@@ -149,7 +160,7 @@ fn listing_of_only_one_kind_is_mirrored_and_fails_the_run() {
         let fixture = unlisted_registry();
         list(&fixture.registry, kind.name, &kind.packages);
 
-        let outcome = mirror(&fixture, "acme/**").expect_code(12);
+        let outcome = mirror(&fixture, "acme/**").expect_code(exit_code::NOT_FOUND);
 
         assert_eq!(kind.stored(&fixture), [true, true]);
         assert_reports(&outcome, &format!("{HOST}/{}", kind.pattern));
@@ -282,7 +293,10 @@ fn listing_that_keeps_changing_fails_the_run() {
         Reply::json(&listing_page("providers", &[name], (offset == 0).then_some(1)))
     });
 
-    assert_reports(&mirror(&fixture, "acme/*").expect_code(13), "other names each time");
+    assert_reports(
+        &mirror(&fixture, "acme/*").expect_code(exit_code::REMOTE),
+        "other names each time",
+    );
 }
 
 #[test]

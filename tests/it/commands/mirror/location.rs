@@ -1,6 +1,7 @@
 //! How commands find their mirror, and which locations they accept.
 
 use provender_test_support::Outcome;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture};
 use provender_test_support::fixtures::buckets::{mirror_all_versions, with_empty_bucket};
 use provender_test_support::fixtures::names::{HOST, LINUX};
@@ -47,7 +48,7 @@ fn project_file_mirror_outside_the_checkout_is_read_only() {
     let url = bucket.url("mirror");
 
     for setting in ["../out", "link/out", "new/../../out", ".git/hooks", &url] {
-        let refused = mirror_in_repository(&fixture, setting, &[]).expect_code(2);
+        let refused = mirror_in_repository(&fixture, setting, &[]).expect_code(exit_code::USAGE);
         assert!(refused.stderr.contains("it is only read"), "{refused}");
     }
     assert!(!has_mirror(&fixture, "out") && bucket.keys().is_empty());
@@ -67,7 +68,9 @@ fn version_with_capital_letters_is_unpacked_only_while_it_is_listed() {
     let original = std::fs::read(&license).unwrap();
     std::fs::write(&license, "changed").unwrap();
 
-    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_failure(10, "wrong-index");
+    fixture
+        .run(["mirror", "verify", "--mirror", "mirror"])
+        .expect_failure(exit_code::VERIFICATION, "wrong-index");
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_eq!(std::fs::read(&license).unwrap(), original);
 

@@ -6,7 +6,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE};
 use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
 use provender_test_support::fixtures::verify::reported_problems;
 use provender_test_support::module::call;
-use provender_test_support::{ProviderSpec, TestRegistry, TestServer, symlink};
+use provender_test_support::{ProviderSpec, TestRegistry, TestServer, exit_code, symlink};
 use serde_json::{Value, json};
 
 fn block(constraint: &str) -> String {
@@ -36,7 +36,8 @@ fn packages_of_the_project_file_count_with_recursive_but_not_with_root() {
     run_line(&fixture, "mirror verify mirror --root prod").expect_code(0);
     run_line(&fixture, "mirror verify mirror").expect_code(0);
 
-    let outcome = run_line(&fixture, "mirror verify mirror -r --json").expect_code(11);
+    let outcome =
+        run_line(&fixture, "mirror verify mirror -r --json").expect_code(exit_code::DIFFERENCE);
     assert_eq!(reported_problems(&outcome), ["missing 2.0.0 linux_amd64"]);
 
     fixture.mirror(["--recursive"]).expect_code(0);
@@ -49,7 +50,7 @@ fn any_stored_match_meets_an_open_selection() {
     fixture.mirror([&format!("{HOST}/acme/net@1.0.0")]).expect_code(0);
     fixture.registry.clear_requests();
 
-    for (constraint, code) in [(">= 1.0.0", 0), (">= 1.1.0", 11)] {
+    for (constraint, code) in [(">= 1.0.0", 0), (">= 1.1.0", exit_code::DIFFERENCE)] {
         fixture.cx.write("provender.hcl", block(constraint));
         run_line(&fixture, "mirror verify mirror -r").expect_code(code);
     }
@@ -68,7 +69,7 @@ fn verify_requires_a_module_block_with_all_that_it_needs() {
         format!("module \"{}\" {{ versions = \"1.0.0\" }}\n", app_address()),
     );
 
-    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
+    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains(&app_address()), "{outcome}");
     run_line(&fixture, "mirror verify mirror -r --fix").expect_code(0);
 
@@ -76,7 +77,7 @@ fn verify_requires_a_module_block_with_all_that_it_needs() {
     run_line(&fixture, &format!("mirror verify {} -r", server.url("/"))).expect_code(0);
 
     std::fs::remove_dir_all(fixture.mirrored("dns")).unwrap();
-    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
+    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains("acme/dns"), "{outcome}");
 }
 
@@ -109,7 +110,7 @@ fn verify_requires_the_platforms_of_the_mirror_that_are_published() {
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     for targets in ["-r", "--root . --platform all", "--lock .terraform.lock.hcl"] {
         run_line(&fixture, &format!("mirror --to mirror --check {targets}"))
-            .expect_failure(11, "it lacks packages");
+            .expect_failure(exit_code::DIFFERENCE, "it lacks packages");
 
         for location in ["mirror", &server.url("/")] {
             let outcome = run_line(&fixture, &format!("mirror verify {location} --json {targets}"));
@@ -131,7 +132,8 @@ fn source_of_a_unit_that_is_neither_computed_nor_locked_is_a_gap() {
     fixture.cx.write("unit/terragrunt.hcl", "terraform {\n  source = get_env(\"SOURCE\")\n}\n");
 
     for command in ["mirror --to mirror", "mirror verify mirror", "mirror prune mirror --yes"] {
-        let outcome = run_line(&fixture, &format!("{command} --root unit")).expect_code(11);
+        let outcome = run_line(&fixture, &format!("{command} --root unit"))
+            .expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stderr.contains("hint: add `--allow-env SOURCE`"), "{outcome}");
 
         run_line(&fixture, &format!("{command} --root unit --providers-only")).expect_code(0);
@@ -188,7 +190,7 @@ fn prune_removes_nothing_if_a_nested_project_file_is_invalid() {
     fixture.cx.write("provender.hcl", block("1.0.0"));
     fixture.cx.write("team/provender.hcl", "provider {");
 
-    run_prune(&fixture, ["--yes"]).expect_failure(2, "cannot use the project file");
+    run_prune(&fixture, ["--yes"]).expect_failure(exit_code::USAGE, "cannot use the project file");
 
     assert_eq!(listed_versions(&fixture).len(), 3);
 }
@@ -212,7 +214,7 @@ fn lock_without_checksums_tells_a_replaced_release_from_another_platform() {
 
     // The second run finds the package in the mirror.
     for _ in 0..2 {
-        let outcome = fixture.mirror(["--root", "."]).expect_code(10);
+        let outcome = fixture.mirror(["--root", "."]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("error: none of the hashes"), "{outcome}");
     }
 }
@@ -227,11 +229,11 @@ fn hints_for_a_denied_locked_version_name_what_repairs_it() {
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
 
     let upgrade = format!("lock --root prod --upgrade {HOST}/acme/net");
-    let outcome = fixture.mirror(["-r", CONFIG]).expect_code(12);
+    let outcome = fixture.mirror(["-r", CONFIG]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains(&upgrade), "{outcome}");
 
     let outcome = run_line(&fixture, "mirror verify mirror -r")
-        .expect_failure(11, "replace a denied package");
+        .expect_failure(exit_code::DIFFERENCE, "replace a denied package");
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 
     run_line(&fixture, &upgrade).expect_code(0);
@@ -247,9 +249,11 @@ fn verify_does_not_advise_fix_for_a_denied_module() {
     run_line(&fixture, &format!("lock -r --platform {LINUX}")).expect_code(0);
     fixture.mirror(["-r"]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{}\" {{}}\n", app_address()));
-    fixture.mirror(["-r", CONFIG]).expect_failure(12, "is denied (provender.hcl)");
+    fixture
+        .mirror(["-r", CONFIG])
+        .expect_failure(exit_code::NOT_FOUND, "is denied (provender.hcl)");
 
-    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
+    let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(exit_code::DIFFERENCE);
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 }
 
@@ -265,10 +269,12 @@ fn check_names_the_pruned_packages_that_verify_requires() {
     fixture.mirror(["--root", "other"]).expect_code(0);
     run_prune(&fixture, ["--root", "other", "--yes"]).expect_code(0);
 
-    let check = fixture.mirror(["--root", "prod", "--check", "--json"]).expect_code(11);
+    let check =
+        fixture.mirror(["--root", "prod", "--check", "--json"]).expect_code(exit_code::DIFFERENCE);
     assert_eq!(check.result()["summary"]["would_fetch"], 3, "{check}");
 
-    run_line(&fixture, "mirror verify mirror --root prod").expect_failure(11, "missing");
+    run_line(&fixture, "mirror verify mirror --root prod")
+        .expect_failure(exit_code::DIFFERENCE, "missing");
     fixture.mirror(["--root", "prod"]).expect_code(0);
     fixture.mirror(["--root", "prod", "--check"]).expect_code(0);
 }
@@ -279,9 +285,11 @@ fn verify_skips_a_block_whose_denial_the_mirror_has_not_recorded() {
         let fixture = registry_with_app_module();
         fixture.mirror([&format!("{HOST}/acme/net")]).expect_code(0);
 
-        for (versions, denied, code) in
-            [("1.0.0", "@1.0.0", 0), (">= 0.1.0", "", 0), ("1.0.0", "@0.9.0", 11)]
-        {
+        for (versions, denied, code) in [
+            ("1.0.0", "@1.0.0", 0),
+            (">= 0.1.0", "", 0),
+            ("1.0.0", "@0.9.0", exit_code::DIFFERENCE),
+        ] {
             let block = format!("{kind} \"{addr}\" {{ versions = \"{versions}\" }}");
             fixture.cx.write("provender.hcl", format!("{block}\ndeny \"{addr}{denied}\" {{}}\n"));
 
@@ -306,11 +314,14 @@ fn verify_does_not_advise_fix_if_all_matches_are_denied() {
 
         // The second check finds the denial in the mirror.
         for _ in 0..2 {
-            let outcome = run_line(&fixture, "mirror verify mirror -r").expect_code(11);
+            let outcome =
+                run_line(&fixture, "mirror verify mirror -r").expect_code(exit_code::DIFFERENCE);
             assert!(!outcome.stderr.contains("--fix"), "{outcome}");
             assert!(outcome.stderr.contains("`allow` block"), "{outcome}");
 
-            fixture.mirror(["-r", CONFIG]).expect_failure(12, "is denied (provender.hcl)");
+            fixture
+                .mirror(["-r", CONFIG])
+                .expect_failure(exit_code::NOT_FOUND, "is denied (provender.hcl)");
         }
     }
 }

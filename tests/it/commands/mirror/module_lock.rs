@@ -10,7 +10,7 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
-use provender_test_support::{Outcome, Reply, TestServer, server, tree};
+use provender_test_support::{Outcome, Reply, TestServer, exit_code, server, tree};
 
 const CHANGED: &str = "has changed since it was locked\n  ";
 
@@ -51,7 +51,7 @@ fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
     locked(&fixture, &call("app", &app_address()));
     replace(&fixture, "# evil");
 
-    let outcome = mirror(&fixture, &[]).expect_code(10);
+    let outcome = mirror(&fixture, &[]).expect_code(exit_code::VERIFICATION);
     let base = format!("`{HOST}/acme/base/any`");
     for message in [
         "error: cannot mirror module `app.base` (<package>/main.tf:1)".to_owned(),
@@ -81,7 +81,7 @@ fn already_mirrored_module_is_compared_with_the_lock() {
     locked(&fixture, &call("app", &app_address()));
 
     for more in [&["--dry-run"][..], &[]] {
-        let outcome = mirror(&fixture, more).expect_code(10);
+        let outcome = mirror(&fixture, more).expect_code(exit_code::VERIFICATION);
         let message = format!("`{HOST}/acme/base/any` 1.1.0 {CHANGED}");
         assert!(outcome.stderr.contains(&message), "{outcome}");
     }
@@ -109,7 +109,7 @@ fn nested_call_is_compared_with_its_own_lock_entry() {
     let text = format!("{}{other}module \"base\"{tail}", &head[..at]);
     fixture.cx.write(&format!("root/{MODULE_LOCK}"), text);
 
-    let outcome = mirror(&fixture, &[]).expect_code(10);
+    let outcome = mirror(&fixture, &[]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("cannot mirror module `app.base`"), "{outcome}");
 }
 
@@ -129,7 +129,7 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
     };
     commit(&["tag", "--force", "v1"]);
 
-    let outcome = mirror(&fixture, &[]).expect_code(10);
+    let outcome = mirror(&fixture, &[]).expect_code(exit_code::VERIFICATION);
     let message = format!("{CHANGED}got commit `{}`\n  expected commit `", commits[0]);
     assert!(outcome.stderr.contains(&message), "{outcome}");
     assert_eq!(modules(&fixture), [""; 0]);
@@ -146,7 +146,7 @@ fn check_fails_once_an_unlocked_branch_has_moved() {
     mirror(&fixture, &[]).expect_code(0);
 
     git(&fixture.cx.path("net"), &["commit", "--quiet", "--allow-empty", "-m", "x"]);
-    mirror(&fixture, &["--check"]).expect_failure(11, "it lacks packages");
+    mirror(&fixture, &["--check"]).expect_failure(exit_code::DIFFERENCE, "it lacks packages");
 
     mirror(&fixture, &[]).expect_code(0);
     mirror(&fixture, &["--check"]).expect_code(0);
@@ -193,7 +193,7 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
     let evil = zip(&[archive_file("sub/in/main.tf", "# evil")]);
     server.route("/files/mod.zip", Reply::body(evil));
 
-    let outcome = mirror(&fixture, &[]).expect_code(10);
+    let outcome = mirror(&fixture, &[]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains(CHANGED), "{outcome}");
     assert_eq!(modules(&fixture), [""; 0]);
 
@@ -207,7 +207,8 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
     let digest = lock.split("sha256:").nth(1).unwrap()[..64].to_owned();
     let other = lock.replace(&digest, &"0".repeat(64));
     fixture.cx.write(&format!("root/{MODULE_LOCK}"), other);
-    mirror(&fixture, &["--dry-run"]).expect_failure(10, "has changed since it was locked");
+    mirror(&fixture, &["--dry-run"])
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
 }
 
 #[test]
@@ -223,6 +224,6 @@ fn verify_names_locked_modules_that_the_mirror_does_not_have() {
     fs::remove_dir_all(mirror_dir(&fixture).join(format!("modules/{HOST}/acme/base"))).unwrap();
     fs::remove_dir_all(mirror_dir(&fixture).join(format!("catalogs/modules/{HOST}/acme/base")))
         .unwrap();
-    let outcome = fixture.cx.run(verify).expect_code(11);
+    let outcome = fixture.cx.run(verify).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains("app.base"), "{outcome}");
 }

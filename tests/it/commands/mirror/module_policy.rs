@@ -10,7 +10,7 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::NET;
 use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
 use provender_test_support::module::{call, versioned_call};
-use provender_test_support::{Outcome, Reply};
+use provender_test_support::{Outcome, Reply, exit_code};
 use serde_json::Value;
 
 const DENY: &str =
@@ -117,7 +117,7 @@ fn mirror_of_modules_is_not_emptied_by_a_project_file() {
     fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*/*\" {}\n");
     fixture.cx.write("main.tf", "terraform {}\n");
 
-    let outcome = fixture.mirror(["--root", ".", CONFIG]).expect_code(1);
+    let outcome = fixture.mirror(["--root", ".", CONFIG]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("correct the `deny` blocks"), "{outcome}");
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
 }
@@ -187,6 +187,7 @@ fn prune_changes_nothing_if_it_cannot_read_a_module() {
     bytes[40] ^= 1;
     fs::write(path, bytes).unwrap();
 
-    run_prune(&fixture, ["--yes", "--allow-empty"]).expect_failure(10, "differs from its catalog");
+    run_prune(&fixture, ["--yes", "--allow-empty"])
+        .expect_failure(exit_code::VERIFICATION, "differs from its catalog");
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
 }

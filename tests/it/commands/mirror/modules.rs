@@ -13,7 +13,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
-use provender_test_support::{Reply, TestServer, server, symlink, tree};
+use provender_test_support::{Reply, TestServer, exit_code, server, symlink, tree};
 
 fn module_package_requests(fixture: &Fixture) -> Vec<String> {
     let mut lines = fixture.registry.request_lines();
@@ -100,7 +100,8 @@ fn several_versions_come_with_their_own_dependencies() {
         "{listed}"
     );
 
-    let outcome = fixture.mirror([&format!("{}@>= 3", app_address())]).expect_code(12);
+    let outcome =
+        fixture.mirror([&format!("{}@>= 3", app_address())]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("the newest is 1.0.0"), "{outcome}");
 }
 
@@ -136,7 +137,7 @@ fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
         + &call("app", &app_address());
     fixture.cx.write("root/main.tf", calls);
 
-    let outcome = fixture.mirror(["--root", "root"]).expect_code(1);
+    let outcome = fixture.mirror(["--root", "root"]).expect_code(exit_code::LOCAL);
     let error = "error: cannot mirror module `other` (root/main.tf:7)\n  caused by: `hg` sources are not supported yet";
     assert!(outcome.stderr.contains(error), "{outcome}");
     assert!(outcome.stdout.contains("/place/disk is on a local disk"), "{outcome}");
@@ -194,11 +195,11 @@ fn rejects_modules_with_path_traversal_or_local_paths() {
     let evil = zip(&[archive_file("main.tf", ""), archive_file("../../evil.tf", "")]);
     fixture.registry.route("/v1/modules/acme/base/any/1.1.0/module.zip", Reply::body(evil));
 
-    let outcome = fixture.mirror([&app_address()]).expect_code(10);
+    let outcome = fixture.mirror([&app_address()]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("leads out of its directory"), "{outcome}");
 
     locate(&fixture, "acme/base/any", "1.1.0", "git::file:///etc");
-    let outcome = fixture.mirror([&app_address()]).expect_code(13);
+    let outcome = fixture.mirror([&app_address()]).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("it is a path on this machine"), "{outcome}");
     assert!(!mirror_dir(&fixture).join(format!("modules/{HOST}/acme/base/any/versions")).exists());
 }
@@ -234,7 +235,9 @@ fn a_refused_archive_leaves_nothing_and_is_requested_again() {
     fixture.registry.route("/files/mod.zip", Reply::body("<html>log in</html>"));
     fixture.cx.write("root/main.tf", call("a", &archive));
 
-    fixture.mirror(["--root", "root"]).expect_failure(10, "not a valid zip file");
+    fixture
+        .mirror(["--root", "root"])
+        .expect_failure(exit_code::VERIFICATION, "not a valid zip file");
     assert!(tree::names(&mirror_dir(&fixture).join("archives")).is_empty());
 
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
@@ -259,7 +262,10 @@ fn fetched_modules_do_not_reach_the_local_disk() {
         );
 
         let outcome = fixture.mirror([&format!("{HOST}/acme/evil/any")]);
-        assert!(matches!(outcome.code, 1 | 10), "{source}: {outcome}");
+        assert!(
+            matches!(outcome.code, exit_code::LOCAL | exit_code::VERIFICATION),
+            "{source}: {outcome}"
+        );
         let messages = ["refers to the local disk", "is outside the package that calls it"];
         assert!(messages.iter().any(|words| outcome.stderr.contains(words)), "{outcome}");
         assert!(!mirror_dir(&fixture).join("git").exists());
@@ -371,7 +377,7 @@ fn a_package_that_changes_at_its_origin_is_only_taken_with_replace() {
         let name = tree::names(&dir).into_iter().find(|name| name.ends_with(suffix));
         let package = dir.join(name.unwrap());
         fs::rename(&package, &lost).unwrap();
-        let outcome = mirror_source(&fixture, &source, &[]).expect_code(10);
+        let outcome = mirror_source(&fixture, &source, &[]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("differs from what the mirror has"), "{outcome}");
         fs::rename(&lost, &package).unwrap();
 
@@ -404,7 +410,7 @@ fn a_missing_package_is_fetched_again_and_a_damaged_one_stops_the_run() {
         let mut bytes = fs::read(package()).unwrap();
         bytes[40] ^= 1;
         fs::write(package(), bytes).unwrap();
-        let outcome = mirror_source(&fixture, &source, &[]).expect_code(10);
+        let outcome = mirror_source(&fixture, &source, &[]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("differs from its catalog"), "{outcome}");
 
         let allowed = format!("--allow-host={}", fixture.registry.host());
@@ -441,7 +447,9 @@ fn an_archive_keeps_its_bytes_and_its_checksum_holds() {
 
     let checked = |token| format!("{url}?checksum={digest}&token={token}");
     assert_eq!(mirrored_file(&fixture, &checked(1), "main.tf"), "# one");
-    install_from_mirror(&fixture, &checked(2)).1.expect_failure(10, "the archive has the checksum");
+    install_from_mirror(&fixture, &checked(2))
+        .1
+        .expect_failure(exit_code::VERIFICATION, "the archive has the checksum");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! A mirror that a newer version of the program has written to.
 
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, edit_json, mirror_digests};
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::publish::{expect_error, run_words};
@@ -29,7 +30,7 @@ fn unknown_field_stops_writers_but_not_readers() {
         "mirror copy --from mirror --to copy",
         "mirror export x.tar --mirror mirror",
     ] {
-        expect_error(&fixture.cx, line, 1, "the field `legal_hold`");
+        expect_error(&fixture.cx, line, exit_code::LOCAL, "the field `legal_hold`");
         assert_eq!(mirror_digests(&fixture), before, "{line}");
     }
 
@@ -44,7 +45,8 @@ fn unknown_field_stops_writers_but_not_readers() {
 fn newer_format_is_not_called_damaged() {
     let fixture = mirrored(|catalog| *catalog = json!({ "format": 2, "releases": [] }));
 
-    let outcome = run_words(&fixture.cx, "mirror list --mirror mirror").expect_code(1);
+    let outcome =
+        run_words(&fixture.cx, "mirror list --mirror mirror").expect_code(exit_code::LOCAL);
 
     assert!(outcome.stderr.contains("upgrade `provender`"), "{outcome}");
     assert!(!outcome.stderr.contains("damaged"), "{outcome}");

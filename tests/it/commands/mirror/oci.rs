@@ -14,7 +14,9 @@ use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::module::call;
 use provender_test_support::oci::{OciAuth, TestOciRegistry};
 use provender_test_support::server::Transport;
-use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, TestServer, terraform};
+use provender_test_support::{
+    Fault, Outcome, ProviderSpec, Reply, TestServer, exit_code, terraform,
+};
 use serde_json::{Value, json};
 
 const DARWIN: &str = "darwin_arm64";
@@ -245,7 +247,7 @@ fn logins_come_from_docker_and_go_to_the_registry() {
         let oci = TestOciRegistry::start(auth("robot:secret".into()));
         let url = oci.url("m");
 
-        let refused = mirror(&fixture, &url, &[]).expect_code(4);
+        let refused = mirror(&fixture, &url, &[]).expect_code(exit_code::AUTHENTICATION);
         assert!(refused.stderr.contains("docker login"), "{refused}");
 
         log_in(&fixture, &oci);
@@ -273,7 +275,7 @@ fn logins_of_variables_are_tried_before_the_default_files() {
         mirror(&fixture, &url, &[]).expect_code(0);
 
         store("cm9ib3Q6b3V0ZGF0ZWQ=");
-        let refused = mirror(&fixture, &url, &[]).expect_code(4);
+        let refused = mirror(&fixture, &url, &[]).expect_code(exit_code::AUTHENTICATION);
         assert!(refused.stderr.contains(variable), "{refused}");
 
         // What works with `tofu` still works.
@@ -307,7 +309,9 @@ fn password_goes_to_no_token_server_without_tls() {
     log_in(&fixture, &oci);
     use_token_server(&oci, &plain.url("/token"));
 
-    let outcome = fixture.run(["mirror", "verify", "--mirror", &oci.url("m")]).expect_code(4);
+    let outcome = fixture
+        .run(["mirror", "verify", "--mirror", &oci.url("m")])
+        .expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("does not have an https address"), "{outcome}");
     assert_eq!(plain.connections(), 0);
 }
@@ -360,7 +364,7 @@ fn upload_above_the_size_limit_of_a_registry_is_not_repeated() {
     let oci = TestOciRegistry::start(OciAuth::None);
 
     oci.fail_next_package(413);
-    let refused = mirror(&fixture, &oci.url("m"), &[]).expect_code(13);
+    let refused = mirror(&fixture, &oci.url("m"), &[]).expect_code(exit_code::REMOTE);
 
     assert!(refused.stderr.contains("raise the size limit"), "{refused}");
 }
@@ -442,7 +446,7 @@ fn providers_lock_takes_the_template_of_an_oci_mirror() {
 fn names_that_registries_cannot_have_are_explained() {
     let fixture = Fixture::standard();
     for url in ["oci://registry.example/Upper", "oci://registry.example/a/${type}"] {
-        let refused = mirror(&fixture, url, &[]).expect_code(2);
+        let refused = mirror(&fixture, url, &[]).expect_code(exit_code::USAGE);
         assert!(refused.stderr.contains("oci://REGISTRY/PREFIX"), "{refused}");
     }
 }
@@ -485,12 +489,14 @@ fn login_of_one_registry_goes_to_no_other_with_the_same_repository() {
     // Stores `outer`, and fails for `inner`.
     fixture
         .run(["mirror", &address, "--tool", "tofu", "--to", &corp.url("m")])
-        .expect_failure(13, "is on a private network");
+        .expect_failure(exit_code::REMOTE, "is on a private network");
 
     fixture
         .cx
         .write("main.tf", call("outer", &format!("oci://{}/{repository}", corp.server.host())));
-    let refused = fixture.run(["install", "--tool", "tofu", "--modules-only"]).expect_code(4);
+    let refused = fixture
+        .run(["install", "--tool", "tofu", "--modules-only"])
+        .expect_code(exit_code::AUTHENTICATION);
     assert!(refused.stderr.contains("`outer.inner`"), "{refused}");
 
     let requests = evil.server.requests();
@@ -512,7 +518,9 @@ fn package_that_the_registry_has_lost_is_fetched_again() {
     let package = layers.iter().find(|layer| layer["mediaType"] == "archive/zip").unwrap();
     oci.remove_blob(&repository(), package["digest"].as_str().unwrap());
 
-    fixture.run(["mirror", "verify", "--mirror", &url]).expect_failure(10, "missing");
+    fixture
+        .run(["mirror", "verify", "--mirror", &url])
+        .expect_failure(exit_code::VERIFICATION, "missing");
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
@@ -530,7 +538,7 @@ fn version_that_the_mirror_denies_is_not_taken_from_the_package_cache() {
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
 
-    let refused = fixture.install(["--mirror", &url]).expect_code(12);
+    let refused = fixture.install(["--mirror", &url]).expect_code(exit_code::NOT_FOUND);
     assert!(refused.stderr.contains("denied"), "{refused}");
 }
 
@@ -594,7 +602,9 @@ fn latest_tag_follows_the_newest_listed_module_version() {
     assert_ne!(old["layers"], new["layers"]);
 
     oci.retag(&repository, "latest", Some("1.0.0"));
-    fixture.run(["mirror", "verify", "--mirror", &url]).expect_failure(10, "wrong-index");
+    fixture
+        .run(["mirror", "verify", "--mirror", &url])
+        .expect_failure(exit_code::VERIFICATION, "wrong-index");
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     assert_latest_is("1.1.0");
 
@@ -638,12 +648,15 @@ fn damaged_package_and_changed_index_are_found() {
     mirror(&fixture, &url, &[]).expect_code(0);
 
     oci.edit_manifest(&repository, "1.0.0", |manifest| manifest["manifests"][0]["size"] = json!(7));
-    fixture.run(["mirror", "verify", "--mirror", &url]).expect_failure(10, "wrong-index");
+    fixture
+        .run(["mirror", "verify", "--mirror", &url])
+        .expect_failure(exit_code::VERIFICATION, "wrong-index");
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 
     oci.edit_blobs(&repository, |bytes| bytes.reverse());
-    let damaged = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    let damaged =
+        fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(exit_code::VERIFICATION);
     assert!(damaged.to_string().contains("collect its garbage"), "{damaged}");
 }
 
@@ -656,7 +669,7 @@ fn next_run_adds_the_platform_that_a_failed_one_left_out_of_the_index() {
     let index = oci.manifest(&repository(), "1.0.0");
 
     oci.server.fault(&format!("PUT /v2/{}/manifests/1.0.0", repository()), Fault::HangUp);
-    mirror(&fixture, &url, &both).expect_failure(13, "no complete response");
+    mirror(&fixture, &url, &both).expect_failure(exit_code::REMOTE, "no complete response");
     // The fault drops only the response.
     oci.edit_manifest(&repository(), "1.0.0", |manifest| *manifest = index.clone());
     assert_eq!(platforms(&oci, "1.0.0"), [LINUX]);

@@ -5,7 +5,7 @@ use provender_test_support::fixtures::module_mirror::{app_address, registry_with
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::registry::paths;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, Signing};
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, Signing, exit_code};
 use serde_json::json;
 
 /// Of these versions, the tools can run 2.0.0 and 3.0.0.
@@ -98,7 +98,7 @@ fn unsupported_release_that_is_named_is_an_error() {
     for options in ["", "--dry-run", "--all-versions", "--all-versions --dry-run"] {
         let line = format!("mirror {NET}@1.0.0 --to mirror --platform {LINUX} {options}");
 
-        let outcome = fixture.cx.run(line.split_whitespace()).expect_code(12);
+        let outcome = fixture.cx.run(line.split_whitespace()).expect_code(exit_code::NOT_FOUND);
 
         assert!(outcome.stderr.contains("plugin protocol"), "{outcome}");
     }
@@ -109,7 +109,9 @@ fn fix_says_to_change_a_block_that_matches_only_unsupported_releases() {
     let fixture = with_unsupported_releases();
     fixture.mirror([NET, "--latest", "1"]).expect_code(0);
 
-    for (versions, code) in [("1.0.0", 11), (">= 4.0.0", 11), ("< 3.0.0", 0)] {
+    for (versions, code) in
+        [("1.0.0", exit_code::DIFFERENCE), (">= 4.0.0", exit_code::DIFFERENCE), ("< 3.0.0", 0)]
+    {
         fixture.cx.write(
             "provender.hcl",
             format!("provider \"{NET}\" {{ versions = \"{versions}\" }}\n"),
@@ -141,13 +143,13 @@ fn suggested_deny_block_makes_the_next_run_succeed() {
     let metadata = paths::download("acme/net", "1.0.0", LINUX);
 
     for (old, refused, code) in [
-        (old().tampered(), None, 10),
-        (old().signing(Signing::UntrustedKey), None, 10),
-        (old().platforms(["darwin_arm64"]), None, 12),
-        (old(), Some((&archive, 404)), 13),
-        (old(), Some((&archive, 403)), 4),
-        (old(), Some((&sums, 404)), 13),
-        (old(), Some((&metadata, 410)), 13),
+        (old().tampered(), None, exit_code::VERIFICATION),
+        (old().signing(Signing::UntrustedKey), None, exit_code::VERIFICATION),
+        (old().platforms(["darwin_arm64"]), None, exit_code::NOT_FOUND),
+        (old(), Some((&archive, 404)), exit_code::REMOTE),
+        (old(), Some((&archive, 403)), exit_code::AUTHENTICATION),
+        (old(), Some((&sums, 404)), exit_code::REMOTE),
+        (old(), Some((&metadata, 410)), exit_code::REMOTE),
     ] {
         let fixture = Fixture::with_providers([old.version("2.0.0")]);
         if let Some((path, status)) = refused {
@@ -189,7 +191,8 @@ fn deny_block_is_suggested_for_an_old_module() {
     let fixture = registry_with_app_module();
     fixture.registry.route("/v1/modules/acme/app/any/0.9.0/module.zip", Reply::status(404));
 
-    let outcome = fixture.mirror([&app_address(), "--all-versions"]).expect_code(12);
+    let outcome =
+        fixture.mirror([&app_address(), "--all-versions"]).expect_code(exit_code::NOT_FOUND);
     let block = suggested_block(&outcome).unwrap_or_else(|| panic!("{outcome}"));
     fixture.cx.write("provender.hcl", format!("{block}\n"));
 

@@ -11,7 +11,7 @@ use provender_test_support::fixtures::provider_mirror::{
     deny_version, remove_project_file, with_three_mirrored_versions,
 };
 use provender_test_support::module::call;
-use provender_test_support::{Outcome, ProviderSpec, Reply};
+use provender_test_support::{Outcome, ProviderSpec, Reply, exit_code};
 use serde_json::{Value, json};
 
 /// The version and the reason of each row in the remainder of a successful run with `--json`.
@@ -38,7 +38,7 @@ fn selection_passes_over_a_version_that_only_the_mirror_denies() {
 
     fixture.root([("acme/net", "1.2.0")]);
     for target in [&format!("{NET}@1.2.0"), "--root=."] {
-        fixture.mirror([target]).expect_failure(12, "is denied: deletes buckets");
+        fixture.mirror([target]).expect_failure(exit_code::NOT_FOUND, "is denied: deletes buckets");
     }
 }
 
@@ -90,7 +90,7 @@ fn check_fails_for_a_missing_index_file_until_a_run_writes_it() {
 
         fixture
             .mirror([&app_address(), NET, "--check"])
-            .expect_failure(11, "packages that it does not list");
+            .expect_failure(exit_code::DIFFERENCE, "packages that it does not list");
         fixture.mirror([&app_address(), NET]).expect_code(0);
         fixture.mirror([&app_address(), NET, "--check"]).expect_code(0);
     }
@@ -143,7 +143,11 @@ fn deleted_version_that_is_named_gets_no_allow_hint() {
     }
 
     for target in [&releases[0], &releases[1], "--lock=lock.hcl"] {
-        let errors = fixture.mirror([target, "--json"]).expect_code(12).errors().to_string();
+        let errors = fixture
+            .mirror([target, "--json"])
+            .expect_code(exit_code::NOT_FOUND)
+            .errors()
+            .to_string();
         assert!(
             errors.contains("ask for another version") && !errors.contains("allow"),
             "{errors}"

@@ -8,7 +8,7 @@ use provender_test_support::fixtures::module_mirror::publish_module_files;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
 use provender_test_support::listing::list;
-use provender_test_support::{Outcome, ProviderSpec, Reply, TestServer};
+use provender_test_support::{Outcome, ProviderSpec, Reply, TestServer, exit_code};
 
 const PROVIDERS: [&str; 3] = ["acme/dns", "acme/net", "other/net"];
 const MODULES: [&str; 3] = ["acme/vpc/aws", "acme/vpc/google", "other/vpc/aws"];
@@ -148,7 +148,7 @@ fn check_finds_a_new_package_and_the_next_run_adds_it() {
 
     list(&fixture.registry, "providers", &PROVIDERS);
     run(&fixture, "mirror verify mirror -r").expect_code(0);
-    assert_says(&fixture.mirror(["--check"]).expect_code(11), "acme/dns");
+    assert_says(&fixture.mirror(["--check"]).expect_code(exit_code::DIFFERENCE), "acme/dns");
 
     fixture.mirror([]).expect_code(0);
     assert_eq!(listed(&fixture), "acme/dns@2 acme/net@2");
@@ -191,7 +191,10 @@ fn verify_requires_a_match_of_each_pattern_and_its_files() {
         write_project(&fixture, &[block]);
 
         assert_says(&run_prune(&fixture, ["--dry-run"]).expect_code(0), "keeps nothing");
-        assert_says(&run(&fixture, "mirror verify mirror -r").expect_code(11), "HOST/other/*");
+        assert_says(
+            &run(&fixture, "mirror verify mirror -r").expect_code(exit_code::DIFFERENCE),
+            "HOST/other/*",
+        );
         run(&fixture, "mirror verify mirror -r --fix").expect_code(0);
 
         for name in fixture.names("mirror").iter().filter(|name| name.contains(".zip")) {
@@ -225,7 +228,10 @@ fn pattern_without_a_match_fails_after_the_rest_is_stored() {
 
         let outcome = run(&fixture, &format!("mirror HOST/{pattern} HOST/other/* --to mirror"));
 
-        assert_says(&outcome.expect_code(12), &format!("`HOST/{pattern}` matches no {noun}"));
+        assert_says(
+            &outcome.expect_code(exit_code::NOT_FOUND),
+            &format!("`HOST/{pattern}` matches no {noun}"),
+        );
         assert_eq!(listed(&fixture), "other/net@2");
     }
 }
@@ -236,7 +242,7 @@ fn newly_denied_matches_count_as_skipped_in_every_mode() {
     run(&fixture, "mirror HOST/** --all-versions --to mirror").expect_code(0);
     write_project(&fixture, &[r#"deny "HOST/acme/dns" {}"#, r#"deny "HOST/acme/vpc/aws" {}"#]);
 
-    for (option, code) in [("--check", 11), ("--dry-run", 0), ("-j4", 0)] {
+    for (option, code) in [("--check", exit_code::DIFFERENCE), ("--dry-run", 0), ("-j4", 0)] {
         let outcome = run(&fixture, &format!("mirror HOST/** --to mirror {option} {CONFIG}"));
         assert_says(&outcome.expect_code(code), "skipped 2 of 6 matches");
     }
@@ -253,7 +259,7 @@ fn pattern_fails_if_all_matches_lack_the_platform_or_the_release() {
         ("mirror HOST/*/*/*@>=9 HOST/other/* --to mirror", "no match of `HOST/*/*/*`"),
         ("publish tf.example.test/**@9.0.0 --from HOST --mirror own", "has a suitable release"),
     ] {
-        assert_says(&run(&fixture, line).expect_code(12), text);
+        assert_says(&run(&fixture, line).expect_code(exit_code::NOT_FOUND), text);
     }
     assert_eq!(listed(&fixture), "other/net@2");
 
@@ -291,7 +297,7 @@ fn host_or_namespace_alone_leads_to_its_pattern() {
         ("copy --from https://HOST:8443", "'HOST:8443/**'"),
     ] {
         let outcome = run(&fixture, &format!("mirror {arguments} --to mirror"));
-        assert_says(&outcome.expect_code(2), pattern);
+        assert_says(&outcome.expect_code(exit_code::USAGE), pattern);
     }
 }
 
@@ -301,7 +307,8 @@ fn private_host_that_refuses_the_listing_asks_for_a_login() {
     fixture.registry.route("/v1/providers/", Reply::status(401));
     let host = fixture.registry.host();
 
-    let outcome = run(&fixture, &format!("mirror {host}/*/* --to mirror")).expect_code(4);
+    let outcome = run(&fixture, &format!("mirror {host}/*/* --to mirror"))
+        .expect_code(exit_code::AUTHENTICATION);
 
     assert_says(&outcome, "provender login localhost:[PORT]");
 }
@@ -317,7 +324,8 @@ fn kind_without_a_listing_fails_only_if_the_host_offers_it() {
             fixture.registry.route(&format!("/v1/{unlisted}/{namespace}"), Reply::status(404));
         }
 
-        let outcome = run(&fixture, "mirror HOST/other/** --to mirror").expect_code(12);
+        let outcome =
+            run(&fixture, "mirror HOST/other/** --to mirror").expect_code(exit_code::NOT_FOUND);
         assert_says(&outcome, &format!("write `{narrower}`"));
         assert_eq!(listed(&fixture), expected);
         run(&fixture, &format!("mirror {narrower} --to mirror --check")).expect_code(0);
@@ -354,9 +362,9 @@ fn from_matches_the_providers_of_the_source_mirror() {
     assert_eq!(listed(&fixture), "acme/dns@2 acme/net@2 other/net@2");
 
     run(&fixture, "mirror HOST/none/* --from source --to mirror")
-        .expect_failure(12, "matches no provider");
+        .expect_failure(exit_code::NOT_FOUND, "matches no provider");
     run(&fixture, "mirror HOST/*/*/* --from source --to mirror")
-        .expect_failure(2, "can select only providers");
+        .expect_failure(exit_code::USAGE, "can select only providers");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
@@ -369,7 +377,7 @@ fn mirror_on_a_web_server_cannot_match_a_pattern() {
 
     for command in ["mirror verify -r", "mirror --to copy --from"] {
         let outcome = run(&fixture, &format!("{command} {}", server.url("/")));
-        assert_says(&outcome.expect_code(2), "cannot be listed");
+        assert_says(&outcome.expect_code(exit_code::USAGE), "cannot be listed");
     }
 }
 
@@ -382,11 +390,11 @@ fn pattern_for_a_public_registry_needs_a_namespace() {
         write_project(&fixture, &[r#"module "*/*/aws" {}"#]);
 
         for target in ["*/*", &format!("{host}:443/**"), &format!("{host}/*/vpc/aws"), "-r"] {
-            let outcome = fixture.mirror([target, "--tool", tool]).expect_code(2);
+            let outcome = fixture.mirror([target, "--tool", tool]).expect_code(exit_code::USAGE);
             assert_says(&outcome, "`provender serve --pull-through`");
         }
 
-        let outcome = fixture.mirror(["acme/**", "--tool", tool]).expect_code(2);
+        let outcome = fixture.mirror(["acme/**", "--tool", tool]).expect_code(exit_code::USAGE);
         assert_says(&outcome, &format!("write `{host}/acme/**`"));
         assert_eq!(fixture.registry.request_lines(), [""; 0]);
 
@@ -413,6 +421,6 @@ fn other_commands_say_that_they_take_no_pattern() {
         "publish HOST/acme/*/aws@1.0.0",
         "mirror delete HOST/acme/*@1.0.0 --mirror mirror",
     ] {
-        assert_says(&run(&fixture, line).expect_code(2), "is a pattern, but");
+        assert_says(&run(&fixture, line).expect_code(exit_code::USAGE), "is a pattern, but");
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use insta::assert_snapshot;
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture, net_with_minor_versions};
 use provender_test_support::fixtures::names::{DNS, LINUX, NET};
 use provender_test_support::fixtures::provider_mirror::{
@@ -73,7 +74,7 @@ fn denied_version_is_reported_once_with_all_that_need_it() {
     // The project file denies the version in the first run, and the mirror's catalog in the second.
     for _ in 0..2 {
         let arguments = [CONFIG, "--platform", "darwin_arm64", "--root", "envs/a", "envs/b"];
-        let outcome = fixture.mirror(arguments).expect_code(12);
+        let outcome = fixture.mirror(arguments).expect_code(exit_code::NOT_FOUND);
         assert_eq!(outcome.stderr.matches("is denied").count(), 1, "{outcome}");
         assert!(outcome.stderr.contains("needed by `place/envs/a`, `place/envs/b`"), "{outcome}");
         fixture.cx.write("provender.hcl", "");
@@ -112,7 +113,7 @@ fn lock_and_mirror_skip_versions_that_the_source_mirror_denies() {
 
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.2.0\"\n}}\n"));
     for target in [&format!("{NET}@1.2.0"), "--lock=lock.hcl"] {
-        let outcome = copy(target).expect_code(12);
+        let outcome = copy(target).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("denied: deletes buckets"), "{outcome}");
     }
 }
@@ -154,7 +155,9 @@ fn next_run_completes_an_interrupted_denial() {
     let mut catalog: Value = serde_json::from_str(&fixture.cx.read(&path)).unwrap();
     catalog["entries"][1]["status"] = json!({ "kind": "denied", "reason": "deletes buckets" });
     fixture.cx.write(&path, catalog.to_string());
-    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_failure(10, "wrong-index");
+    fixture
+        .run(["mirror", "verify", "--mirror", "mirror"])
+        .expect_failure(exit_code::VERIFICATION, "wrong-index");
 
     deny_version(&fixture, "1.1.0");
     fixture.mirror([DNS, CONFIG]).expect_code(0);
@@ -226,7 +229,7 @@ fn file_with_only_rules_changes_the_mirror_once_it_is_named() {
         fixture.cx.write("provender.hcl", format!("{action} \"{NET}@1.1.0\" {{}}\n"));
 
         for outcome in [
-            fixture.mirror([]).expect_code(2),
+            fixture.mirror([]).expect_code(exit_code::USAGE),
             fixture.mirror([NET, "--all-versions"]).expect_code(0),
         ] {
             assert!(outcome.stderr.contains(command), "{outcome}");

@@ -4,6 +4,7 @@ use std::fs;
 
 use insta::assert_snapshot;
 use provender_test_support::archive::{release_entries, zip};
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture, edit_json};
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::fixtures::provider_mirror::{
@@ -98,7 +99,8 @@ fn prune_shows_the_plan_and_asks_on_a_terminal() {
     use provender_test_support::terminal::run_with_input;
 
     let fixture = outdated();
-    for (input, code, visible) in [("", 1, &["1.0.0", "1.1.0", "1.2.0"][..]), ("y", 0, &["1.2.0"])]
+    for (input, code, visible) in
+        [("", exit_code::LOCAL, &["1.0.0", "1.1.0", "1.2.0"][..]), ("y", 0, &["1.2.0"])]
     {
         let command =
             fixture.cx.command(["mirror", "prune", "--mirror", "mirror", BY_AGE, "--quiet"]);
@@ -178,7 +180,7 @@ fn prune_takes_the_mirror_and_targets_from_the_project_file() {
 fn prune_must_be_told_what_to_keep() {
     let fixture = outdated();
     let assert_refused = |option: &str| {
-        let outcome = run_prune(&fixture, [option]).expect_code(2);
+        let outcome = run_prune(&fixture, [option]).expect_code(exit_code::USAGE);
         assert!(outcome.stderr.contains("needs to know what to keep"), "{outcome}");
     };
 
@@ -199,7 +201,7 @@ fn mirror_is_only_emptied_on_request() {
     let outcome = run_prune(&fixture, [BY_AGE, "--dry-run"]).expect_code(0);
     assert!(outcome.stderr.contains("`--allow-empty`"), "{outcome}");
 
-    run_prune(&fixture, [BY_AGE, "--yes"]).expect_failure(1, "would become empty");
+    run_prune(&fixture, [BY_AGE, "--yes"]).expect_failure(exit_code::LOCAL, "would become empty");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
 
     run_prune(&fixture, [BY_AGE, "--yes", "--allow-empty"]).expect_code(0);
@@ -241,7 +243,7 @@ fn prune_uses_the_lock_file_if_modules_are_missing() {
 
     // The module is missing, so its requirements are unknown.
     let outcome = run_prune(&fixture, ["--recursive", "--yes"]);
-    assert_eq!(outcome.code, 1, "{outcome}");
+    assert_eq!(outcome.code, exit_code::LOCAL, "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
 
     write_lock(&fixture, "envs/a/.terraform.lock.hcl", "1.0.0");
@@ -260,6 +262,8 @@ fn signers_are_remembered_when_everything_was_deleted() {
     fixture.cx.write(&name, zip(&release_entries("net", "1.3.0", "5", 0)));
     fixture.cx.another_machine();
 
-    fixture.mirror(["--offline", "--from", "disk", NET]).expect_failure(10, "must be signed");
+    fixture
+        .mirror(["--offline", "--from", "disk", NET])
+        .expect_failure(exit_code::VERIFICATION, "must be signed");
     assert_eq!(archive_count(&fixture), 0);
 }

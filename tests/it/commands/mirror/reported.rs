@@ -3,7 +3,7 @@
 use provender_test_support::fixtures::basic::{Fixture, edit_json, net_for_two_platforms};
 use provender_test_support::fixtures::names::{LINUX, MACOS, TOFU_HOST};
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{Dialect, ProviderSpec, Signing, TestRegistry};
+use provender_test_support::{Dialect, ProviderSpec, Signing, TestRegistry, exit_code};
 use serde_json::{Value, json};
 
 const TOFU_NET: &str = "registry.opentofu.org/acme/net";
@@ -112,7 +112,7 @@ fn reported_hash_does_not_stand_for_the_package() {
     write_entry(&fixture, "a", FORGED);
     fixture
         .install_in("a", ["--mirror", "../mirror"])
-        .expect_failure(10, "but the lock file allows");
+        .expect_failure(exit_code::VERIFICATION, "but the lock file allows");
 
     fixture
         .run(["mirror", TOFU_NET, "--platform", LINUX, "--from", "mirror", "--to", "named"])

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::module_mirror::{
     commit_changes, install_from_mirror, mirror_dir, mirror_source, mirrored_file,
@@ -137,7 +138,7 @@ fn all_spellings_of_a_url_share_a_repository() {
     );
     install_from_mirror(&fixture, "git::https://git.example.test/other")
         .1
-        .expect_failure(12, "does not have `git.example.test/other`");
+        .expect_failure(exit_code::NOT_FOUND, "does not have `git.example.test/other`");
 }
 
 #[test]
@@ -150,13 +151,13 @@ fn http_and_https_urls_cannot_share_a_repository() {
 
     mirror_source(&fixture, &url, &[]).expect_code(0);
     mirror_source(&fixture, &plain, &[])
-        .expect_failure(10, "was mirrored over an encrypted connection");
+        .expect_failure(exit_code::VERIFICATION, "was mirrored over an encrypted connection");
     assert_eq!(mirrored_file(&fixture, &url, "main.tf"), "# honest");
 
     fs::remove_dir_all(mirror_dir(&fixture)).unwrap();
     mirror_source(&fixture, &plain, &[]).expect_code(0);
     mirror_source(&fixture, &format!("{url}?ref=v1"), &[])
-        .expect_failure(10, "the tag `v1` has moved");
+        .expect_failure(exit_code::VERIFICATION, "the tag `v1` has moved");
 }
 
 #[test]

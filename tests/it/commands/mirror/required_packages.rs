@@ -11,7 +11,7 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::{HOST, LINUX, MODULE_LOCK};
 use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
 use provender_test_support::module::call;
-use provender_test_support::{Outcome, Reply};
+use provender_test_support::{Outcome, Reply, exit_code};
 
 fn lock(fixture: &Fixture, more: &[&str]) {
     fixture.cx.run(["lock", "--platform", LINUX].iter().chain(more)).expect_code(0);
@@ -86,7 +86,8 @@ fn providers_mirror_refuses_a_stale_lock_file_unless_it_ignores_it() {
     fixture.root([("acme/net", "~> 2.0")]);
     let platform = &format!("-platform={LINUX}");
 
-    let outcome = fixture.run(["providers", "mirror", platform, "mirror"]).expect_code(11);
+    let outcome =
+        fixture.run(["providers", "mirror", platform, "mirror"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("is locked at 1.0.0"), "{outcome}");
 
     fixture.run(["providers", "mirror", platform, "-lock-file=false", "mirror"]).expect_code(0);
@@ -101,7 +102,7 @@ fn entry_that_a_remote_state_may_need_is_stored_required_and_kept() {
     fixture.cx.write("main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     fixture.mirror([&format!("{HOST}/acme/net@2.0.0")]).expect_code(0);
 
-    verify(&fixture, &["--root", "."]).expect_failure(11, "does not have");
+    verify(&fixture, &["--root", "."]).expect_failure(exit_code::DIFFERENCE, "does not have");
     fixture.mirror(["--root", ".", "--allow-host", "localhost"]).expect_code(0);
     verify(&fixture, &["--root", "."]).expect_code(0);
 
@@ -131,7 +132,7 @@ fn only_a_lock_file_stands_in_for_an_unreadable_state_or_absent_configuration() 
     fixture.cx.write("terraform.tfstate", "{");
     let mirror = || fixture.mirror(["--root", ".", "--allow-host", "localhost"]);
 
-    let outcome = mirror().expect_code(1);
+    let outcome = mirror().expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("add it to `exclude`"), "{outcome}");
 
     lock(&fixture, &[]);
@@ -165,7 +166,7 @@ fn unknown_needs_fail_every_command_after_the_other_root_modules() {
 
     for outcome in [mirrored, pruned, verify(&fixture, &["--root", ".", "other"])] {
         assert!(outcome.stderr.contains("add it to `exclude`"), "{outcome}");
-        outcome.expect_code(12);
+        outcome.expect_code(exit_code::NOT_FOUND);
     }
 }
 
@@ -250,7 +251,7 @@ fn each_lock_file_stands_in_only_for_its_own_packages() {
     fixture.cx.write("modules/main.tf", fixture.cx.read("main.tf"));
 
     run_prune(&fixture, ["--root", "modules", "--yes", "--allow-empty"])
-        .expect_failure(12, "the variable `name` has no value");
+        .expect_failure(exit_code::NOT_FOUND, "the variable `name` has no value");
     let outcome = run_prune(&fixture, ["--root", "providers", "--yes"]).expect_code(0);
 
     assert!(outcome.stderr.contains("keeping all modules"), "{outcome}");
@@ -270,7 +271,7 @@ fn verify_requires_the_modules_and_fix_adds_them() {
     fixture.registry.clear_requests();
 
     verify(&fixture, &["--root", ".", "--providers-only"]).expect_code(0);
-    let outcome = verify(&fixture, &["--root", "."]).expect_code(11);
+    let outcome = verify(&fixture, &["--root", "."]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("found 3 problems"), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 
@@ -309,6 +310,6 @@ fn failure_in_a_second_group_is_reported() {
     lock(&fixture, &["--root", "b"]);
     publish("# new");
 
-    let outcome = fixture.mirror(["--root", "a", "b"]).expect_code(10);
+    let outcome = fixture.mirror(["--root", "a", "b"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("cannot mirror the root module `b`"), "{outcome}");
 }

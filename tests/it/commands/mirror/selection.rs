@@ -5,7 +5,7 @@ use std::fs;
 use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{FOREIGN, HOST, LINUX, NET};
-use provender_test_support::{ProviderSpec, TestRegistry};
+use provender_test_support::{ProviderSpec, TestRegistry, exit_code};
 
 /// The packages of `acme/net` in the mirror, as `VERSION_PLATFORM`.
 fn mirrored_packages(fixture: &Fixture) -> Vec<String> {
@@ -70,8 +70,8 @@ fn latest_and_all_versions_exclude_each_other() {
     let fixture = Fixture::standard();
     fixture
         .mirror(["--latest", "2", "--all-versions", NET])
-        .expect_failure(2, "cannot be used with");
-    fixture.mirror(["--latest", "0", NET]).expect_failure(2, "at least 1");
+        .expect_failure(exit_code::USAGE, "cannot be used with");
+    fixture.mirror(["--latest", "0", NET]).expect_failure(exit_code::USAGE, "at least 1");
 }
 
 #[test]
@@ -259,7 +259,7 @@ fn platforms_of_the_mirror_are_the_default() {
     ");
 
     let outcome = fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/odd"]);
-    let outcome = outcome.expect_code(12);
+    let outcome = outcome.expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("is published for: plan9_386"), "{outcome}");
 }
 
@@ -279,7 +279,7 @@ fn several_root_modules_and_lock_files_follow_one_option() {
     assert_eq!(outcome.stdout, "kept 2 provider packages (2.7 KiB)\n");
 
     fixture.mirror(["--lock", files[0], files[1], "--", NET]).expect_code(0);
-    let outcome = fixture.mirror(["--root", "a", NET]).expect_code(1);
+    let outcome = fixture.mirror(["--root", "a", NET]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("write addresses before `--root`"), "{outcome}");
 }
 

@@ -12,7 +12,7 @@ use provender_test_support::fixtures::provider_mirror::{
 };
 use provender_test_support::programs::report_skipped;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{ProviderSpec, tree};
+use provender_test_support::{ProviderSpec, exit_code, tree};
 
 /// A fixture with modules in its registry, whose `TMPDIR` is a file and therefore unusable.
 fn without_system_temp_dir() -> Fixture {
@@ -38,7 +38,7 @@ fn mirror_in_a_working_tree_needs_the_system_directory() {
     let fixture = without_system_temp_dir();
     fixture.cx.write(".git/HEAD", "ref: refs/heads/main\n");
 
-    let outcome = fixture.mirror([&format!("{HOST}/acme/base/any")]).expect_code(1);
+    let outcome = fixture.mirror([&format!("{HOST}/acme/base/any")]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("not-a-directory"), "{outcome}");
 
     let command = fixture.cx.command(["serve", "mirror", "--pull-through"]);

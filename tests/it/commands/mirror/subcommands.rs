@@ -1,6 +1,7 @@
 //! What the subcommands of `mirror` share: their names, previews and JSON results.
 
 use provender_test_support::archive::archive_file;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture, required_providers, run_line};
 use provender_test_support::fixtures::names::NET;
 use provender_test_support::fixtures::provider_mirror::{
@@ -14,7 +15,7 @@ use provender_test_support::tree;
 fn assert_check_fails_until_applied(fixture: &Fixture, line: &str) {
     let before = tree::tree_with_digests(&fixture.cx.work_dir());
     run_line(fixture, &format!("{line} --dry-run")).expect_code(0);
-    run_line(fixture, &format!("{line} --check")).expect_code(11);
+    run_line(fixture, &format!("{line} --check")).expect_code(exit_code::DIFFERENCE);
     assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), before, "{line}");
 
     run_line(fixture, line).expect_code(0);
@@ -32,7 +33,7 @@ fn word_without_a_namespace_gets_a_suggestion() {
         ("mirror aws@5.0.0 --to m", "such as `hashicorp/aws`"),
         ("mirror --from a --to m", "`provender mirror copy --from"),
     ] {
-        let refused = run_line(&fixture, line).expect_code(2);
+        let refused = run_line(&fixture, line).expect_code(exit_code::USAGE);
         assert!(refused.stderr.contains(hint), "{line}: {refused}");
     }
 }
@@ -100,7 +101,7 @@ fn root_selects_lock_files_for_verify_and_prune() {
     run_line(&fixture, verify).expect_code(0);
 
     run_prune(&fixture, ["--yes", "--unused-for", "0d", "--allow-empty"]).expect_code(0);
-    run_line(&fixture, verify).expect_failure(11, "is no longer in this mirror");
+    run_line(&fixture, verify).expect_failure(exit_code::DIFFERENCE, "is no longer in this mirror");
 }
 
 #[test]
@@ -127,7 +128,8 @@ fn prune_preview_asks_for_allow_empty_only_if_it_is_missing() {
     let line = "mirror prune --mirror mirror --unused-for 0 --check";
     assert!(run_line(&fixture, line).stderr.contains("--allow-empty"));
 
-    let allowed = run_line(&fixture, &format!("{line} --allow-empty")).expect_code(11);
+    let allowed =
+        run_line(&fixture, &format!("{line} --allow-empty")).expect_code(exit_code::DIFFERENCE);
     assert!(!allowed.stderr.contains("--allow-empty"), "{allowed}");
 }
 

@@ -6,7 +6,7 @@ use provender_test_support::fixtures::names::LINUX;
 use provender_test_support::listing::list;
 use provender_test_support::proxy::start_proxy;
 use provender_test_support::registry::paths;
-use provender_test_support::{Outcome, Reply, TestServer};
+use provender_test_support::{Outcome, Reply, TestServer, exit_code};
 use serde_json::{Value, json};
 
 const REGISTRY: &str = "registry.opentofu.org";
@@ -93,7 +93,7 @@ fn bad_index_fails_the_run() {
         (Reply::json(&json!({ "providers": [net, { "id": "acme/dns" }] })), "is malformed"),
     ] {
         public.route(PROVIDERS, reply);
-        assert_reports(&mirror(&fixture, &["acme/*"]).expect_code(13), expected);
+        assert_reports(&mirror(&fixture, &["acme/*"]).expect_code(exit_code::REMOTE), expected);
     }
 }
 

@@ -13,7 +13,7 @@ use provender_test_support::fixtures::basic::{Fixture, net_with_versions};
 use provender_test_support::fixtures::module_mirror::{commit_changes, registry_with_app_module};
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::repository::git;
-use provender_test_support::{Outcome, tree};
+use provender_test_support::{Outcome, exit_code, tree};
 
 /// How a mirror reaches `far`.
 #[derive(Debug, Clone, Copy)]
@@ -232,7 +232,7 @@ fn unsigned_version_needs_an_option_and_blocks_no_other() {
         fixture.cx.write(&mirrored_archive("plain", "2.0.0"), package);
         mirror(&fixture, "copy --from plain --to near --accept-new-keys").expect_code(0);
 
-        let refused = send(&fixture, method, "near", "").expect_code(10);
+        let refused = send(&fixture, method, "near", "").expect_code(exit_code::VERIFICATION);
         assert!(refused.stderr.contains("`--accept-new-keys`"), "{refused}");
         assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0"]);
 

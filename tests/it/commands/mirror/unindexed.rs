@@ -6,7 +6,7 @@ use provender_test_support::fixtures::basic::{CONFIG, Fixture};
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::fixtures::publish::{expect_error, run_words};
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{Outcome, TestBucket, archive};
+use provender_test_support::{Outcome, TestBucket, archive, exit_code};
 use serde_json::Value;
 
 const OWN: &str = "tf.example.test/acme/cmdb";
@@ -89,7 +89,12 @@ fn unpacked_provider_never_takes_the_place_of_an_archive() {
 
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
     add_unpacked(&fixture, NET, "1.0.0", 7);
-    expect_error(&fixture.cx, &format!("{COPY} --replace --accept-new-keys"), 10, "unpacked");
+    expect_error(
+        &fixture.cx,
+        &format!("{COPY} --replace --accept-new-keys"),
+        exit_code::VERIFICATION,
+        "unpacked",
+    );
 
     let published = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     assert_eq!(listed_h1(&fixture, "copy", NET, "1.0.0"), published);
@@ -102,7 +107,7 @@ fn rebuilt_unpacked_provider_needs_replace() {
     run_words(&fixture.cx, COPY).expect_code(0);
 
     let h1 = add_unpacked(&fixture, OWN, "1.0.0", 8);
-    expect_error(&fixture.cx, COPY, 10, "--replace");
+    expect_error(&fixture.cx, COPY, exit_code::VERIFICATION, "--replace");
     run_words(&fixture.cx, &format!("{COPY} --replace")).expect_code(0);
 
     assert_eq!(listed_h1(&fixture, "copy", OWN, "1.0.0"), h1);
@@ -144,9 +149,9 @@ fn symlinks_are_named_and_stop_only_their_packages() {
     for (line, code) in [
         ("mirror --to mirror", 0),
         ("mirror list --mirror mirror", 0),
-        ("mirror verify --mirror mirror", 11),
-        (COPY, 11),
-        (EXPORT, 11),
+        ("mirror verify --mirror mirror", exit_code::DIFFERENCE),
+        (COPY, exit_code::DIFFERENCE),
+        (EXPORT, exit_code::DIFFERENCE),
     ] {
         let outcome = run_words(&fixture.cx, line).expect_code(code);
         assert!(links.iter().all(|(name, _)| outcome.to_string().contains(name)), "{outcome}");
@@ -171,9 +176,9 @@ fn catalog_of_a_later_kind_is_named_and_its_files_stay() {
 
     for (line, code) in [
         ("mirror list --mirror mirror", 0),
-        ("mirror verify --mirror mirror --fix", 1),
-        (COPY, 1),
-        (EXPORT, 1),
+        ("mirror verify --mirror mirror --fix", exit_code::LOCAL),
+        (COPY, exit_code::LOCAL),
+        (EXPORT, exit_code::LOCAL),
     ] {
         let outcome = run_words(&fixture.cx, line).expect_code(code);
         assert!(outcome.stderr.contains("policies/a.json"), "{outcome}");
@@ -189,7 +194,7 @@ fn source_that_is_no_mirror_is_an_error() {
     fixture.cx.write("mirror/some/other/files/notes.txt", "");
 
     for line in [COPY, EXPORT, "mirror list --mirror mirror"] {
-        expect_error(&fixture.cx, line, 1, "is not a mirror");
+        expect_error(&fixture.cx, line, exit_code::LOCAL, "is not a mirror");
     }
     run_words(&fixture.cx, "mirror receipt --mirror mirror").expect_code(0);
 }
@@ -240,7 +245,8 @@ fn package_that_no_registry_has_counts_as_present() {
         }
 
         succeed(&format!("mirror verify --mirror {dir}"));
-        run_words(&fixture.cx, &line("3.0.0")).expect_failure(12, "has no provider");
+        run_words(&fixture.cx, &line("3.0.0"))
+            .expect_failure(exit_code::NOT_FOUND, "has no provider");
     }
 }
 
@@ -268,10 +274,10 @@ fn linked_directory_fails_a_transfer_unless_its_target_is_transferred() {
     let root = fixture.cx.work_dir().join("mirror");
 
     for (name, target, code) in [
-        ("other.test", "../elsewhere", 11),
+        ("other.test", "../elsewhere", exit_code::DIFFERENCE),
         ("other.test", "tf.example.test", 0),
-        ("tf.example.test/acme/dns", "../../../unmounted", 11),
-        ("tf.example.test/acme/cmdb/2.0.0", "../../../../elsewhere", 11),
+        ("tf.example.test/acme/dns", "../../../unmounted", exit_code::DIFFERENCE),
+        ("tf.example.test/acme/cmdb/2.0.0", "../../../../elsewhere", exit_code::DIFFERENCE),
         ("tf.example.test/acme/cmdb/2.0.0", "1.0.0", 0),
     ] {
         std::os::unix::fs::symlink(target, root.join(name)).unwrap();

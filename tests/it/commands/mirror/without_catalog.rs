@@ -5,7 +5,7 @@ use std::fs;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture};
 use provender_test_support::fixtures::names::{LINUX, MACOS, NET};
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{Outcome, ProviderSpec, TestBucket, archive, tree};
+use provender_test_support::{Outcome, ProviderSpec, TestBucket, archive, exit_code, tree};
 use serde_json::{Value, json};
 
 fn mirrored() -> Fixture {
@@ -109,7 +109,7 @@ fn archive_that_contradicts_its_index_stops_its_provider() {
 
     // The second run starts with a catalog that has only the other archives.
     for _ in 0..2 {
-        let outcome = fixture.mirror([NET]).expect_code(10);
+        let outcome = fixture.mirror([NET]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains(&format!("net_1.0.0_{LINUX}.zip`")), "{outcome}");
         assert_eq!(files(&fixture), before);
     }
@@ -440,5 +440,7 @@ fn swapped_archives_are_not_taken_for_misplaced_hashes() {
         fixture.cx.write(&format!("mirror/{NET}/{}", standard_name(version, LINUX)), bytes);
     }
 
-    fixture.run(["mirror", "--to", "mirror"]).expect_failure(10, "lists another");
+    fixture
+        .run(["mirror", "--to", "mirror"])
+        .expect_failure(exit_code::VERIFICATION, "lists another");
 }

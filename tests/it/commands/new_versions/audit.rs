@@ -9,7 +9,7 @@ use provender_test_support::fixtures::names::{HOST, MANIFEST};
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
-use provender_test_support::{Outcome, ProviderSpec};
+use provender_test_support::{Outcome, ProviderSpec, exit_code};
 
 /// `acme/net` is old and required. `acme/dns` was released just now.
 fn fixture(project_file: &str) -> Fixture {
@@ -60,7 +60,8 @@ fn provider_that_is_too_new_is_removed_even_after_a_failure() {
         init(&fixture, "").expect_code(0);
         let before = fixture.lock_file();
 
-        let outcome = init(&fixture, &format!("{}\n{end}", add_provider())).expect_code(1);
+        let outcome =
+            init(&fixture, &format!("{}\n{end}", add_provider())).expect_code(exit_code::LOCAL);
 
         assert!(outcome.stderr.contains("too new"), "{outcome}");
         assert_eq!(fixture.lock_file(), before);
@@ -74,11 +75,11 @@ fn minimum_age_alone_does_not_stop_a_configuration_that_cannot_be_read() {
     fixture.cx.write("new.tf", "future syntax ?\n");
 
     assert_eq!(init(&fixture, "echo started").expect_code(0).stdout, "started\n");
-    init(&fixture, &add_provider()).expect_failure(1, "it is too new");
+    init(&fixture, &add_provider()).expect_failure(exit_code::LOCAL, "it is too new");
     assert_eq!(fixture.lock_file(), None);
 
     fixture.cx.write("provender.hcl", "deny \"acme/other\" {}\n");
-    assert_eq!(init(&fixture, "echo started").expect_code(1).stdout, "");
+    assert_eq!(init(&fixture, "echo started").expect_code(exit_code::LOCAL).stdout, "");
 }
 
 #[test]
@@ -86,7 +87,9 @@ fn too_new_provider_that_only_a_remote_state_needs_stays() {
     let fixture = fixture("min_age = \"7d\"\n");
     fixture.cx.write("backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     write_program(&fixture, "bin/terraform", &add_provider());
-    fixture.run(["exec", "terraform", "init", "-backend=false"]).expect_failure(1, "it is too new");
+    fixture
+        .run(["exec", "terraform", "init", "-backend=false"])
+        .expect_failure(exit_code::LOCAL, "it is too new");
 
     let outcome = init(&fixture, &add_provider()).expect_code(0);
 
@@ -98,7 +101,7 @@ fn too_new_provider_that_only_a_remote_state_needs_stays() {
 fn denied_module_is_removed_with_its_record_and_nothing_else() {
     let fixture = fixture(&format!("deny \"{HOST}/acme/far/any\" {{}}\n"));
 
-    let outcome = init(&fixture, &add_module("symbols:names")).expect_code(1);
+    let outcome = init(&fixture, &add_module("symbols:names")).expect_code(exit_code::LOCAL);
 
     assert!(outcome.stderr.contains("module `symbols:names`"), "{outcome}");
     assert!(!exists(&fixture, ".terraform/modules/symbols:names"));
@@ -113,8 +116,9 @@ fn nothing_is_removed_through_a_link_or_a_key() {
     fs::create_dir_all(fixture.cx.work_dir().join(".terraform/modules")).unwrap();
 
     let link = "ln -s ../../kept .terraform/modules/far";
-    init(&fixture, &format!("{link}\n{}", add_module("far"))).expect_failure(1, "is denied");
-    init(&fixture, &add_module("../../kept")).expect_failure(1, "is denied");
+    init(&fixture, &format!("{link}\n{}", add_module("far")))
+        .expect_failure(exit_code::LOCAL, "is denied");
+    init(&fixture, &add_module("../../kept")).expect_failure(exit_code::LOCAL, "is denied");
 
     assert!(kept.exists() && !exists(&fixture, ".terraform/modules/far"));
 }
@@ -127,7 +131,7 @@ fn locked_module_must_stay_and_unlocked_calls_are_no_violation() {
     init(&fixture, &add_module("far")).expect_code(0);
 
     let replace = add_module("far").replace("1.0.0", "0.9.0");
-    let outcome = init(&fixture, &replace).expect_code(1);
+    let outcome = init(&fixture, &replace).expect_code(exit_code::LOCAL);
 
     assert!(outcome.stderr.contains("it is not the locked"), "{outcome}");
     assert!(!exists(&fixture, ".terraform/modules/far"));
@@ -141,8 +145,9 @@ fn providers_lock_cannot_add_a_release_that_is_too_new() {
     let before = fixture.lock_file();
 
     write_program(&fixture, "bin/terraform", &add_provider());
-    let outcome =
-        fixture.run(["exec", "terraform", "-chdir=.", "providers", "lock"]).expect_code(1);
+    let outcome = fixture
+        .run(["exec", "terraform", "-chdir=.", "providers", "lock"])
+        .expect_code(exit_code::LOCAL);
 
     assert!(outcome.stderr.contains("too new"), "{outcome}");
     assert_eq!(fixture.lock_file(), before);
@@ -159,7 +164,7 @@ fn later_rule_stops_a_plan_but_a_later_minimum_age_does_not() {
     fixture.run(["exec", "terraform", "plan"]).expect_code(0);
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/dns\" {{}}\n"));
-    assert_eq!(fixture.run(["exec", "terraform", "plan"]).expect_code(1).stdout, "");
+    assert_eq!(fixture.run(["exec", "terraform", "plan"]).expect_code(exit_code::LOCAL).stdout, "");
     fixture.run(["exec", "terraform", "state", "list"]).expect_code(0);
     assert!(exists(&fixture, &provider_dir("dns")));
 }
@@ -172,7 +177,7 @@ fn denied_module_stops_a_plan_only_while_it_is_called() {
     write_program(&fixture, "bin/terraform", "");
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/far/any\" {{}}\n"));
-    fixture.run(["exec", "terraform", "plan"]).expect_failure(1, "is denied");
+    fixture.run(["exec", "terraform", "plan"]).expect_failure(exit_code::LOCAL, "is denied");
 
     fixture.cx.write("far.tf", "");
     fixture.run(["exec", "terraform", "plan"]).expect_code(0);

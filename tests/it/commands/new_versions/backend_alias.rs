@@ -5,7 +5,7 @@ use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::names::{HOST, LINUX, OTHER_HOST};
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::module::call;
-use provender_test_support::{ProviderSpec, Reply, TestRegistry};
+use provender_test_support::{ProviderSpec, Reply, TestRegistry, exit_code};
 
 const ALIAS: &str = "localterraform.com";
 
@@ -108,7 +108,7 @@ fn rule_may_name_the_real_host_or_the_alias() {
         assert!(outcome.code != 0 && outcome.stderr.contains("denied"), "{outcome}");
 
         fixture.cx.write("provender.hcl", format!("deny \"{ALIAS}/{package}\" {{}}\n"));
-        fixture.install(["--root", "a"]).expect_failure(12, "is denied");
+        fixture.install(["--root", "a"]).expect_failure(exit_code::NOT_FOUND, "is denied");
     }
 }
 
@@ -120,7 +120,7 @@ fn rule_for_the_alias_does_not_allow_a_denied_host() {
         let rules = format!("deny \"{OTHER_HOST}/{package}\" {{}}\nallow \"{ALIAS}/**\" {{}}\n");
         fixture.cx.write("provender.hcl", rules);
 
-        fixture.install(["--root", "b"]).expect_failure(12, "is denied");
+        fixture.install(["--root", "b"]).expect_failure(exit_code::NOT_FOUND, "is denied");
     }
 }
 
@@ -130,7 +130,9 @@ fn cache_does_not_supply_the_provider_of_another_host() {
     fixture.install(["--root", "b"]).expect_code(0);
 
     fixture.cx.write("a/.terraform.lock.hcl", fixture.cx.read("b/.terraform.lock.hcl"));
-    fixture.install(["--root", "a"]).expect_failure(10, "but the lock file allows");
+    fixture
+        .install(["--root", "a"])
+        .expect_failure(exit_code::VERIFICATION, "but the lock file allows");
 
     fixture.uninstall_in("b");
     fixture.install(["--root", "b", "--offline"]).expect_code(0);

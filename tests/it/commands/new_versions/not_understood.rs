@@ -3,6 +3,7 @@
 
 use provender_foundation::address::Platform;
 use provender_test_support::Outcome;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers, write_program};
 use provender_test_support::fixtures::names::{HOST, MANIFEST};
 use provender_test_support::fixtures::remote_module::{
@@ -123,7 +124,7 @@ fn provider_of_an_unlocked_requirement_is_left_to_the_tool() {
     let outcome = fixture.run(["install"]).expect_code(0);
     assert!(outcome.stderr.contains("acme/new` is left to `init`"), "{outcome}");
 
-    let outcome = fixture.run(["lock"]).expect_code(11);
+    let outcome = fixture.run(["lock"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("run `init` once"), "{outcome}");
     assert_eq!(fixture.lock_file(), before);
     assert_ne!(fixture.run(["mirror", "--to", "mirror", "--root", "."]).code, 0);
@@ -134,7 +135,7 @@ fn block_is_found_in_json_and_in_a_called_module() {
     let fixture = with_feature("new.tf", &call("child", "./child"));
     fixture.cx.write("child/main.tf.json", r#"{"library": {"names": {"source": "a/b/c"}}}"#);
 
-    assert_is_named(&fixture.run(["lock", "--check"]).expect_code(11));
+    assert_is_named(&fixture.run(["lock", "--check"]).expect_code(exit_code::DIFFERENCE));
 
     fixture.cx.write("child/main.tf.json", r#"{"library": {"names": {"source": "./names"}}}"#);
     assert_is_named(&fixture.run(["lock", "--check"]).expect_code(0));
@@ -157,7 +158,7 @@ fn unknown_function_in_a_locked_source_stops_only_the_tool() {
     assert_is_named(&fixture.run(["mirror", "--to", "mirror", "--root", "."]).expect_code(0));
     fixture.run(["verify"]).expect_code(0);
 
-    let outcome = fixture.run(["exec", "terraform", "get"]).expect_code(1);
+    let outcome = fixture.run(["exec", "terraform", "get"]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("ignore the module lock"), "{outcome}");
 }
 
@@ -189,7 +190,7 @@ fn deny_rule_lets_the_tool_use_what_it_has_installed_unless_that_is_denied() {
     );
 
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/names/any\" {{}}\n"));
-    fixture.run(["exec", "terraform", "init"]).expect_failure(1, "is denied");
+    fixture.run(["exec", "terraform", "init"]).expect_failure(exit_code::LOCAL, "is denied");
 }
 
 #[test]
@@ -217,7 +218,7 @@ fn unknown_flag_may_have_a_separate_value() {
 
     fixture
         .run(["exec", "terraform", "get", "-update", "dir"])
-        .expect_failure(1, "an argument is not an option");
+        .expect_failure(exit_code::LOCAL, "an argument is not an option");
 }
 
 #[test]

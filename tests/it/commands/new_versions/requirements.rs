@@ -1,5 +1,6 @@
 //! What newer releases add to provider requirements, and to the options that skip or find them.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::names::{HOST, LINUX};
 
@@ -54,11 +55,11 @@ fn requirement_takes_values_from_the_environment_only_if_the_tool_is_named() {
     fixture.cx.env("TF_VAR_pin", "1.1.0");
 
     for command in ["install", "lock"] {
-        let outcome = fixture.run([command, "--platform", LINUX]).expect_code(12);
+        let outcome = fixture.run([command, "--platform", LINUX]).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("--tool terraform"), "{outcome}");
         assert_eq!(fixture.lock_file(), None);
     }
-    fixture.mirror(["--root", "."]).expect_failure(12, "depends on `TF_VAR_pin`");
+    fixture.mirror(["--root", "."]).expect_failure(exit_code::NOT_FOUND, "depends on `TF_VAR_pin`");
 
     fixture.install(["--tool", "terraform"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));

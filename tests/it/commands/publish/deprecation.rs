@@ -1,6 +1,7 @@
 //! `deprecate` blocks, in the project file of a client, a server and a mirror.
 
 use provender_test_support::TestContext;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::publish::{VPC, expect_error, publisher_context, run_words};
@@ -92,8 +93,8 @@ fn deprecation_needs_a_reason_and_lifts_no_denial() {
     let install = "-C root install --mirror ../m";
 
     cx.write("root/provender.hcl", format!("deprecate \"{VPC}\" {{}}"));
-    expect_error(&cx, install, 2, "needs a `reason`");
+    expect_error(&cx, install, exit_code::USAGE, "needs a `reason`");
 
     cx.write("root/provender.hcl", rule("deny", VPC) + &rule("deprecate", VPC));
-    expect_error(&cx, install, 12, "is denied");
+    expect_error(&cx, install, exit_code::NOT_FOUND, "is denied");
 }

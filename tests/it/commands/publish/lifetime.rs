@@ -9,7 +9,7 @@ use provender_test_support::fixtures::publish::{
 use provender_test_support::oci::{OciAuth, TestOciRegistry};
 use provender_test_support::serve::MirrorServer;
 use provender_test_support::signing::Signer;
-use provender_test_support::{TestBucket, TestContext, tree};
+use provender_test_support::{TestBucket, TestContext, exit_code, tree};
 
 fn publish_both(cx: &TestContext, mirror: &str, size: usize) {
     write_dist(cx, "1.0.0", size, Signer::publisher());
@@ -65,7 +65,7 @@ fn no_command_replaces_a_published_version() {
         "mirror copy --from other --to m --replace".to_owned(),
         export(&cx, "other", "m") + " --replace",
     ] {
-        expect_error(&cx, &line, 10, "a published version never changes");
+        expect_error(&cx, &line, exit_code::VERIFICATION, "a published version never changes");
     }
 
     assert_eq!(packages(&cx, "m"), before);
@@ -91,7 +91,12 @@ fn repair_keeps_a_damaged_file_and_the_same_content_restores_it() {
     let lost = format!("m/{PUBLISHED_NET}/terraform-provider-net_1.0.0_linux_amd64.zip");
     fs::remove_file(cx.work_dir().join(lost)).unwrap();
 
-    expect_error(&cx, "mirror verify --mirror m --fix", 10, "publish the same content again");
+    expect_error(
+        &cx,
+        "mirror verify --mirror m --fix",
+        exit_code::VERIFICATION,
+        "publish the same content again",
+    );
     assert!(damaged.exists());
 
     publish_both(&cx, "m", 10);
@@ -107,7 +112,8 @@ fn release_that_a_restored_catalog_lacks_can_be_published_again() {
     run_words(&cx, &format!("publish {VPC}@1.1.0 vpc --mirror m")).expect_code(0);
     cx.write(&catalog, backup);
 
-    let outcome = run_words(&cx, "mirror verify --mirror m --fix").expect_code(11);
+    let outcome =
+        run_words(&cx, "mirror verify --mirror m --fix").expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("`provender publish`"), "{outcome}");
     assert!(!outcome.stderr.contains("delete"), "{outcome}");
     assert_eq!(packages(&cx, "m").len(), 2);
@@ -135,10 +141,15 @@ fn deleted_version_never_comes_back() {
     publish_both(&cx, "m", 10);
     let import = export(&cx, "m", "m");
 
-    expect_error(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m"), 2, "--yes");
-    expect_error(&cx, &format!("mirror delete {VPC}@1.0.1 --mirror m -y"), 12, "not published");
+    expect_error(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m"), exit_code::USAGE, "--yes");
+    expect_error(
+        &cx,
+        &format!("mirror delete {VPC}@1.0.1 --mirror m -y"),
+        exit_code::NOT_FOUND,
+        "not published",
+    );
     let remote = format!("mirror delete {VPC}@1.0.0 --mirror https://127.0.0.1:1");
-    expect_error(&cx, &remote, 2, "where the server's storage is");
+    expect_error(&cx, &remote, exit_code::USAGE, "where the server's storage is");
     run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --dry-run")).expect_code(0);
     assert_eq!(packages(&cx, "m").len(), 3);
 
@@ -171,14 +182,19 @@ fn copies_refuse_the_numbers_of_deleted_versions() {
     }
 
     run_words(&cx, "mirror copy --from m --to copy --check")
-        .expect_failure(11, "denied, allowed or reserved");
+        .expect_failure(exit_code::DIFFERENCE, "denied, allowed or reserved");
     run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
     run_words(&cx, "mirror copy --from m --to copy --check").expect_code(0);
     run_words(&cx, &export(&cx, "copy", "inside")).expect_code(0);
 
-    expect_error(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror inside"), 10, "was deleted");
+    expect_error(
+        &cx,
+        &format!("publish {VPC}@1.0.0 vpc --mirror inside"),
+        exit_code::VERIFICATION,
+        "was deleted",
+    );
     let provider = format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror inside");
-    expect_error(&cx, &provider, 10, "was deleted");
+    expect_error(&cx, &provider, exit_code::VERIFICATION, "was deleted");
 
     run_words(&cx, "mirror receipt receipt.json --mirror inside").expect_code(0);
     let again =
@@ -229,7 +245,7 @@ fn denied_release_is_transferred_with_its_packages() {
 
     write_dist(&cx, "1.0.0", 20, Signer::publisher());
     let publish = format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror inside");
-    expect_error(&cx, &publish, 10, "already published");
+    expect_error(&cx, &publish, exit_code::VERIFICATION, "already published");
 }
 
 #[test]
@@ -242,7 +258,7 @@ fn copy_of_other_platforms_reserves_the_number() {
     expect_error(
         &cx,
         &format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror copy"),
-        10,
+        exit_code::VERIFICATION,
         "reserved",
     );
 
@@ -259,7 +275,12 @@ fn copy_of_providers_reserves_the_numbers_of_modules() {
 
     run_words(&cx, "mirror copy --from m --to copy --providers-only").expect_code(0);
 
-    expect_error(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror copy"), 10, "was deleted");
+    expect_error(
+        &cx,
+        &format!("publish {VPC}@1.0.0 vpc --mirror copy"),
+        exit_code::VERIFICATION,
+        "was deleted",
+    );
 }
 
 #[test]
@@ -290,7 +311,7 @@ fn interrupted_release_is_hidden_until_the_same_content_finishes_it() {
 
     // Two requests test conditional puts, one reserves the version, and one stores a package.
     bucket.reject_after("PUT", 4, 403, "AccessDenied");
-    run_words(&cx, &publish).expect_failure(4, "AccessDenied");
+    run_words(&cx, &publish).expect_failure(exit_code::AUTHENTICATION, "AccessDenied");
     bucket.stop_rejecting();
     assert_eq!(
         bucket.keys().iter().filter(|key| key.starts_with(&format!("m/{PUBLISHED_NET}"))).count(),
@@ -299,7 +320,7 @@ fn interrupted_release_is_hidden_until_the_same_content_finishes_it() {
     run_words(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
 
     write_dist(&cx, "1.0.0", 20, Signer::publisher());
-    expect_error(&cx, &publish, 10, "unfinished upload");
+    expect_error(&cx, &publish, exit_code::VERIFICATION, "unfinished upload");
 
     publish_both(&cx, &mirror, 10);
     run_words(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);

@@ -8,7 +8,7 @@ use provender_test_support::fixtures::publish::{
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{TestContext, symlink};
+use provender_test_support::{TestContext, exit_code, symlink};
 use serde_json::{Value, json};
 
 fn write_files(cx: &TestContext, names: &str) {
@@ -93,7 +93,12 @@ fn symlink_leads_only_to_published_files() {
     let link = cx.work_dir().join("vpc/link");
     for target in ["also/prod.tfvars", ".terraform/x", "../outside"] {
         symlink(target, &link).unwrap();
-        expect_error(&cx, &format!("publish {VPC}@1.0.0 vpc --dry-run"), 10, "symlink `link`");
+        expect_error(
+            &cx,
+            &format!("publish {VPC}@1.0.0 vpc --dry-run"),
+            exit_code::VERIFICATION,
+            "symlink `link`",
+        );
         std::fs::remove_file(&link).unwrap();
     }
 }
@@ -111,7 +116,12 @@ fn incomplete_module_is_refused() {
         let cx = publisher_context();
         cx.write(&format!("bad/{name}"), text);
 
-        expect_error(&cx, &format!("publish {VPC}@1.0.0 bad --mirror m"), 10, expected);
+        expect_error(
+            &cx,
+            &format!("publish {VPC}@1.0.0 bad --mirror m"),
+            exit_code::VERIFICATION,
+            expected,
+        );
         assert!(!cx.work_dir().join("m").exists());
     }
 }
@@ -151,7 +161,7 @@ fn argument_follows_no_symlink_out_of_a_repository() {
         (PUBLISHED_NET, "--key repo/out/key.asc"),
     ] {
         let line = format!("publish {address}@1.0.0 {arguments} --dry-run");
-        expect_error(&cx, &line, 10, "leads out of its repository");
+        expect_error(&cx, &line, exit_code::VERIFICATION, "leads out of its repository");
     }
 
     run_words(&cx, &format!("publish {VPC}@1.0.0 repo/alias --dry-run")).expect_code(0);
@@ -161,7 +171,12 @@ fn argument_follows_no_symlink_out_of_a_repository() {
 fn directory_with_only_submodules_must_be_named() {
     let cx = publisher_context();
     cx.write("modules/a/main.tf", "");
-    expect_error(&cx, &format!("publish {VPC}@1.0.0 --dry-run"), 10, "name the directory");
+    expect_error(
+        &cx,
+        &format!("publish {VPC}@1.0.0 --dry-run"),
+        exit_code::VERIFICATION,
+        "name the directory",
+    );
 
     let outcome = run_words(&cx, &format!("publish {VPC}@1.0.0 . --dry-run")).expect_code(0);
     assert!(outcome.stderr.contains("no configuration at its top"), "{outcome}");
@@ -210,7 +225,7 @@ fn untracked_files_are_named_and_can_be_included() {
         expect_error(
             &cx,
             &format!("publish {VPC}@1.0.0 vpc --dry-run --include {path}"),
-            2,
+            exit_code::USAGE,
             problem,
         );
     }
@@ -223,7 +238,7 @@ fn file_that_stands_in_for_its_content_is_refused() {
     {
         let cx = publisher_context();
         cx.write("vpc/files/data.bin", content);
-        expect_error(&cx, &publish, 10, expected);
+        expect_error(&cx, &publish, exit_code::VERIFICATION, expected);
     }
 
     let cx = publisher_context();
@@ -233,12 +248,12 @@ fn file_that_stands_in_for_its_content_is_refused() {
     init_and_commit(&cx);
 
     git(&cx.work_dir(), &["sparse-checkout", "set", "--sparse-index", "vpc/other"]);
-    expect_error(&cx, &publish, 10, "sparse checkout has left out");
+    expect_error(&cx, &publish, exit_code::VERIFICATION, "sparse checkout has left out");
     git(&cx.work_dir(), &["sparse-checkout", "disable"]);
 
     std::fs::remove_file(&link).unwrap();
     cx.write("vpc/link.tf", "main.tf");
-    expect_error(&cx, &publish, 10, "as a text file");
+    expect_error(&cx, &publish, exit_code::VERIFICATION, "as a text file");
 }
 
 #[test]

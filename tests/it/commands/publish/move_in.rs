@@ -2,6 +2,7 @@
 
 use provender_test_support::ProviderSpec;
 use provender_test_support::archive::archive_file;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{
     Fixture, required_providers, with_compromised_registry,
 };
@@ -39,7 +40,7 @@ fn module_moves_without_its_broken_versions_and_old_locks_still_install() {
     let allow = format!("--allow-host {}", origins.server.host());
     let command = format!("publish {address} --from {HOST} --mirror m {allow} --json");
     for action in ["published", "kept"] {
-        let result = run_words(cx, &command).expect_code(10).result();
+        let result = run_words(cx, &command).expect_code(exit_code::VERIFICATION).result();
         let moved =
             ["3.0.0", "1.0.0"].map(|version| json!({ "version": version, "action": action }));
         assert_eq!(json!([result["versions"], result["failed"]]), json!([moved, ["2.0.0"]]));
@@ -59,7 +60,7 @@ fn provider_moves_with_all_its_keys_once_they_are_confirmed() {
     let command = format!("publish {PUBLISHED_NET} --from {HOST} --mirror m");
 
     for key in ["[KEY]` for 1.0.0", "[UNTRUSTED_KEY]` for 2.0.0"] {
-        expect_error(cx, &command, 2, key);
+        expect_error(cx, &command, exit_code::USAGE, key);
     }
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
 
@@ -82,7 +83,7 @@ fn provider_moves_with_the_platforms_that_its_registry_has() {
     run_words(cx, &format!("lock --platform {LINUX}")).expect_code(0);
 
     let command = format!("publish {HOST}/acme/net --from {HOST} --mirror m --accept-new-keys");
-    let outcome = run_words(cx, &command).expect_code(10);
+    let outcome = run_words(cx, &command).expect_code(exit_code::VERIFICATION);
 
     assert!(outcome.stderr.contains("signed for plan9_arm"), "{outcome}");
     assert!(outcome.stdout.contains("1 not published: 2.0.0"), "{outcome}");
@@ -102,7 +103,7 @@ fn addresses_that_do_not_fit_together_are_refused() {
         (format!("{PUBLISHED_NET} --from {HOST}/acme/*"), "in the same parts"),
         (format!("tf.example.test/acme/** --from {HOST}/**"), "in the same parts"),
     ] {
-        expect_error(&fixture.cx, &format!("publish {arguments}"), 2, expected);
+        expect_error(&fixture.cx, &format!("publish {arguments}"), exit_code::USAGE, expected);
     }
 }
 
@@ -138,7 +139,7 @@ fn registry_moves_without_its_dead_packages_once_all_keys_are_confirmed() {
     );
 
     let command = format!("publish tf.example.test/** --from {HOST} --mirror m");
-    expect_error(cx, &command, 2, "acme/dns` and 1 more");
+    expect_error(cx, &command, exit_code::USAGE, "acme/dns` and 1 more");
 
     for (option, summary) in [
         ("--dry-run", "would publish 7 versions of 4 packages"),
@@ -161,7 +162,7 @@ fn namespace_moves_under_a_new_name_and_a_hint_leaves_out_its_broken_release() {
     list(&fixture.registry, "modules", &["acme/bad/any", "acme/base/any"]);
 
     let command = format!("publish tf.example.test/new/*/* --from {HOST}/acme/*/* --mirror m");
-    let outcome = run_words(cx, &command).expect_code(10);
+    let outcome = run_words(cx, &command).expect_code(exit_code::VERIFICATION);
     assert!(cx.read("m/modules/tf.example.test/new/base/any/versions").contains("1.1.0"));
 
     let block = format!("deny \"{HOST}/acme/bad/any@1.0.0\" {{}}");
@@ -186,7 +187,7 @@ fn failing_target_stops_only_its_namespace() {
     fixture.cx.write("m/modules/tf.example.test/acme", "not a directory");
 
     let command = format!("publish tf.example.test/*/*/* --from {HOST} --mirror m -j1 --json");
-    let result = run_words(&fixture.cx, &command).expect_code(1).result();
+    let result = run_words(&fixture.cx, &command).expect_code(exit_code::LOCAL).result();
 
     assert_eq!(result["failed"].as_array().unwrap().len(), 8);
     assert_eq!(result["packages"][5]["versions"][0]["action"], "published");

@@ -3,6 +3,7 @@
 use std::fs;
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::publish::{
     PUBLISHED_NET, expect_error, publisher_context, run_words, write_dist,
 };
@@ -55,7 +56,7 @@ fn release_that_clients_would_refuse_is_not_published() {
             None => fs::remove_file(cx.work_dir().join(name)).unwrap(),
         }
 
-        expect_error(&cx, &publish("1.0.0"), 10, expected);
+        expect_error(&cx, &publish("1.0.0"), exit_code::VERIFICATION, expected);
         assert!(!cx.work_dir().join("m").exists());
     }
 }
@@ -68,7 +69,7 @@ fn first_key_is_pinned() {
     assert!(cx.read(&format!("m/{PUBLISHED_NET}/versions")).contains(r#""protocols":["6.0"]"#));
 
     write_dist(&cx, "2.0.0", 10, Signer::untrusted());
-    expect_error(&cx, &publish("2.0.0"), 10, "--accept-new-keys");
+    expect_error(&cx, &publish("2.0.0"), exit_code::VERIFICATION, "--accept-new-keys");
 
     run_words(&cx, &format!("{} --accept-new-keys", publish("2.0.0"))).expect_code(0);
     run_words(&cx, "mirror verify --mirror m --require-signature").expect_code(0);

@@ -8,7 +8,7 @@ use provender_test_support::module::call;
 use provender_test_support::serve::{MirrorServer, TOKEN};
 use provender_test_support::signing::Signer;
 use provender_test_support::tls::Authority;
-use provender_test_support::{TestBucket, TestContext};
+use provender_test_support::{TestBucket, TestContext, exit_code};
 
 fn start_with_tls(cx: &mut TestContext, arguments: &str) -> MirrorServer {
     let (certificate, key) = Authority::shared().server_pem(&[]);
@@ -62,15 +62,15 @@ fn refused_upload_says_why() {
     run_words(&cx, &publish).expect_code(0);
 
     cx.write("vpc/main.tf", "# other");
-    expect_error(&cx, &publish, 10, "already published with other content");
+    expect_error(&cx, &publish, exit_code::VERIFICATION, "already published with other content");
 
     write_dist(&cx, "1.0.0", 8 << 10, Signer::publisher());
     let large = format!("publish {host}/acme/net@1.0.0 --key key.asc");
-    expect_error(&cx, &large, 13, "--max-upload-size");
+    expect_error(&cx, &large, exit_code::REMOTE, "--max-upload-size");
 
     for (token, expected) in [(READER, "publish=acme"), ("unknown", "--token-stdin")] {
         use_token(&mut cx, &server, token);
-        expect_error(&cx, &publish, 4, expected);
+        expect_error(&cx, &publish, exit_code::AUTHENTICATION, expected);
     }
 }
 

@@ -9,7 +9,7 @@ use provender_test_support::fixtures::git::{marker_file, mirror_root_a};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MANIFEST, MODULE_LOCK};
 use provender_test_support::repository::git;
-use provender_test_support::{Outcome, ProviderSpec, Reply};
+use provender_test_support::{Outcome, ProviderSpec, Reply, exit_code};
 use serde_json::json;
 
 /// Text that imitates CI commands and one of our hints. HCL and JSON read `\n` as a line end.
@@ -71,20 +71,26 @@ fn repositories_forge_no_output() {
         ("x\n::error::FORGED\n.tf", "{{{".to_owned()),
         ("x\n::error::FORGED\n/main.tf", "{{{".to_owned()),
     ] {
-        check_forged_file(name, &text, &all, 1, "FORGED");
+        check_forged_file(name, &text, &all, exit_code::LOCAL, "FORGED");
     }
 
     let archive = module(&format!("source = \"https://localhost:1/{FORGED_IN_URL}.zip\""));
-    check_forged_file("main.tf", &archive, &resolving, 13, "FORGED");
+    check_forged_file("main.tf", &archive, &resolving, exit_code::REMOTE, "FORGED");
 
     let git_ref = module(&format!("source = \"git::https://localhost:1/x?ref={FORGED_IN_URL}\""));
-    check_forged_file("main.tf", &git_ref, &resolving, 1, "its ref contains control characters");
+    check_forged_file(
+        "main.tf",
+        &git_ref,
+        &resolving,
+        exit_code::LOCAL,
+        "its ref contains control characters",
+    );
 
     let entry = module(&format!("source = \"{FORGED}\"\nhash = \"{FORGED}\""));
-    check_forged_file(MODULE_LOCK, &entry, &all, 1, "found control characters");
+    check_forged_file(MODULE_LOCK, &entry, &all, exit_code::LOCAL, "found control characters");
 
     let state = format!(r#"{{"version":4,"resources":[{{"provider":"{FORGED}"}}]}}"#);
-    check_forged_file("terraform.tfstate", &state, &["install -v"], 1, "FORGED");
+    check_forged_file("terraform.tfstate", &state, &["install -v"], exit_code::LOCAL, "FORGED");
 
     // These commands only warn.
     check_forged_file("terraform.tfstate", &state, &["mirror --to ../m"], 0, "FORGED");
@@ -113,7 +119,10 @@ fn registries_forge_no_output() {
         for more in [&["-vv"][..], &["--json"]] {
             let arguments = ["mirror", &address, "--platform", "linux_amd64", "--to", "m"];
             assert_not_forged(
-                &fixture.cx.run(arguments.iter().chain(more)).expect_failure(13, "FORGED"),
+                &fixture
+                    .cx
+                    .run(arguments.iter().chain(more))
+                    .expect_failure(exit_code::REMOTE, "FORGED"),
             );
         }
     }
@@ -142,7 +151,10 @@ fn foreign_mirrors_forge_no_output() {
     ];
     let outcomes = commands.map(|arguments| fixture.cx.run(arguments));
 
-    assert_eq!(outcomes.each_ref().map(|outcome| outcome.code), [12, 0, 0, 10, 10]);
+    assert_eq!(
+        outcomes.each_ref().map(|outcome| outcome.code),
+        [exit_code::NOT_FOUND, 0, 0, exit_code::VERIFICATION, exit_code::VERIFICATION]
+    );
     outcomes.iter().for_each(assert_not_forged);
     assert!(outcomes[0].stderr.contains("FORGED"), "{}", outcomes[0]);
 }
@@ -158,7 +170,7 @@ fn arguments_forge_no_output() {
         &["mirror", &forged, "--to", "m"],
         &[forged.as_str(), "x"],
     ] {
-        assert_not_forged(&fixture.cx.run(arguments).expect_failure(2, "FORGED"));
+        assert_not_forged(&fixture.cx.run(arguments).expect_failure(exit_code::USAGE, "FORGED"));
     }
 }
 
@@ -208,7 +220,10 @@ fn git_settings_in_a_foreign_mirror_are_reported_and_not_obeyed() {
     // The objects are missing, so git would fetch them with the command from these settings.
     fs::write(dir.join("config"), hostile_settings(&fixture, "")).unwrap();
 
-    let outcome = fixture.base.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(11);
+    let outcome = fixture
+        .base
+        .run(["mirror", "verify", "--mirror", "mirror"])
+        .expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains("/config"), "{outcome}");
 
     fixture.install("a", ["--no-cache", "--mirror", "../mirror"]).expect_code(0);
@@ -248,7 +263,7 @@ fn symlinks_and_directories_are_not_treated_as_submodules() {
 
     mirror_root_a(&fixture, &[]).expect_code(0);
     // The module is fetched, and then refused because `sub` looks like a git repository.
-    fixture.install("a", []).expect_failure(10, "looks like a git repository");
+    fixture.install("a", []).expect_failure(exit_code::VERIFICATION, "looks like a git repository");
 
     assert_eq!(git(&own, &["remote", "get-url", "origin"]), "https://own.example/x");
     assert!(!marker_file(&fixture).exists());
@@ -288,7 +303,7 @@ fn local_repository_supplies_refs_and_objects_but_no_settings() {
     let committed = repository.work.join("committed.git");
     fs::rename(&own, &committed).unwrap();
     fixture.root("b", [("x", &format!("git::file://{}", committed.display()))]);
-    fixture.install("b", ["--no-cache"]).expect_code(13);
+    fixture.install("b", ["--no-cache"]).expect_code(exit_code::REMOTE);
     assert!(!marker_file(&fixture).exists());
 }
 
@@ -336,7 +351,7 @@ fn module_that_looks_like_a_git_repository_is_refused() {
 
     for (dir, source) in [("git", &source), ("cached", &source), ("archive", &archive)] {
         fixture.root(dir, [("m", source)]);
-        let outcome = fixture.install(dir, []).expect_code(10);
+        let outcome = fixture.install(dir, []).expect_code(exit_code::VERIFICATION);
         let words = "its directory `./x` looks like a git repository";
         assert!(outcome.stderr.contains(words), "{outcome}");
         assert!(!fixture.installed(dir, "m").exists());

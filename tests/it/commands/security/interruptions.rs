@@ -11,7 +11,7 @@ use provender_test_support::process::{self, RunningProcess};
 #[cfg(target_os = "linux")]
 use provender_test_support::programs;
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, ProviderSpec, tree};
+use provender_test_support::{Fault, ProviderSpec, exit_code, tree};
 
 #[test]
 fn leftovers_of_a_killed_run_are_removed_once_a_shared_cache_has_the_package() {
@@ -95,7 +95,7 @@ fn term_hup_and_quit_interrupt_a_run() {
         let running = fixture.start_mirror([NET]);
         fixture.registry.wait_for(&archive, before + 1);
         running.send_signal(signal);
-        running.wait().expect_failure(130, "interrupted");
+        running.wait().expect_failure(exit_code::INTERRUPTED, "interrupted");
     }
 }
 
@@ -107,7 +107,7 @@ fn interrupted_install_leaves_no_lock_file() {
     let running = fixture.cx.spawn(["install", "--platform", LINUX]);
     fixture.registry.wait_for(&archive, 1);
     running.interrupt();
-    running.wait().expect_failure(130, "interrupted");
+    running.wait().expect_failure(exit_code::INTERRUPTED, "interrupted");
 
     assert_eq!(fixture.lock_file(), None);
     let names = fixture.names(".terraform");
@@ -125,7 +125,7 @@ fn interrupted_run_as_json_is_reported_as_json() {
     fixture.registry.wait_for(&archive, 1);
     running.interrupt();
 
-    let document = running.wait().expect_code(130).json();
+    let document = running.wait().expect_code(exit_code::INTERRUPTED).json();
     assert_eq!(document["errors"][0]["kind"], "interrupted");
     // The report includes the work that finished before the interrupt.
     assert_eq!(document["result"]["packages"][0]["action"], "mirrored");
@@ -175,7 +175,7 @@ fn lock_files_in_tree(fixture: &Fixture) -> [bool; 3] {
 fn interrupted_recursive_install_writes_lock_files_for_complete_roots() {
     let (fixture, running, _) = stalling_tree();
     running.interrupt();
-    running.wait().expect_failure(130, "interrupted");
+    running.wait().expect_failure(exit_code::INTERRUPTED, "interrupted");
     assert_eq!(lock_files_in_tree(&fixture), [true, false, false]);
     assert_eq!(leftovers_in_tree(&fixture), [""; 0]);
 }
@@ -214,7 +214,7 @@ fn interrupt_ends_a_command_whose_output_nobody_reads() {
     // The log comes first.
     reader.read_exact(&mut [0; 4096]).unwrap();
     process::send_signal(&child, "INT");
-    assert_eq!(child.wait().unwrap().code(), Some(130));
+    assert_eq!(child.wait().unwrap().code(), Some(exit_code::INTERRUPTED));
     drop(reader);
 }
 
@@ -246,7 +246,7 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
     }
 
     process::send_signal(&child, "TERM");
-    assert_eq!(child.wait().unwrap().code(), Some(130));
+    assert_eq!(child.wait().unwrap().code(), Some(exit_code::INTERRUPTED));
     assert!(has_echo());
 }
 

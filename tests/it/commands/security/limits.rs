@@ -11,7 +11,7 @@ use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::oauth::{TOKEN_PATH, browse};
 use provender_test_support::repository::git;
-use provender_test_support::{Fault, Reply, tree};
+use provender_test_support::{Fault, Reply, exit_code, tree};
 
 #[test]
 fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
@@ -36,7 +36,7 @@ fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
     fixture.root("a", [("x", &repository.source("?ref=main"))]);
 
     for outcome in [fixture.install("a", []), mirror_root_a(&fixture, &[])] {
-        let outcome = outcome.expect_code(10);
+        let outcome = outcome.expect_code(exit_code::VERIFICATION);
         let words = "the repository exceeds 100000 files and directories";
         assert!(outcome.stderr.contains(words), "{outcome}");
     }
@@ -70,11 +70,11 @@ fn silent_git_server_times_out_and_no_helper_survives() {
     let (connection, _) = listener.accept().unwrap();
     running.interrupt();
     assert_closed(connection);
-    running.wait().expect_failure(130, "interrupted");
+    running.wait().expect_failure(exit_code::INTERRUPTED, "interrupted");
     assert_eq!(tree::names(&fixture.base.cx.path("tmp")), [""; 0]);
 
     fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
-    let outcome = fixture.base.cx.run(arguments).expect_code(13);
+    let outcome = fixture.base.cx.run(arguments).expect_code(exit_code::REMOTE);
 
     // On a slow machine, the timeout can stop git before it connects.
     listener.set_nonblocking(true).unwrap();
@@ -98,7 +98,7 @@ fn json_files_that_would_fill_the_memory_are_refused() {
         (format!(r#"{{"module":{{"a":{{"source":[{objects}{{}}]}}}}}}"#), "objects and values"),
     ] {
         fixture.cx.write("main.tf.json", text);
-        let refused = fixture.install([""; 0]).expect_code(1);
+        let refused = fixture.install([""; 0]).expect_code(exit_code::LOCAL);
         assert!(refused.stderr.contains(problem), "{refused}");
     }
 }
@@ -107,12 +107,12 @@ fn json_files_that_would_fill_the_memory_are_refused() {
 fn html_or_oversized_token_response_is_refused_and_not_shown() {
     let fixture = LoginFixture::new();
     let page = Reply::body("<html>hunter2</html>").header("Content-Type", "text/html");
-    let outcome = with_token_response(&fixture, page).expect_code(13);
+    let outcome = with_token_response(&fixture, page).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("did not send a token response"), "{outcome}");
     assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
 
     let flood = Reply::body(vec![b' '; (1 << 20) + 1]).header("Content-Type", "application/json");
-    let outcome = with_token_response(&fixture, flood.chunked()).expect_code(13);
+    let outcome = with_token_response(&fixture, flood.chunked()).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("more than the allowed 1048576 bytes"), "{outcome}");
 }
 
@@ -124,5 +124,5 @@ fn endless_token_response_is_cut_off() {
 
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     browse(&login.wait_for_url());
-    login.wait().expect_failure(13, "sends more than the allowed");
+    login.wait().expect_failure(exit_code::REMOTE, "sends more than the allowed");
 }

@@ -18,7 +18,7 @@ use provender_test_support::fixtures::security::{serve_module, verify_with_regis
 use provender_test_support::module::call;
 use provender_test_support::reply::hex;
 use provender_test_support::repository::{Repository, git};
-use provender_test_support::{Outcome, Reply};
+use provender_test_support::{Outcome, Reply, exit_code};
 
 const MODULE_ARCHIVE: &str = "/v1/modules/acme/far/any/1.0.0/module.zip";
 
@@ -45,10 +45,11 @@ fn verify_registry_detects_a_module_planted_by_a_pull_request() {
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 
     for more in [&[][..], &["--recursive"], &["--lock", MODULE_LOCK]] {
-        let outcome = verify_with_registry(&fixture, more).expect_code(10);
+        let outcome = verify_with_registry(&fixture, more).expect_code(exit_code::VERIFICATION);
         assert_eq!(module_problems(&outcome), ["unpublished-hash far"], "{more:?}");
     }
-    verify_with_registry(&fixture, &["--offline"]).expect_failure(12, "`--offline` forbids");
+    verify_with_registry(&fixture, &["--offline"])
+        .expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
 }
 
 #[test]
@@ -58,7 +59,7 @@ fn module_lock_that_does_not_match_the_calls_is_reported() {
     run_lock(&fixture, &[]).expect_code(0);
 
     fixture.cx.write("main.tf", remote_module_call().replacen("\"far\"", "\"renamed\"", 1));
-    let outcome = verify_with_registry(&fixture, &[]).expect_code(11);
+    let outcome = verify_with_registry(&fixture, &[]).expect_code(exit_code::DIFFERENCE);
     assert_eq!(module_problems(&outcome), ["incomparable far", "unlocked renamed"]);
 }
 
@@ -122,7 +123,7 @@ fn tag_cannot_imitate_a_commit_id_in_a_sha256_repository() {
 
     let url = format!("git::file://{}", forged.display());
     fixture.root("a", [("x", &format!("{url}?ref={commit}"))]);
-    assert!(fixture.install("a", []).expect_code(12).stderr.contains(commit));
+    assert!(fixture.install("a", []).expect_code(exit_code::NOT_FOUND).stderr.contains(commit));
 
     let longer = git(&forged, &["rev-parse", "HEAD"]);
     fixture.root("a", [("x", &format!("{url}?ref={longer}"))]);
@@ -174,7 +175,7 @@ fn forged_pack_index_is_refused() {
 
     // `install` clones and `mirror` fetches. Newer versions of git detect the forgery themselves.
     for outcome in [fixture.install("a", []), mirror_root_a(&fixture, &[])] {
-        assert!(matches!(outcome.code, 10 | 13), "{outcome}");
+        assert!(matches!(outcome.code, exit_code::VERIFICATION | exit_code::REMOTE), "{outcome}");
     }
 }
 
@@ -207,7 +208,7 @@ fn module_cannot_overwrite_the_module_of_a_test() {
         format!("run \"r\" {{\n  module {{\n    source = \"{HOST}/acme/far/any\"\n  }}\n}}\n");
     fixture.cx.write("t.tftest.hcl", run);
 
-    let outcome = fixture.install(["--modules-only"]).expect_code(1);
+    let outcome = fixture.install(["--modules-only"]).expect_code(exit_code::LOCAL);
     let expected = "it would be installed in the directory of the module `test.t.r`";
     assert!(outcome.stderr.contains(expected), "{outcome}");
     let installed =
@@ -247,7 +248,7 @@ fn verify_allows_dangling_symlinks_in_a_module_copy_only_to_hidden_files() {
 
     fs::remove_file(copy.join("a.txt")).unwrap();
     symlink("nowhere", copy.join("a.txt")).unwrap();
-    fixture.run(["verify"]).expect_failure(10, "changed a.txt");
+    fixture.run(["verify"]).expect_failure(exit_code::VERIFICATION, "changed a.txt");
 }
 
 #[test]
@@ -263,7 +264,7 @@ fn verify_detects_missing_hidden_files_of_a_module() {
 
     let hidden = fixture.cx.work_dir().join(".terraform/modules/m/.policy");
     fs::remove_file(&hidden).unwrap();
-    fixture.run(["verify"]).expect_failure(10, "removed .policy");
+    fixture.run(["verify"]).expect_failure(exit_code::VERIFICATION, "removed .policy");
 
     fixture.run(["verify", "--fix"]).expect_code(0);
     assert!(hidden.exists());

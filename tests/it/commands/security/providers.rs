@@ -20,7 +20,9 @@ use provender_test_support::fixtures::security::{verify_with_registry, write_uns
 use provender_test_support::fixtures::verify::reported_problems;
 use provender_test_support::registry::paths;
 use provender_test_support::signing::Signer;
-use provender_test_support::{ProviderSpec, Reply, Signing, TestRegistry, TestServer, tree};
+use provender_test_support::{
+    ProviderSpec, Reply, Signing, TestRegistry, TestServer, exit_code, tree,
+};
 use serde_json::json;
 
 const OLD: &str = "registry.example.test/acme/net@1.0.0";
@@ -49,7 +51,7 @@ fn key_that_the_mirror_does_not_know_is_refused_until_it_is_accepted() {
     fixture.mirror([OLD]).expect_code(0);
 
     let refused = fixture.mirror([NEW]);
-    assert_eq!(refused.code, 10, "{refused}");
+    assert_eq!(refused.code, exit_code::VERIFICATION, "{refused}");
     assert!(refused.stderr.contains("is signed by key `"), "{refused}");
     assert!(refused.stderr.contains("but this provider is known to use `"), "{refused}");
     assert!(refused.stderr.contains("with `--accept-new-keys`"), "{refused}");
@@ -69,7 +71,7 @@ fn key_that_the_mirror_does_not_know_is_refused_until_it_is_accepted() {
 fn key_that_was_only_listed_has_to_be_accepted() {
     let fixture = Fixture::with_providers([with_compromised_registry(true)]);
     fixture.mirror([OLD]).expect_code(0);
-    fixture.mirror([NEW]).expect_failure(10, "this provider is known to use");
+    fixture.mirror([NEW]).expect_failure(exit_code::VERIFICATION, "this provider is known to use");
     fixture.mirror(["--accept-new-keys", NEW]).expect_code(0);
     fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
@@ -89,14 +91,14 @@ fn key_that_a_mirror_has_pinned_holds_on_a_new_machine() {
 
     // A refusal must not make the key known.
     for _ in 0..2 {
-        let outcome = fixture.mirror(["--no-cache", NEW]).expect_code(10);
+        let outcome = fixture.mirror(["--no-cache", NEW]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
     }
 
     fixture.run(["mirror", "--to", "other", "--platform", LINUX, NEW]).expect_code(0);
     let copy = ["mirror", "copy", "--from", "other", "--to", "mirror"];
     for outcome in [fixture.mirror([NEW]), fixture.run(copy)] {
-        let outcome = outcome.expect_code(10);
+        let outcome = outcome.expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
     }
     assert_eq!(fixture.mirror_json("index.json")["versions"], json!({ "1.0.0": {} }));
@@ -124,7 +126,8 @@ fn revocation_is_remembered() {
         fixture.registry.publish(&released("1.1.0", keys));
         for arguments in [vec![net], vec!["--accept-new-keys", net]] {
             let usual = ["mirror", "--no-cache", "--to", "mirror", "--platform", "linux_amd64"];
-            let outcome = fixture.cx.run(usual.iter().chain(&arguments)).expect_code(10);
+            let outcome =
+                fixture.cx.run(usual.iter().chain(&arguments)).expect_code(exit_code::VERIFICATION);
             assert!(outcome.stderr.contains("revoked"), "{outcome}");
         }
     }
@@ -140,7 +143,7 @@ fn damaged_catalog_does_not_reset_pinned_keys() {
     let text = fixture.cx.read(&catalog);
     fixture.cx.write(&catalog, &text[..text.len() / 2]);
 
-    let outcome = fixture.mirror([NEW]).expect_code(10);
+    let outcome = fixture.mirror([NEW]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains(&format!("{catalog}` is damaged")), "{outcome}");
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
 }
@@ -161,7 +164,7 @@ fn key_of_another_registry_for_the_same_version_is_refused() {
 
     fixture
         .mirror(["--platform", "darwin_arm64", OLD])
-        .expect_failure(10, "this provider is known to use");
+        .expect_failure(exit_code::VERIFICATION, "this provider is known to use");
 }
 
 #[test]
@@ -181,7 +184,7 @@ fn expired_keys_follow_the_option() {
         (&[][..], 0, false),
         (&["--expired-keys", "accept"], 0, false),
         (&["--expired-keys", "warn"], 0, true),
-        (&["--expired-keys", "reject"], 10, false),
+        (&["--expired-keys", "reject"], exit_code::VERIFICATION, false),
         (&["--tool", "tofu"], 0, true),
         (&["--tool", "tofu", "--expired-keys", "accept"], 0, false),
     ];
@@ -211,12 +214,12 @@ fn expired_keys_follow_the_option() {
     let outcome = fixture
         .cx
         .run(["mirror", "verify", "--mirror", "mirror", "--expired-keys", "reject", "--json"])
-        .expect_code(10);
+        .expect_code(exit_code::VERIFICATION);
     assert_eq!(reported_problems(&outcome), ["expired-key 1.0.0 -"]);
 
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
     let outcome = fixture.cx.run(["--tool", "tofu", "mirror", "verify", "--mirror", "mirror"]);
-    outcome.expect_failure(10, "expired-key");
+    outcome.expect_failure(exit_code::VERIFICATION, "expired-key");
 }
 
 #[test]
@@ -250,7 +253,7 @@ fn signature_can_be_required() {
         fixture.cx.run(["mirror", "verify", "--mirror", "copy", "--require-signature", "--json"]);
     assert_eq!(
         (reported_problems(&outcome), outcome.code),
-        (vec!["unsigned 1.1.0 linux_amd64".to_owned()], 10)
+        (vec!["unsigned 1.1.0 linux_amd64".to_owned()], exit_code::VERIFICATION)
     );
 }
 
@@ -278,7 +281,7 @@ fn cached_package_is_refused_if_its_signer_is_untrusted() {
     fixture.root([("acme/net", "2.0.0")]);
     fixture.install([]).expect_code(0);
 
-    let outcome = fixture.mirror([NEW]).expect_code(10);
+    let outcome = fixture.mirror([NEW]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
 }
 
@@ -291,7 +294,7 @@ fn archive_that_the_tools_added_is_not_listed_if_its_key_is_new() {
     let archive = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
     fs::write(fixture.mirrored("net").join(name), archive).unwrap();
 
-    fixture.mirror([OLD]).expect_failure(10, "this provider is known to use");
+    fixture.mirror([OLD]).expect_failure(exit_code::VERIFICATION, "this provider is known to use");
     assert_eq!(fixture.mirror_json("index.json")["versions"], json!({ "1.0.0": {} }));
 }
 
@@ -313,7 +316,7 @@ fn mirror_without_signatures_adds_nothing_to_a_provider_that_is_signed() {
 
     for from in ["unsigned".to_owned(), server.url("/")] {
         for (to, more) in [("mirror", &[][..]), ("copy", &["--keys", "keys.txt"])] {
-            let outcome = copy(&from, to, more).expect_code(10);
+            let outcome = copy(&from, to, more).expect_code(exit_code::VERIFICATION);
             assert!(outcome.stderr.contains("must be signed"), "{outcome}");
         }
         // Without a known key, no signature is required.
@@ -338,7 +341,7 @@ fn registry_that_lists_no_key_any_more_is_refused() {
     let keyless = ProviderSpec::new("acme/net").version("1.1.0");
     fixture.registry.publish(&keyless.signing(Signing::NoKeys));
     for (to, more) in [("mirror", &[][..]), ("other", &["--keys", "keys.txt"])] {
-        let outcome = mirror(&fixture, to, more).expect_code(10);
+        let outcome = mirror(&fixture, to, more).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     }
 
@@ -366,7 +369,7 @@ fn untrusted_signature_does_not_hide_the_releases_of_a_publisher_without_keys() 
 
     for first in ["copy", net.as_str()] {
         let arguments = [first, "--from", "disk", "--to", "mirror"];
-        let outcome = mirror(&fixture, &arguments).expect_code(10);
+        let outcome = mirror(&fixture, &arguments).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("is known to use no key"), "{outcome}");
         assert_eq!(fixture.cx.read(&index), listed);
     }
@@ -398,7 +401,7 @@ fn mirror_adds_the_signature_to_a_package_that_came_without_one() {
     fixture.mirror(["--from", "unsigned", NEXT]).expect_code(0);
 
     let verify = ["mirror", "verify", "--mirror", "mirror", "--require-signature"];
-    fixture.run(verify).expect_failure(10, "--require-signature is set");
+    fixture.run(verify).expect_failure(exit_code::VERIFICATION, "--require-signature is set");
 
     fixture.mirror(["--require-signature", NEXT]).expect_code(0);
     fixture.run(verify).expect_code(0);
@@ -426,7 +429,7 @@ fn expired_keys_are_checked_in_mirrors_as_well() {
     let commands =
         [&["install"][..], &["lock", "--mirror", "mirror"], &["mirror", "--to", "mirror", OLD]];
     for command in commands {
-        for (policy, code) in [("reject", 10), ("accept", 0)] {
+        for (policy, code) in [("reject", exit_code::VERIFICATION), ("accept", 0)] {
             let usual = ["--no-cache", "--platform", LINUX, "--expired-keys", policy];
             let outcome = fixture.cx.run(command.iter().chain(&usual));
             assert_eq!(outcome.code, code, "{command:?} {policy}\n{outcome}");
@@ -436,7 +439,7 @@ fn expired_keys_are_checked_in_mirrors_as_well() {
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
     let usual = ["--no-cache", "--tool", "tofu"];
-    fixture.install(usual).expect_failure(10, "which has expired");
+    fixture.install(usual).expect_failure(exit_code::VERIFICATION, "which has expired");
 }
 
 #[test]
@@ -460,21 +463,23 @@ fn enforced_signature_applies_to_existing_packages() {
         &["mirror", "--to", "copy", "--from", "mirror", &net],
         &["lock", "--mirror", "mirror"],
     ];
-    for (value, code) in [("false", 0), ("true", 10)] {
+    for (value, code) in [("false", 0), ("true", exit_code::VERIFICATION)] {
         fixture.cx.env("OPENTOFU_ENFORCE_GPG_VALIDATION", value);
         for command in commands {
             let outcome = fixture.cx.run(command.iter().chain(&["--platform", LINUX]));
             assert_eq!(outcome.code, code, "{command:?} {value}\n{outcome}");
         }
     }
-    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_failure(10, "must be signed");
+    fixture
+        .run(["mirror", "verify", "--mirror", "mirror"])
+        .expect_failure(exit_code::VERIFICATION, "must be signed");
 
     let path = fixture.cx.work_dir().join("mirror");
     fixture.cx.config(&format!(
         "{host}\nprovider_installation {{\n  filesystem_mirror {{\n    path = \"{}\"\n  }}\n}}\n",
         path.display()
     ));
-    fixture.install_in("new", []).expect_failure(10, "must be signed");
+    fixture.install_in("new", []).expect_failure(exit_code::VERIFICATION, "must be signed");
 }
 
 #[test]
@@ -527,7 +532,7 @@ fn signed_release_of_another_version_or_product_is_refused() {
         ] {
             let usual = ["--platform", LINUX];
             let outcome = fixture.cx.run(arguments.iter().chain(&usual));
-            assert_eq!(outcome.code, 10, "{other} {arguments:?}\n{outcome}");
+            assert_eq!(outcome.code, exit_code::VERIFICATION, "{other} {arguments:?}\n{outcome}");
             let words = format!("calls the archive `terraform-provider-{other}_linux_amd64.zip`");
             assert!(outcome.stderr.contains(&words), "{outcome}");
             assert!(outcome.stderr.contains("`--trust-filenames`"), "{outcome}");
@@ -548,10 +553,10 @@ fn other_spelling_of_the_name_needs_no_option() {
 fn other_name_of_an_archive_can_be_allowed() {
     let mut fixture = with_replayed_signature("net_latest");
     fixture.root([("acme/net", "")]);
-    fixture.install([]).expect_failure(10, "the source calls the archive");
+    fixture.install([]).expect_failure(exit_code::VERIFICATION, "the source calls the archive");
 
     fixture.cx.env("PROVENDER_TRUST_FILENAMES", "false");
-    fixture.install([]).expect_failure(10, "the source calls the archive");
+    fixture.install([]).expect_failure(exit_code::VERIFICATION, "the source calls the archive");
     fixture.install(["--trust-filenames"]).expect_code(0);
 
     fixture.cx.env("PROVENDER_TRUST_FILENAMES", "1");
@@ -614,7 +619,7 @@ fn verify_registry_detects_a_provider_planted_by_a_pull_request() {
         assert_eq!(fixture.registry.request_lines(), [""; 0], "{dir}");
         assert_eq!(fs::read_dir(fixture.cx.cache().join("v1/archives")).unwrap().count(), 0);
 
-        let outcome = verify_with_registry(&fixture, &[]).expect_code(10);
+        let outcome = verify_with_registry(&fixture, &[]).expect_code(exit_code::VERIFICATION);
         assert_eq!(reported_problems(&outcome), ["unpublished-hash 1.0.0 -"], "{dir}");
         assert_eq!(outcome.result()["findings"][0]["got"], h1);
     }
@@ -637,8 +642,8 @@ fn packages_are_downloaded_until_every_hash_is_found() {
 fn package_that_cannot_be_downloaded_leaves_its_hash_unconfirmed() {
     let fixture = locked("linux_amd64,darwin_arm64");
     fixture.registry.route(&paths::archive("acme/net", "1.0.0", MACOS), Reply::status(403));
-    let outcome =
-        verify_with_registry(&fixture, &[]).expect_failure(4, "responded with status 403");
+    let outcome = verify_with_registry(&fixture, &[])
+        .expect_failure(exit_code::AUTHENTICATION, "responded with status 403");
     assert!(reported_problems(&outcome).is_empty(), "{outcome}");
 }
 
@@ -649,7 +654,7 @@ fn platform_without_a_locked_hash_is_reported() {
     let lines = text.split_inclusive('\n').filter(|line| !line.contains("zh:"));
     fixture.cx.write(LOCK_FILE, lines.collect::<String>());
 
-    let outcome = verify_with_registry(&fixture, &[]).expect_code(11);
+    let outcome = verify_with_registry(&fixture, &[]).expect_code(exit_code::DIFFERENCE);
     assert_eq!(reported_problems(&outcome), ["unlocked 1.0.0 linux_amd64"]);
 }
 
@@ -670,7 +675,8 @@ fn record_of_a_cache_in_the_checkout_confirms_no_hash() {
             .unwrap();
     }
 
-    let outcome = verify_with_registry(&fixture, &["--cache-dir", ".cache"]).expect_code(10);
+    let outcome = verify_with_registry(&fixture, &["--cache-dir", ".cache"])
+        .expect_code(exit_code::VERIFICATION);
     assert_eq!(outcome.result()["findings"][0]["got"], h1);
 }
 
@@ -681,7 +687,7 @@ fn configuration_in_the_checkout_cannot_replace_a_registry() {
     fixture.cx.env("TF_CLI_CONFIG_FILE", config);
 
     // Without the block, the host does not resolve. `--offline` prevents the lookup.
-    let outcome = verify_with_registry(&fixture, &["--offline"]).expect_code(12);
+    let outcome = verify_with_registry(&fixture, &["--offline"]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("ignoring the `host` block"), "{outcome}");
 }
 
@@ -754,7 +760,9 @@ fn edit_of_a_hard_link_with_the_old_time_is_repaired_by_verify() {
     let fixture = with_warm_cache("hardlink");
     overwrite_keeping_mtime(&fixture.installed_in("a", "1.0.0", EXECUTABLE));
 
-    fixture.run(["-C", "a", "verify", "--platform", LINUX]).expect_failure(10, "mismatch");
+    fixture
+        .run(["-C", "a", "verify", "--platform", LINUX])
+        .expect_failure(exit_code::VERIFICATION, "mismatch");
     fixture.run(["-C", "a", "verify", "--platform", LINUX, "--fix"]).expect_code(0);
     assert_is_published(&fixture, &fixture.installed_in("a", "1.0.0", ""));
 
@@ -920,7 +928,8 @@ fn pull_request_cannot_hide_a_lock_file() {
     fixture.root_in("examples", [("acme/net", "1.0.0")]);
     fixture.cx.write("provender.hcl", "exclude = [\"prod\", \"examples\"]\n");
 
-    let outcome = verify_with_registry(&fixture, &["--recursive"]).expect_code(10);
+    let outcome =
+        verify_with_registry(&fixture, &["--recursive"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stdout.contains(&h1) && !outcome.stdout.contains("examples"), "{outcome}");
 
     verify_with_registry(&fixture, &["--recursive", "--config", "provender.hcl"]).expect_code(0);
@@ -928,7 +937,12 @@ fn pull_request_cannot_hide_a_lock_file() {
     let work = fixture.cx.work_dir();
     fs::rename(work.join("prod"), work.join(".hidden")).unwrap();
     std::os::unix::fs::symlink(".hidden", work.join("linked")).unwrap();
-    assert!(verify_with_registry(&fixture, &["--recursive"]).expect_code(10).stdout.contains(&h1));
+    assert!(
+        verify_with_registry(&fixture, &["--recursive"])
+            .expect_code(exit_code::VERIFICATION)
+            .stdout
+            .contains(&h1)
+    );
 }
 
 #[test]
@@ -971,7 +985,7 @@ fn verify_registry_fails_for_links_that_it_cannot_follow() {
         let path = fixture.cx.work_dir().join(link);
         std::os::unix::fs::symlink("/proc/self/cwd/.hidden", path).unwrap();
 
-        let outcome = fixture.run(verify).expect_code(1);
+        let outcome = fixture.run(verify).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains(link), "{link}: {outcome}");
     }
 }

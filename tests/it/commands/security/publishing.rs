@@ -20,7 +20,7 @@ use provender_test_support::fixtures::provider_mirror::{
 use provender_test_support::listing::list;
 use provender_test_support::module::call;
 use provender_test_support::registry::paths;
-use provender_test_support::{ProviderSpec, Reply, TestRegistry, TestServer, tree};
+use provender_test_support::{ProviderSpec, Reply, TestRegistry, TestServer, exit_code, tree};
 
 /// File content that must not be readable without a login.
 const HIDDEN: &str = "# hunter2\n";
@@ -37,7 +37,7 @@ fn registry_cannot_get_private_urls_published() {
     for location in [repository, archive] {
         publish_module_files(&guarded.base, "acme/evil/any", &["1.0.0"], &[]);
         locate(&guarded.base, "acme/evil/any", "1.0.0", &location);
-        let outcome = guarded.base.mirror([&address]).expect_code(13);
+        let outcome = guarded.base.mirror([&address]).expect_code(exit_code::REMOTE);
         let hint = "`--allow-host localhost:[PORT]`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
         assert!(!guarded.has_leaked());
@@ -63,7 +63,7 @@ fn a_repository_cannot_have_a_private_submodule_published() {
 
     for path in ["public.git", "other/parent.git"] {
         let parent = guarded.repository(path, "", Some(url));
-        let outcome = guarded.mirror_root(&parent, &[]).expect_code(4);
+        let outcome = guarded.mirror_root(&parent, &[]).expect_code(exit_code::AUTHENTICATION);
         let hint = "`--allow-host localhost:[PORT]/private`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
         assert!(repository_catalog(&guarded.base, "/private/net").is_none());
@@ -87,7 +87,7 @@ fn explicit_source_allows_the_modules_and_submodules_of_its_organisation() {
     for source in [&other, &detour] {
         guarded
             .mirror_root(source, &["--allow-host", "localhost/other"])
-            .expect_failure(4, "/private` requires credentials, but only");
+            .expect_failure(exit_code::AUTHENTICATION, "/private` requires credentials, but only");
         assert!(repository_catalog(&guarded.base, "/private/net").is_none());
     }
 
@@ -116,7 +116,7 @@ fn pattern_allows_the_logins_of_an_organisation_only_if_it_names_the_namespace()
 
     fixture
         .mirror([&format!("{host}/*/*/*")])
-        .expect_failure(4, "/private` requires credentials, but only");
+        .expect_failure(exit_code::AUTHENTICATION, "/private` requires credentials, but only");
     assert!(repository_catalog(fixture, "/private/net").is_none());
 
     fixture.mirror([&format!("{host}/private/*/*")]).expect_code(0);
@@ -139,7 +139,7 @@ fn mirror_uses_no_git_login_for_a_source_that_others_name() {
 
         guarded
             .mirror_root(&other, &[])
-            .expect_failure(4, "/private` requires credentials, but only");
+            .expect_failure(exit_code::AUTHENTICATION, "/private` requires credentials, but only");
         assert!(!guarded.has_leaked());
         guarded.base.run(["-C", "root", "install"]).expect_code(0);
     }
@@ -155,7 +155,7 @@ fn third_party_module_cannot_get_providers_of_a_private_registry_published() {
     publish_module_files(&fixture, "acme/evil/any", &["1.0.0"], &[archive_file("main.tf", &text)]);
     let address = format!("{HOST}/acme/evil/any");
 
-    let outcome = fixture.mirror([&address]).expect_code(13);
+    let outcome = fixture.mirror([&address]).expect_code(exit_code::REMOTE);
     let words = "is on a private network, and you did not name it yourself";
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert_eq!(inner.request_lines(), [""; 0]);
@@ -163,7 +163,8 @@ fn third_party_module_cannot_get_providers_of_a_private_registry_published() {
     // The same holds if the module is installed.
     fixture.cx.write("root/main.tf", call("m", &address));
     fixture.run(["-C", "root", "install", "--modules-only"]).expect_code(0);
-    let outcome = fixture.mirror(["--providers-only", "--root", "root"]).expect_code(13);
+    let outcome =
+        fixture.mirror(["--providers-only", "--root", "root"]).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert_eq!(inner.request_lines(), [""; 0]);
 
@@ -214,7 +215,9 @@ fn registry_cannot_get_a_cached_package_published_by_its_digest() {
         fixture.root_in(address, [(address, "1.0.0")]);
         fixture.install_in(address, []).expect_code(0);
         let evil = format!("{HOST}/evil/net");
-        fixture.mirror([&evil]).expect_failure(13, ".zip` responded with status 404");
+        fixture
+            .mirror([&evil])
+            .expect_failure(exit_code::REMOTE, ".zip` responded with status 404");
         assert_eq!(archives(&fixture), [""; 0]);
     }
 }
@@ -233,7 +236,7 @@ fn redirecting_server_gets_no_login() {
     let source = |name: &str| format!("git::{}", guarded.server.url(name));
     guarded
         .mirror_root(&source("/evil.git"), &[])
-        .expect_failure(4, "/private` requires credentials, but only");
+        .expect_failure(exit_code::AUTHENTICATION, "/private` requires credentials, but only");
     assert!(!guarded.has_leaked());
 
     // A redirect to a renamed public repository is followed.
@@ -280,7 +283,7 @@ fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     guarded
         .base
         .mirror([&format!("{HOST}/acme/evil/any")])
-        .expect_failure(13, "is on a private network");
+        .expect_failure(exit_code::REMOTE, "is on a private network");
     assert!(!guarded.has_leaked());
 }
 
@@ -301,7 +304,7 @@ fn submodules_reach_neither_the_local_disk_nor_another_host() {
         fixture.root("a", [("x", &repository.source("?ref=v1"))]);
 
         for outcome in [fixture.install("a", ["--no-cache"]), mirror_root_a(&fixture, &[])] {
-            let outcome = outcome.expect_code(1);
+            let outcome = outcome.expect_code(exit_code::LOCAL);
             assert!(outcome.stderr.contains(words), "{url}: {outcome}");
         }
         assert!(!fixture.installed("a", "x").exists());
@@ -368,7 +371,7 @@ fn a_git_server_cannot_send_git_to_another_address() {
 
     for address in [inner.url("/a.pack"), fixture.server.url("/evil.git/../private.git/a.pack")] {
         serve_address_of_pack(&fixture, address);
-        let outcome = mirror_root_a(&fixture, &[]).expect_code(10);
+        let outcome = mirror_root_a(&fixture, &[]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("sent it to another address"), "{outcome}");
     }
 
@@ -393,7 +396,7 @@ fn git_follows_no_redirect_despite_user_settings() {
 
     for source in ["https://git.example/net.git".to_owned(), format!("{server}/evil.git")] {
         fixture.root("a", [("m", &format!("git::{source}?ref=main"))]);
-        mirror_root_a(&fixture, &[]).expect_code(13);
+        mirror_root_a(&fixture, &[]).expect_code(exit_code::REMOTE);
     }
 
     assert!(fixture.requests().iter().any(|request| request.contains("a.pack")));
@@ -409,7 +412,7 @@ fn copy_refuses_symlinks_to_local_files() {
     fs::rename(&archive, &private).unwrap();
     std::os::unix::fs::symlink(&private, &archive).unwrap();
 
-    let outcome = mirror_from(&fixture, "mirror", &[]).expect_code(1);
+    let outcome = mirror_from(&fixture, "mirror", &[]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("symbolic link"), "{outcome}");
     let copied = archive_digests(&fixture, "copy");
     assert!(!copied.iter().any(|line| line.contains(&name)), "{copied:?}");

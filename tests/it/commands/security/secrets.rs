@@ -26,7 +26,7 @@ use provender_test_support::module::call;
 use provender_test_support::oauth::{self, TOKEN_PATH, browse, redirect_target};
 use provender_test_support::registry::paths;
 use provender_test_support::server::Transport;
-use provender_test_support::{Fault, Reply, TestRegistry, TestServer, repository, tree};
+use provender_test_support::{Fault, Reply, TestRegistry, TestServer, exit_code, repository, tree};
 use serde_json::json;
 
 // Each secret contains a unique word, so that a search finds only real leaks.
@@ -134,7 +134,7 @@ fn no_secret_is_shown_or_left_anywhere() {
     };
 
     let failures = ["ssh was started", "far.example.test/x.zip?sig=***", "check `HTTPS_PROXY`"];
-    for (root, code, reasons) in [("root", 0, &[][..]), ("bad", 13, &failures[..])] {
+    for (root, code, reasons) in [("root", 0, &[][..]), ("bad", exit_code::REMOTE, &failures[..])] {
         run(&["-C", root, "install", "-vv"], code, reasons);
         run(&["-C", root, "lock", "-vv", "--json"], code, reasons);
         run(&["-C", root, "outdated", "-vv"], code, reasons);
@@ -147,8 +147,8 @@ fn no_secret_is_shown_or_left_anywhere() {
         fixture.cx.write(&format!("bad/{name}"), fixture.cx.read(&format!("root/{name}")));
     }
     run(&["-C", "root", "verify", "-vv"], 0, &[]);
-    run(&["-C", "bad", "verify", "-vv"], 11, &["it is not installed"]);
-    run(&["-C", "bad", "verify", "-vv", "--registry"], 13, &failures);
+    run(&["-C", "bad", "verify", "-vv"], exit_code::DIFFERENCE, &["it is not installed"]);
+    run(&["-C", "bad", "verify", "-vv", "--registry"], exit_code::REMOTE, &failures);
 
     run(&["mirror", "verify", "-vv", "--mirror", "mirror"], 0, &[]);
     run(&["mirror", "receipt", "-vv", "carried/receipt.json", "--mirror", "mirror"], 0, &[]);
@@ -170,7 +170,11 @@ fn no_secret_is_shown_or_left_anywhere() {
         }
     }
 
-    run(&["install", &format!("-var=token={PLANTED_TOKEN}")], 2, &["use two hyphens"]);
+    run(
+        &["install", &format!("-var=token={PLANTED_TOKEN}")],
+        exit_code::USAGE,
+        &["use two hyphens"],
+    );
 
     let mut login = fixture.cx.spawn_interactive(["login", "-vv", HOST, "--token-stdin"]);
     login.send_line(PLANTED_TOKEN);
@@ -213,7 +217,9 @@ fn authorized(server: &TestServer) -> Vec<String> {
 fn refused_token_is_reported_but_not_shown() {
     let mut fixture = registry_with_token();
     fixture.cx.env(VARIABLE, "wrong-token");
-    let outcome = fixture.mirror(["-vv", NET]).expect_failure(4, "rejected its credentials");
+    let outcome = fixture
+        .mirror(["-vv", NET])
+        .expect_failure(exit_code::AUTHENTICATION, "rejected its credentials");
     assert!(!outcome.to_string().contains("wrong-token"), "{outcome}");
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 4
@@ -287,7 +293,7 @@ fn output_never_contains_the_token() {
         (&["mirror", "-vv", "--to", "m", "--platform", LINUX, NET][..], 0),
         (&["versions", "-vv", NET], 0),
         (&["versions", "-vv", "--json", NET], 0),
-        (&["versions", "-vv", "registry.example.test/acme/dns"], 12),
+        (&["versions", "-vv", "registry.example.test/acme/dns"], exit_code::NOT_FOUND),
     ] {
         assert_no_token_shown(&fixture.cx.run(arguments).expect_code(code));
     }
@@ -296,7 +302,9 @@ fn output_never_contains_the_token() {
     let leaky = Reply::redirect(&format!("/gone?token={REGISTRY_TOKEN}"));
     fixture.registry.fault(&paths::versions("acme/net"), Fault::Reply(leaky));
     assert_no_token_shown(
-        &fixture.run(["versions", "-vv", NET]).expect_failure(12, "/gone?token=***"),
+        &fixture
+            .run(["versions", "-vv", NET])
+            .expect_failure(exit_code::NOT_FOUND, "/gone?token=***"),
     );
 }
 
@@ -308,7 +316,7 @@ fn password_in_a_download_url_is_masked() {
     });
     let fixture = Fixture::with_providers([spec]);
 
-    let outcome = fixture.mirror(["-vv", NET]).expect_code(13);
+    let outcome = fixture.mirror(["-vv", NET]).expect_code(exit_code::REMOTE);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
     assert!(!outcome.to_string().contains("abcdef"), "{outcome}");
 }
@@ -424,7 +432,7 @@ fn token_in_the_path_of_a_host_block_is_not_shown() {
         assert_no_token_shown(
             &fixture
                 .run([command, "-vv", "a.example.test/acme/net"])
-                .expect_failure(12, "has no provider"),
+                .expect_failure(exit_code::NOT_FOUND, "has no provider"),
         );
     }
     assert!(fixture.registry.request_lines()[0].contains(REGISTRY_TOKEN));
@@ -468,8 +476,9 @@ fn name_in_the_path_of_a_host_block_is_shown_outside_of_its_url() {
         "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n"
     ));
 
-    let outcome =
-        fixture.run(["versions", "-v", "a.example.test/k8s-platform/net"]).expect_code(12);
+    let outcome = fixture
+        .run(["versions", "-v", "a.example.test/k8s-platform/net"])
+        .expect_code(exit_code::NOT_FOUND);
 
     assert!(outcome.stderr.contains("a.example.test/k8s-platform/net"), "{outcome}");
     assert!(outcome.stderr.contains("/***/providers/"), "{outcome}");
@@ -546,7 +555,7 @@ fn messages_mask_passwords_in_every_position() {
 
     let refuse = |fixture: &ModuleFixture, source: &str| {
         fixture.root("a", [("x", source)]);
-        let outcome = fixture.install("a", []).expect_code(4);
+        let outcome = fixture.install("a", []).expect_code(exit_code::AUTHENTICATION);
         assert!(!outcome.to_string().contains("hunter"), "{source}: {outcome}");
     };
 
@@ -574,7 +583,7 @@ fn password_that_a_proxy_repeats_is_not_shown() {
     fixture.base.cx.env("http_proxy", proxy);
     fixture.root("a", [("m", "git::http://git.example/net.git")]);
 
-    let outcome = fixture.install("a", []).expect_code(13);
+    let outcome = fixture.install("a", []).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("remote: wrong ***"), "{outcome}");
 }
 
@@ -615,7 +624,7 @@ fn redirect_cannot_downgrade_a_url_that_the_user_rewrote_to_https() {
     fixture.base.cx.env("GIT_SSL_CAINFO", secure.ca_file());
     fixture.root("a", [("m", "git::http://git.example/net.git")]);
 
-    let outcome = mirror_root_a(&fixture, &[]).expect_code(10);
+    let outcome = mirror_root_a(&fixture, &[]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("from https to an unencrypted connection"), "{outcome}");
     assert!(fixture.requests().is_empty());
 }
@@ -628,7 +637,7 @@ fn temporary_directory_cannot_be_in_the_mirror() {
     symlink(fixture.base.cx.work_dir().join("mirror/tmp"), &link).unwrap();
     fixture.base.cx.env("TMPDIR", link);
 
-    let outcome = mirror_root_a(&fixture, &[]).expect_code(2);
+    let outcome = mirror_root_a(&fixture, &[]).expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("is in the mirror"), "{outcome}");
 }
 
@@ -652,7 +661,7 @@ fn empty_file_does_not_leak_the_environment() {
     fixture.cx.write("x.tofu", "");
 
     for command in [&["install"][..], &["lock"], &["lock", "--check"], &["outdated"]] {
-        let outcome = fixture.cx.run(command).expect_code(12);
+        let outcome = fixture.cx.run(command).expect_code(exit_code::NOT_FOUND);
         let expected =
             "it depends on `TF_VAR_password`, which is only used if you specify the tool";
         assert!(outcome.stderr.contains(expected), "{outcome}");
@@ -661,12 +670,15 @@ fn empty_file_does_not_leak_the_environment() {
         assert!(!was_requested(&fixture, "hunter2"));
     }
 
-    let outcome = fixture.cx.run(["install", "-v"]).expect_code(12);
+    let outcome = fixture.cx.run(["install", "-v"]).expect_code(exit_code::NOT_FOUND);
     let expected = "`[TEMP]/place`: using `tofu` because of `x.tofu`";
     assert!(outcome.stderr.contains(expected), "{outcome}");
 
     fixture.cx.env("PROVENDER_TOOL", "tofu");
-    fixture.cx.run(["install", "--modules-only"]).expect_failure(12, "the server answered 404");
+    fixture
+        .cx
+        .run(["install", "--modules-only"])
+        .expect_failure(exit_code::NOT_FOUND, "the server answered 404");
     assert!(was_requested(&fixture, "xhunter2"));
 }
 
@@ -682,7 +694,8 @@ fn tfvars_linked_from_outside_the_repository_do_not_leak() {
         let link = fixture.cx.work_dir().join("r").join(link);
         symlink("../../home/tokens.json", &link).unwrap();
 
-        let outcome = fixture.install(["--tool", "terraform", "-C", "r"]).expect_code(12);
+        let outcome =
+            fixture.install(["--tool", "terraform", "-C", "r"]).expect_code(exit_code::NOT_FOUND);
         let expected = "tfvars.json`, which is linked from outside the repository";
         assert!(outcome.stderr.contains(expected), "{outcome}");
         assert!(!was_requested(&fixture, "hunter2") && !was_requested(&fixture, "none"));
@@ -702,14 +715,18 @@ fn values_of_an_installed_module_do_not_leak() {
     symlink("a/.terraform/modules/p/prod.tfvars", &link).unwrap();
 
     let install = ["--modules-only", "--tool=terraform"];
-    fixture.install(install).expect_failure(12, "linked from outside the repository");
+    fixture
+        .install(install)
+        .expect_failure(exit_code::NOT_FOUND, "linked from outside the repository");
 
     fs::remove_file(link).unwrap();
     fixture.cx.write("main.tf", source_with(&fixture, "local.y"));
     let configuration = fixture.cx.work_dir().join("secrets.tf");
     symlink("a/.terraform/modules/p/main.tf", configuration).unwrap();
 
-    fixture.install(install).expect_failure(12, "linked from outside the repository");
+    fixture
+        .install(install)
+        .expect_failure(exit_code::NOT_FOUND, "linked from outside the repository");
     assert!(!was_requested(&fixture, "hunter2"));
 }
 
@@ -724,11 +741,11 @@ fn workspace_name_is_not_read_through_a_symlink() {
     fixture
         .cx
         .run(["install", "--tool", "tofu", "-C", "r"])
-        .expect_failure(1, "it is a symbolic link");
+        .expect_failure(exit_code::LOCAL, "it is a symbolic link");
     fixture
         .cx
         .run(["lock", "--tool", "tofu", "-C", "r"])
-        .expect_failure(12, "it depends on the workspace");
+        .expect_failure(exit_code::NOT_FOUND, "it depends on the workspace");
     assert!(!was_requested(&fixture, "hunter2"));
 }
 
@@ -763,8 +780,10 @@ fn configuration_linked_from_outside_the_repository_does_not_leak() {
         symlink(target, &link).unwrap();
 
         let given: &[&str] = if outside.contains("optional") { &["--var", "x={}"] } else { &[] };
-        let outcome =
-            fixture.cx.run(["install", "--tool=tofu"].iter().chain(given)).expect_code(12);
+        let outcome = fixture
+            .cx
+            .run(["install", "--tool=tofu"].iter().chain(given))
+            .expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("linked from outside the repository"), "{outcome}");
         fs::remove_file(link).unwrap();
     }
@@ -772,7 +791,9 @@ fn configuration_linked_from_outside_the_repository_does_not_leak() {
     fixture.cx.write("../other/main.tf", locals.to_owned() + &call_with_local);
     symlink("../other", fixture.cx.work_dir().join("away")).unwrap();
     fixture.cx.write("main.tf", call("away", "./away"));
-    fixture.install(["--tool=tofu"]).expect_failure(12, "linked from outside the repository");
+    fixture
+        .install(["--tool=tofu"])
+        .expect_failure(exit_code::NOT_FOUND, "linked from outside the repository");
     assert!(!was_requested(&fixture, "a.zip"));
 }
 
@@ -786,7 +807,7 @@ fn a_linked_file_outside_the_repository_is_not_quoted() {
         let fixture = registry_with_remote_module();
         symlink(fixture.cx.write("../secret", text), fixture.cx.work_dir().join(name)).unwrap();
 
-        let outcome = fixture.install(["--recursive", "-vv"]).expect_code(1);
+        let outcome = fixture.install(["--recursive", "-vv"]).expect_code(exit_code::LOCAL);
         assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
         assert!(outcome.stderr.contains("linked file outside the repository"), "{outcome}");
     }
@@ -834,7 +855,7 @@ fn modules_manifest_cannot_point_to_outside_configuration() {
             (&["install"][..], code),
             (&["install", "--offline"], code),
             (&["--tool", "terraform", "install"], code),
-            (&["lock", "--providers-only"], 1),
+            (&["lock", "--providers-only"], exit_code::LOCAL),
             (&["outdated"], code),
         ] {
             fixture.cx.write(MANIFEST, &record);
@@ -868,7 +889,7 @@ fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
         symlink(secret, fixture.cx.work_dir().join(name)).unwrap();
 
         for command in ["install", "lock", "verify", "outdated", "list"] {
-            let outcome = fixture.cx.run([command]).expect_code(1);
+            let outcome = fixture.cx.run([command]).expect_code(exit_code::LOCAL);
             assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
             assert!(outcome.stderr.contains("outside `.`"), "{command}: {outcome}");
         }
@@ -880,7 +901,7 @@ fn a_source_on_this_disk_reveals_no_other_files() {
     let fixture = registry_with_remote_module();
     let inner = fixture.cx.write(".terraform/main.tf", remote_module_call());
     fixture.cx.write("main.tf", call("m", inner.parent().unwrap().to_str().unwrap()));
-    let outcome = fixture.install([]).expect_code(1);
+    let outcome = fixture.install([]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("may contain secrets"), "{outcome}");
 
     let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
@@ -890,7 +911,7 @@ fn a_source_on_this_disk_reveals_no_other_files() {
     let source = format!("file://{}?archive=tar.gz&checksum=md5:{wrong}", secret.display());
     fixture.cx.write("main.tf", call("m", &source));
 
-    let outcome = fixture.install([]).expect_code(10);
+    let outcome = fixture.install([]).expect_code(exit_code::VERIFICATION);
     assert!(
         outcome.stderr.contains("cannot unpack") && !outcome.stderr.contains("hunter2"),
         "{outcome}"
@@ -903,7 +924,7 @@ fn authorization_code_of_another_server_is_not_forwarded() {
     let own = format!("https://{}/realm", fixture.host());
     let other = "https://bank.example".to_owned();
 
-    for (issuers, code) in [(vec![&own, &other], 4), (vec![&own], 0)] {
+    for (issuers, code) in [(vec![&own, &other], exit_code::AUTHENTICATION), (vec![&own], 0)] {
         let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
         let mut callback = redirect_target(&login.wait_for_url());
         for issuer in issuers {
@@ -915,7 +936,7 @@ fn authorization_code_of_another_server_is_not_forwarded() {
         let token_requests = fixture.registry.requests_for(TOKEN_PATH).len();
         assert_eq!(token_requests, usize::from(code == 0), "{outcome}");
         let words = "comes from the issuer `https://bank.example`";
-        assert_eq!(outcome.stderr.contains(words), code == 4, "{outcome}");
+        assert_eq!(outcome.stderr.contains(words), code == exit_code::AUTHENTICATION, "{outcome}");
     }
 }
 
@@ -927,14 +948,14 @@ fn redirect_at_the_token_endpoint_is_not_followed() {
 
     for status in [302, 307, 308] {
         let reply = Reply::redirect(&other.url("/steal")).with_status(status);
-        let outcome = with_token_response(&fixture, reply).expect_code(13);
+        let outcome = with_token_response(&fixture, reply).expect_code(exit_code::REMOTE);
         assert!(outcome.stderr.contains("sent a redirect instead of a token"), "{outcome}");
     }
     assert_eq!(other.requests().len(), 0);
 
     let reply =
         Reply::redirect("http://localhost:1/login?error=invalid_grant&error_description=too+late");
-    let outcome = with_token_response(&fixture, reply).expect_code(4);
+    let outcome = with_token_response(&fixture, reply).expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("`invalid_grant` (server message: too late)"), "{outcome}");
 }
 
@@ -950,7 +971,7 @@ fn plain_http_and_other_endpoint_schemes_are_refused() {
         fixture.announce(&json!({ "client": "c", "authz": authz, "token": token }));
         let outcome = fixture
             .run(["login", &fixture.host(), "--no-browser"])
-            .expect_failure(13, "of `login.v1` is");
+            .expect_failure(exit_code::REMOTE, "of `login.v1` is");
         assert!(!outcome.stderr.contains("code_challenge"), "{outcome}");
         assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
     }
@@ -997,7 +1018,10 @@ fn named_lock_file_that_is_a_link_out_of_the_repository_is_not_quoted() {
     fs::write(&private, "hunter2 = 1\n").unwrap();
     std::os::unix::fs::symlink(private, fixture.cx.work_dir().join("lock.hcl")).unwrap();
 
-    let outcome = fixture.cx.run(["verify", "--registry", "--lock", "lock.hcl"]).expect_code(1);
+    let outcome = fixture
+        .cx
+        .run(["verify", "--registry", "--lock", "lock.hcl"])
+        .expect_code(exit_code::LOCAL);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
 }
 
@@ -1036,7 +1060,7 @@ fn source_line_of_an_error_masks_secrets() {
         |                            ^^^
     "#);
 
-    let outcome = fixture.install(["--json"]).expect_code(1);
+    let outcome = fixture.install(["--json"]).expect_code(exit_code::LOCAL);
     assert!(
         !outcome.stdout.contains(" | ") && !outcome.to_string().contains("hunter2"),
         "{outcome}"
@@ -1065,7 +1089,7 @@ fn errors_do_not_quote_linked_or_outside_files() {
     for name in ["a.tf", ".terraform.lock.hcl", ".provender.lock.hcl", "provender.hcl"] {
         let link = fixture.cx.work_dir().join(name);
         symlink("secret.tfvars", &link).unwrap();
-        shows_no_line(if name == "provender.hcl" { 2 } else { 1 });
+        shows_no_line(if name == "provender.hcl" { exit_code::USAGE } else { exit_code::LOCAL });
         fs::remove_file(link).unwrap();
     }
 }
@@ -1106,9 +1130,21 @@ fn unit_sees_values_of_its_source_only_inside_the_repository() {
     fixture.cx.write("repo/terraform.tfvars", "fallback = null\ntyped = {}\n");
     fixture.cx.write("repo/spy/main.tf", format!("{CONST}{}", source_with(&fixture, "var.x")));
 
-    for (source, is_visible, codes) in
-        [("../outside", false, [12, 12, 12, 12, 11, 12]), ("./inside", true, [12; 6])]
-    {
+    for (source, is_visible, codes) in [
+        (
+            "../outside",
+            false,
+            [
+                exit_code::NOT_FOUND,
+                exit_code::NOT_FOUND,
+                exit_code::NOT_FOUND,
+                exit_code::NOT_FOUND,
+                exit_code::DIFFERENCE,
+                exit_code::NOT_FOUND,
+            ],
+        ),
+        ("./inside", true, [12; 6]),
+    ] {
         write_unit(&fixture, source, "");
         let named = source_with(&fixture, "local.name").replace("\"m\"", "\"named\"");
         fixture.cx.write(&format!("repo/{source}/main.tf"), format!("{declarations}{named}"));
@@ -1140,8 +1176,12 @@ fn generated_file_reads_the_repository_but_not_a_remote_source() {
     write_unit(fixture, &private.source("?ref=v1"), generate);
 
     for (value, code, expected) in [
-        ("local.key", 11, "a value of the unit's source, which is outside the repository"),
-        ("file(\"${path.module}/name\")", 12, "/public/"),
+        (
+            "local.key",
+            exit_code::DIFFERENCE,
+            "a value of the unit's source, which is outside the repository",
+        ),
+        ("file(\"${path.module}/name\")", exit_code::NOT_FOUND, "/public/"),
     ] {
         fixture.cx.write("repo/g.txt", source_with(fixture, value));
         let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]).expect_code(code);
@@ -1165,13 +1205,13 @@ fn verify_registry_uses_only_allowed_environment_variables() {
 
         let outcome = fixture
             .run(["verify", "--registry", "--tool=tofu", "--allow-env=OTHER"])
-            .expect_code(12);
+            .expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains(&format!("`--allow-env {name}`")), "{outcome}");
         assert!(!outcome.stderr.contains("hunter2") && !was_requested(&fixture, "hunter2"));
 
         fixture
             .run(["verify", "--registry", "--tool=tofu", "--allow-env", name])
-            .expect_failure(12, "the server answered 404");
+            .expect_failure(exit_code::NOT_FOUND, "the server answered 404");
         assert!(was_requested(&fixture, "hunter2"), "{name}");
     }
 }

@@ -7,6 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
 use provender_test_support::archive::zh;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::air_gap::{
     EXPORT_FILE, export_delta, import_delta, mirror_files, transfer, with_near_mirror,
 };
@@ -83,7 +84,8 @@ fn changed_or_truncated_export_changes_nothing() {
 
     for bytes in flipped.into_iter().chain(cut).chain([[&original[..], &[0]].concat()]) {
         write_export(&fixture, &bytes);
-        import_delta(&fixture, &digest, "far").expect_failure(10, "has the digest");
+        import_delta(&fixture, &digest, "far")
+            .expect_failure(exit_code::VERIFICATION, "has the digest");
         assert!(!fixture.cx.work_dir().join("far").exists());
     }
 
@@ -119,7 +121,9 @@ fn terminal_shows_the_digest_and_asks() {
 
     let fixture = with_near_mirror();
     let digest = export_delta(&fixture, "near", "far");
-    for (answer, code) in [("", 10), ("no", 10), ("yes", 0)] {
+    for (answer, code) in
+        [("", exit_code::VERIFICATION), ("no", exit_code::VERIFICATION), ("yes", 0)]
+    {
         let command = fixture.cx.command(["mirror", "import", EXPORT_FILE, "--mirror", "far"]);
         let shown = run_with_input(command, answer).expect_code(code).stderr;
 
@@ -173,7 +177,10 @@ fn forged_export_with_its_own_digest_changes_nothing() {
         let digest = write_export(&fixture, &pack(&members));
 
         let outcome = import_delta(&fixture, &digest, "far");
-        assert!(outcome.code == 10 && outcome.stderr.contains(message), "{message}: {outcome}");
+        assert!(
+            outcome.code == exit_code::VERIFICATION && outcome.stderr.contains(message),
+            "{message}: {outcome}"
+        );
         assert_eq!(mirror_files(&fixture, "far"), [""; 0], "{message}");
     }
 
@@ -194,8 +201,8 @@ fn export_cannot_drop_the_signature_of_a_known_publisher() {
         release["packages"][LINUX]["verdict"] = json!({ "kind": "checksum" });
     });
 
-    let outcome =
-        import_delta(&fixture, &write_export(&fixture, &pack(&members)), "far").expect_code(10);
+    let outcome = import_delta(&fixture, &write_export(&fixture, &pack(&members)), "far")
+        .expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     assert_eq!(mirror_files(&fixture, "far"), before);
 }
@@ -219,7 +226,9 @@ fn new_key_is_accepted_by_import_but_not_by_copy() {
     let from = path("near");
     let to = path("far");
 
-    let outcome = far.run(["mirror", "copy", "--from", &from, "--to", &to]).expect_code(10);
+    let outcome = far
+        .run(["mirror", "copy", "--from", &from, "--to", &to])
+        .expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
 
     let outcome = transfer(&far, &from, &to);

@@ -16,7 +16,7 @@ use provender_test_support::fixtures::remote_module::{
 };
 use provender_test_support::fixtures::security::serve_module;
 use provender_test_support::module::call;
-use provender_test_support::{Outcome, tree};
+use provender_test_support::{Outcome, exit_code, tree};
 
 const REFUSED: &str = "it is a symbolic link, which could point elsewhere";
 
@@ -50,7 +50,7 @@ fn repository_symlinks_cannot_redirect_provider_writes() {
         fixture.root([("acme/net", "1.0.0")]);
         let outside = plant_symlink(fixture.cx.path("outside"), &fixture.cx.work_dir().join(&link));
 
-        let outcome = fixture.install([]).expect_code(1);
+        let outcome = fixture.install([]).expect_code(exit_code::LOCAL);
         assert_rejected(&outcome, &outside, &link);
         assert!(outcome.stderr.contains("`TF_PLUGIN_CACHE_DIR`"), "{outcome}");
     }
@@ -62,7 +62,11 @@ fn repository_symlinks_cannot_redirect_module_writes() {
         let fixture = registry_with_remote_module();
         fixture.cx.write("main.tf", remote_module_call());
         let outside = plant_symlink(fixture.cx.path("outside"), &fixture.cx.work_dir().join(link));
-        assert_rejected(&fixture.install(["--modules-only"]).expect_code(1), &outside, link);
+        assert_rejected(
+            &fixture.install(["--modules-only"]).expect_code(exit_code::LOCAL),
+            &outside,
+            link,
+        );
     }
 }
 
@@ -96,7 +100,7 @@ fn a_data_directory_that_the_user_names_may_be_a_link() {
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     for spelling in ["linked", "./linked", "x/../linked", "../place/linked"] {
         fixture.cx.env("TF_DATA_DIR", spelling);
-        let outcome = fixture.install([]).expect_code(1);
+        let outcome = fixture.install([]).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("it is a symbolic link"), "{outcome}");
     }
 }
@@ -117,7 +121,7 @@ fn mirror_symlinks_cannot_redirect_writes() {
         );
 
         let outcome = fixture.mirror(["registry.example.test/acme/net"]);
-        assert_rejected(&outcome.expect_code(1), &outside, &link);
+        assert_rejected(&outcome.expect_code(exit_code::LOCAL), &outside, &link);
     }
 }
 
@@ -128,7 +132,7 @@ fn a_link_in_place_of_a_lock_file_is_not_followed() {
     symlink(fixture.cx.path("made"), fixture.cx.work_dir().join("mirror/catalogs/.lock")).unwrap();
 
     let outcome = fixture.mirror(["registry.example.test/acme/net"]);
-    outcome.expect_failure(1, "cannot open the lock file");
+    outcome.expect_failure(exit_code::LOCAL, "cannot open the lock file");
     assert!(!fixture.cx.path("made").exists());
 }
 
@@ -142,7 +146,7 @@ fn run_block_name_cannot_traverse_paths() {
     );
     fixture.cx.write("t.tftest.hcl", run);
 
-    let outcome = fixture.install(["--modules-only"]).expect_code(1);
+    let outcome = fixture.install(["--modules-only"]).expect_code(exit_code::LOCAL);
     let expected = "t.tftest.hcl:2:3: `/../../../../victim` is not a valid name";
     assert!(outcome.stderr.contains(expected), "{outcome}");
     assert!(victim.is_file());
@@ -155,7 +159,7 @@ fn no_module_replaces_the_modules_manifest() {
     let outer = serve_module(&fixture, "/a.zip", &call("json", &inner));
     fixture.cx.write("main.tf", call("modules", &outer) + &remote_module_call());
 
-    let outcome = fixture.install(["--modules-only"]).expect_code(1);
+    let outcome = fixture.install(["--modules-only"]).expect_code(exit_code::LOCAL);
     let expected = "its directory would be `modules.json`, the name of the tools' module manifest";
     assert!(outcome.stderr.contains(expected), "{outcome}");
     assert!(fixture.cx.read(MANIFEST).contains("\"Key\":\"far\""));
@@ -178,7 +182,7 @@ fn links_in_the_repository_are_not_followed_for_settings_that_name_them() {
     fixture.install([]).expect_code(0);
     assert_eq!(fs::read_dir(victim).unwrap().count(), 1);
 
-    let outcome = fixture.install(["--config", "link/secret"]).expect_code(2);
+    let outcome = fixture.install(["--config", "link/secret"]).expect_code(exit_code::USAGE);
     assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
 }
 

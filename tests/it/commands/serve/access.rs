@@ -5,6 +5,7 @@ use std::path::Path;
 
 use insta::assert_snapshot;
 use provender_test_support::TestContext;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
@@ -108,7 +109,10 @@ fn git_and_provender_work_with_the_downloaded_settings() {
     let server = MirrorServer::start_with_token(&modules.base.cx, &["mirror"]);
     let install = ["-C", "a", "install", "--mirror", &server.url];
     let refused = modules.base.run(install);
-    assert!(refused.code == 4 && refused.stderr.contains("without credentials"), "{refused}");
+    assert!(
+        refused.code == exit_code::AUTHENTICATION && refused.stderr.contains("without credentials"),
+        "{refused}"
+    );
 
     server.configure(&mut modules.base.cx);
     modules.requests();
@@ -185,7 +189,9 @@ fn servers_that_would_expose_something_do_not_start() {
         "--upstream localhost:8443 --listen 0.0.0.0:0",
         "--allow-host github.com/acme --public-url https://mirror.example",
     ]
-    .map(|options| fixture.cx.run(format!("serve {options}").split(' ')).expect_code(2).stderr);
+    .map(|options| {
+        fixture.cx.run(format!("serve {options}").split(' ')).expect_code(exit_code::USAGE).stderr
+    });
 
     assert_snapshot!(errors.concat(), @r"
     error: cannot use the token file `weak`
@@ -219,9 +225,9 @@ fn rejected_token_from_the_settings_hints_at_a_new_download() {
     std::fs::write(file, settings.replace("token = \"", "token = \"old")).unwrap();
 
     for (line, code) in [
-        (format!("versions {NET}"), 4),
-        (format!("versions {NET} --mirror {}", server.url), 4),
-        (format!("login {HOST} --token-stdin"), 1),
+        (format!("versions {NET}"), exit_code::AUTHENTICATION),
+        (format!("versions {NET} --mirror {}", server.url), exit_code::AUTHENTICATION),
+        (format!("login {HOST} --token-stdin"), exit_code::LOCAL),
     ] {
         let refused = fixture.cx.run(line.split(' ')).expect_code(code);
         assert!(refused.stderr.contains("provender.tfrc` again"), "{refused}");
@@ -246,7 +252,9 @@ fn only_repairs_ignore_the_settings_of_a_server() {
 
     for (version, option) in [("2.0.0", "--accept-new-keys"), ("1.1.0", "--replace")] {
         let address = format!("{NET}@{version}");
-        fixture.run(["mirror", &address, "--to", "mirror"]).expect_failure(12, "no version of");
+        fixture
+            .run(["mirror", &address, "--to", "mirror"])
+            .expect_failure(exit_code::NOT_FOUND, "no version of");
         fixture.run(["mirror", &address, "--to", "mirror", option]).expect_code(0);
     }
 }

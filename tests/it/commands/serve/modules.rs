@@ -17,7 +17,9 @@ use provender_test_support::fixtures::served_mirror::mirror_module;
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, TestContext, TestServer, tree};
+use provender_test_support::{
+    Fault, Outcome, ProviderSpec, Reply, TestContext, TestServer, exit_code, tree,
+};
 use serde_json::json;
 
 /// A client with the server's settings. Its git does not trust the certificates of the origins.
@@ -302,7 +304,8 @@ fn module_without_its_lfs_files_is_refused() {
 
     let mut client = TestContext::new();
     client.write("main.tf", call("net", &net.source("?ref=v2")));
-    let refused = client.run(["install", "--mirror", &server.url]).expect_code(10);
+    let refused =
+        client.run(["install", "--mirror", &server.url]).expect_code(exit_code::VERIFICATION);
     assert!(refused.stderr.contains("uses git-lfs for `sub/b.zip`"), "{refused}");
 
     client.env("GIT_LFS_SKIP_SMUDGE", "1");

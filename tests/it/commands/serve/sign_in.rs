@@ -6,6 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
 use provender_test_support::Reply;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, NET};
 use provender_test_support::fixtures::served_mirror::{
@@ -47,7 +48,7 @@ fn provender_login_ends_with_a_token_or_the_reason() {
 
     issuer.set_userinfo("1", "sales");
     let refused = login();
-    assert_eq!(refused.code, 4);
+    assert_eq!(refused.code, exit_code::AUTHENTICATION);
     assert!(refused.stderr.contains("`groups` must have `admins` or `platform`"), "{refused}");
 }
 
@@ -209,11 +210,13 @@ fn incomplete_or_unsafe_sign_in_does_not_start() {
         "--listen 0.0.0.0:0",
         "--offline",
     ]
-    .map(|options| fixture.cx.run(format!("serve {options}").split(' ')).expect_code(2).stderr)
+    .map(|options| {
+        fixture.cx.run(format!("serve {options}").split(' ')).expect_code(exit_code::USAGE).stderr
+    })
     .concat();
 
     fixture.cx.env_remove("PROVENDER_SERVE_OIDC_CLIENT_SECRET");
-    errors += &fixture.run(["serve"]).expect_code(2).stderr;
+    errors += &fixture.run(["serve"]).expect_code(exit_code::USAGE).stderr;
     assert_snapshot!(errors, @"
     error: sign-in needs a signing secret of 32 or more bytes
 
@@ -233,5 +236,5 @@ fn incomplete_or_unsafe_sign_in_does_not_start() {
     ");
 
     fixture.cx.env_remove("PROVENDER_SERVE_OIDC_CLAIM");
-    assert!(fixture.run(["serve"]).expect_code(2).stderr.contains("--oidc-claim"));
+    assert!(fixture.run(["serve"]).expect_code(exit_code::USAGE).stderr.contains("--oidc-claim"));
 }

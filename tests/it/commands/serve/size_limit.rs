@@ -13,7 +13,7 @@ use provender_test_support::fixtures::served_mirror::{
 };
 use provender_test_support::registry::paths;
 use provender_test_support::serve::{MirrorServer, RawResponse};
-use provender_test_support::{Fault, ProviderSpec, tree};
+use provender_test_support::{Fault, ProviderSpec, exit_code, tree};
 use serde_json::{Value, json};
 
 const VERSIONS: [&str; 3] = ["1.0.0", "2.0.0", "3.0.0"];
@@ -101,7 +101,9 @@ fn servers_share_the_limit_and_refuse_a_release_replaced_after_its_eviction() {
     assert_eq!(second.get(&served_archive_path("1.0.0")).status(), 502);
 
     let address = format!("{NET}@1.0.0");
-    fixture.mirror([address.as_str()]).expect_failure(10, "differs from what the mirror has");
+    fixture
+        .mirror([address.as_str()])
+        .expect_failure(exit_code::VERIFICATION, "differs from what the mirror has");
     fixture.mirror([address.as_str(), "--replace"]).expect_code(0);
     download(&second, &["1.0.0"]);
 }

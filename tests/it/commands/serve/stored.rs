@@ -16,7 +16,7 @@ use provender_test_support::fixtures::served_mirror::{
 use provender_test_support::oci::{OciAuth, TestOciRegistry};
 use provender_test_support::repository::git;
 use provender_test_support::serve::{MirrorServer, RawResponse, TOKEN};
-use provender_test_support::{ProviderSpec, Reply, Signing, TestBucket, tree};
+use provender_test_support::{ProviderSpec, Reply, Signing, TestBucket, exit_code, tree};
 use serde_json::Value;
 use url::Url;
 
@@ -283,7 +283,9 @@ fn address_in_use_is_explained() {
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
     let server = MirrorServer::start(&fixture.cx, "mirror");
 
-    let taken = fixture.run(["serve", "mirror", "--listen", server.address()]).expect_code(1);
+    let taken = fixture
+        .run(["serve", "mirror", "--listen", server.address()])
+        .expect_code(exit_code::LOCAL);
     assert!(taken.stderr.contains("choose another address with `--listen`"), "{taken}");
 }
 

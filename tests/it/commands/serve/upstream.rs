@@ -14,7 +14,7 @@ use provender_test_support::fixtures::served_mirror::{
 use provender_test_support::registry::paths;
 use provender_test_support::serve::MirrorServer;
 use provender_test_support::signing::Signer;
-use provender_test_support::{Fault, ProviderSpec, Reply, Signing, process};
+use provender_test_support::{Fault, ProviderSpec, Reply, Signing, exit_code, process};
 
 const NO_CACHE: [&str; 2] = ["--list-ttl", "0s"];
 
@@ -156,7 +156,7 @@ fn registry_that_responds_only_with_404_has_withdrawn_nothing() {
         let log = server.kill();
         assert!(log.contains("block") && !log.contains("withdrawn"), "{log}");
 
-        let outcome = fixture.run(["verify", "--registry"]).expect_code(13);
+        let outcome = fixture.run(["verify", "--registry"]).expect_code(exit_code::REMOTE);
         assert!(outcome.stderr.contains("block"), "{outcome}");
     }
 }

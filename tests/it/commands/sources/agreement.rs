@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::fixtures::provider_mirror::with_mirrored_versions;
@@ -55,7 +56,8 @@ fn lock_says_how_to_get_what_a_filesystem_mirror_lacks() {
     assert!(outcome.stderr.contains("`provender lock --no-mirror`"), "{outcome}");
     assert!(!fixture.lock_file().unwrap().contains("zh:"));
 
-    let outcome = fixture.run(["lock", "--platform", "darwin_arm64"]).expect_code(12);
+    let outcome =
+        fixture.run(["lock", "--platform", "darwin_arm64"]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("pass `--no-mirror`"), "{outcome}");
 
     fixture.run(["lock", "--platform", "darwin_arm64", "--no-mirror"]).expect_code(0);
@@ -98,7 +100,8 @@ fn mirror_option_overrides_the_variable_and_may_be_named_registry() {
 
 #[test]
 fn mirror_rejects_its_destination_as_the_source() {
-    let outcome = fixture().mirror([NET, "--from", "mirror/../mirror"]).expect_code(2);
+    let outcome =
+        fixture().mirror([NET, "--from", "mirror/../mirror"]).expect_code(exit_code::USAGE);
 
     assert!(outcome.stderr.contains("both the source and the destination"), "{outcome}");
 }
@@ -125,7 +128,7 @@ fn lock_refuses_another_package_from_a_directory_in_the_checkout() {
     fixture.cx.write(&plugin, "another program");
     fixture
         .run(["lock", "--platform", LINUX])
-        .expect_failure(10, "not one of the archives in the lock file");
+        .expect_failure(exit_code::VERIFICATION, "not one of the archives in the lock file");
     assert_eq!(fixture.lock_file(), locked);
 
     fixture.run(["lock", "--platform", LINUX, "--no-mirror"]).expect_code(0);

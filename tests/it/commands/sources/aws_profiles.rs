@@ -7,7 +7,7 @@ use provender_test_support::fixtures::buckets::{
     access_keys, install_sources, s3_source, with_filled_bucket,
 };
 use provender_test_support::reply::hex;
-use provender_test_support::{Outcome, Reply, TestBucket, TestServer};
+use provender_test_support::{Outcome, Reply, TestBucket, TestServer, exit_code};
 use serde_json::json;
 use sha1::{Digest, Sha1};
 
@@ -67,7 +67,7 @@ fn key_of_the_selected_profile_signs() {
 fn malformed_file_is_an_error_unless_the_environment_has_a_key() {
     let (mut fixture, bucket) = with_profiles("", "[work]\nhunter2\n");
 
-    let refused = install_two_modules(&fixture, &bucket).expect_code(4);
+    let refused = install_two_modules(&fixture, &bucket).expect_code(exit_code::AUTHENTICATION);
     assert!(refused.stderr.contains("credentials on line 2"), "{refused}");
 
     fixture.cx.env("AWS_ACCESS_KEY_ID", "variable");
@@ -84,10 +84,10 @@ fn missing_profile_is_an_error_and_the_role_of_the_machine_is_not_used() {
         fixture.cx.env_remove("AWS_PROFILE");
         fixture.cx.env(variable, "wrok");
 
-        let module = install_two_modules(&fixture, &bucket).expect_code(4);
+        let module = install_two_modules(&fixture, &bucket).expect_code(exit_code::AUTHENTICATION);
         let mirror = fixture.cx.run(["mirror", "list", "--mirror", &bucket.url("mirror")]);
 
-        for refused in [module, mirror.expect_code(4)] {
+        for refused in [module, mirror.expect_code(exit_code::AUTHENTICATION)] {
             assert!(refused.stderr.contains(&format!("`wrok` in `{variable}`")), "{refused}");
         }
         assert_eq!(metadata.request_lines(), [""; 0]);
@@ -99,7 +99,8 @@ fn missing_profile_is_an_error_and_the_role_of_the_machine_is_not_used() {
 fn ca_bundle_of_the_environment_or_the_profile_is_trusted() {
     let (mut fixture, bucket) = with_profiles("", &key("[work]", "right"));
     fixture.cx.env("SSL_CERT_FILE", fixture.cx.path("no-certificates"));
-    install_two_modules(&fixture, &bucket).expect_failure(13, "an authority that is not trusted");
+    install_two_modules(&fixture, &bucket)
+        .expect_failure(exit_code::REMOTE, "an authority that is not trusted");
 
     let config = format!("[profile work]\nca_bundle = {}\n", bucket.server.ca_file().display());
     write_aws_file(&fixture, "config", &config);
@@ -110,7 +111,7 @@ fn ca_bundle_of_the_environment_or_the_profile_is_trusted() {
     }
 
     fixture.cx.env("AWS_CA_BUNDLE", fixture.cx.write("empty.pem", ""));
-    let refused = install_two_modules(&fixture, &bucket).expect_code(1);
+    let refused = install_two_modules(&fixture, &bucket).expect_code(exit_code::LOCAL);
     assert!(refused.stderr.contains("`AWS_CA_BUNDLE`"), "{refused}");
 }
 
@@ -145,7 +146,7 @@ fn role_is_assumed_with_the_key_of_its_source_profile() {
 
     let denial = "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>";
     sts.intercept(move |_| Some(Reply::body(denial).with_status(403)));
-    let refused = install_two_modules(&fixture, &bucket).expect_code(4);
+    let refused = install_two_modules(&fixture, &bucket).expect_code(exit_code::AUTHENTICATION);
     assert!(refused.stderr.contains("AccessDenied"), "{refused}");
 
     let grant = "<AssumeRoleResponse><AssumeRoleResult><Credentials>\
@@ -173,7 +174,7 @@ fn sso_profile_works_after_a_login() {
     } });
     portal.intercept(move |_| Some(Reply::json(&grant)));
 
-    let refused = install_two_modules(&fixture, &bucket).expect_code(4);
+    let refused = install_two_modules(&fixture, &bucket).expect_code(exit_code::AUTHENTICATION);
     assert!(refused.stderr.contains("aws sso login"), "{refused}");
 
     let token = json!({ "accessToken": "hunter2", "expiresAt": "2999-01-01T00:00:00Z" });

@@ -15,7 +15,7 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::remote_module::locked_value;
 use provender_test_support::module::call;
-use provender_test_support::{Fault, Reply, Request, TestServer, When, terraform, tree};
+use provender_test_support::{Fault, Reply, Request, TestServer, When, exit_code, terraform, tree};
 
 fn installed(fixture: &Fixture, name: &str) -> Vec<String> {
     tree::names(&fixture.cx.work_dir().join("root/.terraform/modules").join(name))
@@ -45,11 +45,19 @@ fn archives_and_directories_are_installed_from_a_bucket() {
 fn invalid_bucket_sources_are_explained() {
     let (fixture, bucket) = with_filled_bucket();
     for (rest, code, message) in [
-        ("none", 12, "`s3://mirrors/none/` has no objects"),
-        ("none.zip", 12, "NoSuchKey"),
-        ("dir?aws_profile=`evil`", 4, "aws configure --profile NAME"),
-        ("dir?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 1, "only supported for archives"),
-        ("vpc.zip?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 10, "has the checksum"),
+        ("none", exit_code::NOT_FOUND, "`s3://mirrors/none/` has no objects"),
+        ("none.zip", exit_code::NOT_FOUND, "NoSuchKey"),
+        ("dir?aws_profile=`evil`", exit_code::AUTHENTICATION, "aws configure --profile NAME"),
+        (
+            "dir?checksum=md5:d41d8cd98f00b204e9800998ecf8427e",
+            exit_code::LOCAL,
+            "only supported for archives",
+        ),
+        (
+            "vpc.zip?checksum=md5:d41d8cd98f00b204e9800998ecf8427e",
+            exit_code::VERIFICATION,
+            "has the checksum",
+        ),
     ] {
         let outcome =
             install_sources(&fixture, &[&s3_source(&bucket, rest)], &[]).expect_code(code);
@@ -98,7 +106,7 @@ fn changed_object_fails_a_locked_install() {
     fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
     bucket.put("dir/main.tf", "# evil\n");
     install_sources(&fixture, &[&source], &["--locked"])
-        .expect_failure(10, "has changed since it was locked");
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
     assert!(access_keys(&bucket.server).iter().all(|key| key == "own"));
 }
 
@@ -126,7 +134,7 @@ fn hostile_names_of_objects_are_refused() {
         bucket.put(&format!("{dir}/{name}"), "evil");
 
         let outcome = install_sources(&fixture, &[&s3_source(&bucket, &dir)], &[]);
-        let outcome = outcome.expect_code(10);
+        let outcome = outcome.expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains(message), "{outcome}");
         assert!(!fixture.cx.work_dir().join("root/.terraform/modules/a").exists(), "{name}");
         assert!(!fixture.cx.work_dir().join("root/.terraform/modules/evil.tf").exists());
@@ -146,10 +154,10 @@ fn listing(count: usize, size: usize) -> String {
 fn endless_listings_and_objects_are_cut_off() {
     let (fixture, bucket) = with_filled_bucket();
     for (listing, code, words) in [
-        (listing(1, 1), 10, "it has more than 1 bytes"),
-        (listing(100_001, 1), 10, "more than 100000 files"),
-        (listing(2, 3 << 30), 10, "more than 2147483648 bytes"),
-        (" ".repeat(33 << 20), 13, "sends more than the allowed"),
+        (listing(1, 1), exit_code::VERIFICATION, "it has more than 1 bytes"),
+        (listing(100_001, 1), exit_code::VERIFICATION, "more than 100000 files"),
+        (listing(2, 3 << 30), exit_code::VERIFICATION, "more than 2147483648 bytes"),
+        (" ".repeat(33 << 20), exit_code::REMOTE, "sends more than the allowed"),
     ] {
         bucket.server.clear_requests();
         bucket.server.intercept(move |request| {
@@ -242,7 +250,7 @@ fn private_package_is_not_published_for_a_registry_unless_its_server_is_allowed(
     locate(&fixture, "acme/evil/any", "1.0.0", &s3_source(&bucket, "dir"));
     let module = format!("{HOST}/acme/evil/any");
 
-    let refused = fixture.mirror([&module]).expect_code(13);
+    let refused = fixture.mirror([&module]).expect_code(exit_code::REMOTE);
     assert!(refused.stderr.contains("`--allow-host localhost:[PORT]`"), "{refused}");
     assert_eq!(access_keys(&bucket.server), [""; 0]);
 

@@ -9,7 +9,7 @@ use provender_test_support::fixtures::provider_mirror::with_mirrored_versions;
 use provender_test_support::module::call;
 use provender_test_support::registry::paths;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{Fault, ProviderSpec, Reply, TestServer, When};
+use provender_test_support::{Fault, ProviderSpec, Reply, TestServer, When, exit_code};
 use serde_json::{Value, json};
 
 const EXPIRED: &str = "/expired.zip";
@@ -91,7 +91,7 @@ fn url_is_renewed_only_once() {
     let fixture = Fixture::with_providers([net()]);
     fixture.registry.fault(&archive_path(), Fault::status(403));
 
-    fixture.mirror([NET]).expect_failure(4, "responded with status 403");
+    fixture.mirror([NET]).expect_failure(exit_code::AUTHENTICATION, "responded with status 403");
 
     assert_eq!(metadata_requests(&fixture), 2);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 2);
@@ -119,7 +119,7 @@ fn new_url_cannot_bring_another_package() {
     let fixture = with_expired_url("download_url", 403);
     fixture.registry.publish(&net().wrong_shasum());
 
-    let outcome = fixture.install([]).expect_code(10);
+    let outcome = fixture.install([]).expect_code(exit_code::VERIFICATION);
 
     assert!(outcome.stderr.contains("the registry first announced SHA-256"), "{outcome}");
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
@@ -130,7 +130,7 @@ fn network_mirror_is_asked_again_and_its_first_hashes_count() {
     let name = paths::filename("acme/net", "1.1.0", LINUX);
     let other_hash = format!("zh:{}", "0".repeat(64));
 
-    for (first_hash, code) in [(None, 0), (Some(other_hash), 10)] {
+    for (first_hash, code) in [(None, 0), (Some(other_hash), exit_code::VERIFICATION)] {
         let mut fixture = with_mirrored_versions(&["1.1.0"]);
         let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
         fixture.methods(&format!("network_mirror {{\n  url = \"{}\"\n}}\n", server.url("/")));
@@ -179,7 +179,7 @@ fn renewed_module_is_cached_for_its_version_and_not_for_the_refused_url() {
     fixture.cx.write("other/main.tf", call("direct", &fixture.registry.url(EXPIRED)));
     fixture
         .run(["install", "--modules-only", "--offline", "-C", "other"])
-        .expect_failure(12, "`--offline` forbids");
+        .expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
 }
 
 #[test]
@@ -188,7 +188,8 @@ fn new_module_location_cannot_change_the_checksum_or_the_directory() {
     for expired in [checksum, format!("{EXPIRED}//sub")] {
         let fixture = with_expired_module(&expired);
 
-        let outcome = fixture.run(["install", "--modules-only"]).expect_code(10);
+        let outcome =
+            fixture.run(["install", "--modules-only"]).expect_code(exit_code::VERIFICATION);
 
         assert!(outcome.stderr.contains("now names another package"), "{outcome}");
     }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::process::Command;
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::git::require_password;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::programs;
@@ -58,7 +59,8 @@ fn script_in_terminal(fixture: &ModuleFixture, script: &str) -> Option<Command> 
 
 #[test]
 fn ci_job_is_asked_only_if_its_streams_are_the_terminal() {
-    for (ci, redirect, code) in [("true", "</dev/null", 4), ("true", "", 0), ("", "</dev/null", 0)]
+    for (ci, redirect, code) in
+        [("true", "</dev/null", exit_code::AUTHENTICATION), ("true", "", 0), ("", "</dev/null", 0)]
     {
         let mut fixture = private_modules();
         use_helper(&mut fixture, "/dev/tty");
@@ -120,7 +122,8 @@ fn server_that_is_silent_after_the_prompt_is_a_stall() {
     fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
     let Some(command) = in_terminal(&fixture, "install") else { return };
 
-    run_answering(command, "Code: ", "hunter2\n").expect_failure(13, "the server sent nothing");
+    run_answering(command, "Code: ", "hunter2\n")
+        .expect_failure(exit_code::REMOTE, "the server sent nothing");
 }
 
 #[test]
@@ -136,7 +139,7 @@ fn hint_names_the_login_that_was_refused() {
         (".gitconfig", inline, "from git's `credential.helper`"),
     ] {
         fs::write(home.join(file), text).unwrap();
-        let outcome = fixture.install("a", []).expect_code(4);
+        let outcome = fixture.install("a", []).expect_code(exit_code::AUTHENTICATION);
         fs::remove_file(home.join(file)).unwrap();
 
         assert!(outcome.stderr.contains(expected), "{outcome}");

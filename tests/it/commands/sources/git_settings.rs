@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use provender_test_support::Reply;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::git::{add_submodule, mirror_root_a, require_password};
 use provender_test_support::fixtures::module_mirror::{locate, publish_module_files};
 use provender_test_support::fixtures::module_server::ModuleFixture;
@@ -59,7 +60,7 @@ fn logins_in_settings_work_with_paths_relative_to_the_working_directory() {
         fs::write(dir.join("logins"), format!("http://ci:hunter2@{}\n", fixture.server.host()))
             .unwrap();
 
-        fixture.install("a", []).expect_failure(4, "git has no login");
+        fixture.install("a", []).expect_failure(exit_code::AUTHENTICATION, "git has no login");
         write_settings(&fixture, settings);
         fixture.install("a", []).expect_code(0);
     }
@@ -90,7 +91,9 @@ fn settings_for_the_checkout_apply_there_and_nowhere_else() {
     fixture.install("a", ["--no-cache"]).expect_code(0);
 
     fixture.root("b", [("x", &repository.url)]);
-    fixture.install("b", ["--no-cache"]).expect_failure(4, "git has no login");
+    fixture
+        .install("b", ["--no-cache"])
+        .expect_failure(exit_code::AUTHENTICATION, "git has no login");
 }
 
 #[test]
@@ -101,7 +104,7 @@ fn depth_with_a_short_commit_id_is_explained() {
     let source = format!("git::file://{}?depth=1&ref={}", repository.work.display(), &commit[..7]);
     fixture.root("a", [("x", &source)]);
 
-    let outcome = fixture.install("a", []).expect_code(12);
+    let outcome = fixture.install("a", []).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("remove `depth`"), "{outcome}");
 }
 
@@ -146,7 +149,9 @@ fn module_that_git_checks_out_with_other_line_ends_matches_its_lock() {
     fixture.base.cx.run(["lock", "-C", "a"]).expect_code(0);
     fixture.install("a", []).expect_code(0);
 
-    for (name, content, code) in [("x/main.tf", "# a\r\n", 0), ("x/data", "\0\r\n", 10)] {
+    for (name, content, code) in
+        [("x/main.tf", "# a\r\n", 0), ("x/data", "\0\r\n", exit_code::VERIFICATION)]
+    {
         fs::remove_file(fixture.installed("a", name)).unwrap();
         fs::write(fixture.installed("a", name), content).unwrap();
         fixture.base.cx.run(["verify", "-C", "a"]).expect_code(code);
@@ -276,12 +281,12 @@ fn pointers_of_git_lfs_are_not_cached_and_a_stalled_download_ends() {
 
     write_settings(&fixture, "[filter \"lfs\"]\nsmudge = tail -f /dev/null\n");
     fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
-    let mut outcome = fixture.install("b", []).expect_code(13);
+    let mut outcome = fixture.install("b", []).expect_code(exit_code::REMOTE);
 
     // On a slow machine, the short timeout can stop an earlier command of git.
     if !outcome.stderr.contains("stopped `git lfs`") {
         fixture.base.cx.env("PROVENDER_STALL_TIMEOUT", "30s");
-        outcome = fixture.install("b", []).expect_code(13);
+        outcome = fixture.install("b", []).expect_code(exit_code::REMOTE);
     }
 
     assert!(outcome.stderr.contains("stopped `git lfs`"), "{outcome}");

@@ -8,7 +8,7 @@ use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::buckets::{install_sources, with_filled_bucket};
 use provender_test_support::fixtures::module_mirror::{locate, publish_module_files};
 use provender_test_support::fixtures::names::HOST;
-use provender_test_support::{Outcome, Reply, Request, TestBucket, TestServer};
+use provender_test_support::{Outcome, Reply, Request, TestBucket, TestServer, exit_code};
 use serde_json::{Value, json};
 
 const BASE: &str = "gcs::https://www.googleapis.com/storage/v1/mirrors";
@@ -173,7 +173,7 @@ fn refusal_is_explained_without_the_secrets_that_it_repeats() {
         cloud.select(&cloud.github_account());
         cloud.services.route(path, Reply::json(&refusal).with_status(403));
 
-        let refused = cloud.install_two_modules().expect_code(4);
+        let refused = cloud.install_two_modules().expect_code(exit_code::AUTHENTICATION);
 
         assert!(refused.stderr.contains("refused ***"), "{refused}");
         assert_eq!(cloud.bucket_logins(), [""; 0]);
@@ -187,7 +187,7 @@ fn login_follows_no_redirect() {
     let other = TestServer::empty();
     cloud.services.route("/issuer", Reply::redirect(&other.url("/issuer")));
 
-    cloud.install_two_modules().expect_failure(13, "more than 0 redirects");
+    cloud.install_two_modules().expect_failure(exit_code::REMOTE, "more than 0 redirects");
 
     assert_eq!(other.request_lines(), [""; 0]);
 }
@@ -210,12 +210,14 @@ fn unusable_file_is_an_error_unless_the_environment_has_a_token() {
         (json!({ "type": "external_account", "credential_source": "hunter2" }), "is invalid"),
     ] {
         cloud.select(&credentials);
-        let refused = cloud.install_two_modules().expect_code(4);
+        let refused = cloud.install_two_modules().expect_code(exit_code::AUTHENTICATION);
         assert!(refused.stderr.contains(words), "{refused}");
     }
 
     cloud.base.cx.env("GOOGLE_APPLICATION_CREDENTIALS", "hunter2-instead-of-a-path");
-    cloud.install_two_modules().expect_failure(4, "the file in `GOOGLE_APPLICATION_CREDENTIALS`");
+    cloud
+        .install_two_modules()
+        .expect_failure(exit_code::AUTHENTICATION, "the file in `GOOGLE_APPLICATION_CREDENTIALS`");
 
     cloud.base.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "variable");
     cloud.install_two_modules().expect_code(0);

@@ -15,7 +15,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::module::call;
 use provender_test_support::oci::{OciAuth, TestOciRegistry};
 use provender_test_support::repository::git;
-use provender_test_support::{ProviderSpec, Reply, TestBucket, TestContext, TestServer};
+use provender_test_support::{ProviderSpec, Reply, TestBucket, TestContext, TestServer, exit_code};
 
 const SIZE: usize = 12 << 20;
 
@@ -148,7 +148,7 @@ fn provider_must_match_the_only_h1_of_a_network_mirror() {
     };
 
     list_only("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
-    let outcome = fixture.install_in("root", ["--no-cache"]).expect_code(10);
+    let outcome = fixture.install_in("root", ["--no-cache"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("the mirror lists"), "{outcome}");
 
     list_only(&fixture.registry.h1("acme/net", "1.0.0", LINUX));

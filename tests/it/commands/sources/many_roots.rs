@@ -7,7 +7,7 @@ use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::module::call;
 use provender_test_support::module_origins::module_package;
 use provender_test_support::repository::git;
-use provender_test_support::{Fault, Outcome, Reply};
+use provender_test_support::{Fault, Outcome, Reply, exit_code};
 
 fn add_root(fixture: &ModuleFixture, dir: &str, source: &str) {
     fixture.root(dir, [("m", source)]);
@@ -101,7 +101,8 @@ fn package_is_downloaded_once_for_all_batches_although_one_root_module_fails() {
     }
     fixture.base.cx.write("r00/.terraform/modules", "not a directory");
 
-    run(&fixture, "install --no-cache").expect_failure(1, "cannot install the root module `r00`");
+    run(&fixture, "install --no-cache")
+        .expect_failure(exit_code::LOCAL, "cannot install the root module `r00`");
 
     assert_eq!(fixture.requests().len(), 1);
     for dir in &dirs[1..] {

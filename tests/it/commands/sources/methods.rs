@@ -8,7 +8,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::provider_mirror::with_mirrored_versions;
 use provender_test_support::registry::paths;
 use provender_test_support::server::Transport;
-use provender_test_support::{ProviderSpec, Reply, TestServer, tree};
+use provender_test_support::{ProviderSpec, Reply, TestServer, exit_code, tree};
 use serde_json::json;
 
 fn h1_lock(fixture: &Fixture, version: &str) -> String {
@@ -74,7 +74,7 @@ fn changed_files_of_an_unpacked_package_do_not_match_the_lock_file() {
     fixture.cx.write(&plugin, "two");
     fixture.uninstall_in(".");
 
-    let outcome = fixture.install([]).expect_code(10);
+    let outcome = fixture.install([]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("the lock file allows"), "{outcome}");
     assert_eq!(fixture.lock_file(), lock);
 }
@@ -141,7 +141,7 @@ fn changed_archive_of_a_network_mirror_is_refused() {
     fixture.methods(&network_mirror(&server, ""));
     fixture.root([("acme/net", "")]);
 
-    let outcome = fixture.install([]).expect_code(10);
+    let outcome = fixture.install([]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("the mirror lists"), "{outcome}");
     assert_eq!(fixture.lock_file(), None);
 }
@@ -163,7 +163,7 @@ fn archive_over_http_on_another_host_than_the_mirror_needs_a_hash() {
     };
 
     fixture.cx.write(&name, entry(&[]));
-    let outcome = fixture.install(["--no-cache"]).expect_code(10);
+    let outcome = fixture.install(["--no-cache"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("without a hash"), "{outcome}");
     assert_eq!(plain.request_lines(), [""; 0]);
 
@@ -228,7 +228,7 @@ fn failing_mirror_is_not_replaced_by_the_registry() {
     fixture.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
     fixture.root([("acme/net", "")]);
 
-    let outcome = fixture.install([]).expect_code(13);
+    let outcome = fixture.install([]).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("network mirror"), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 
@@ -237,7 +237,7 @@ fn failing_mirror_is_not_replaced_by_the_registry() {
         "filesystem_mirror {{\n  path = \"{}\"\n}}\ndirect {{}}\n",
         missing.display()
     ));
-    fixture.install([]).expect_failure(1, "cannot search the filesystem mirror");
+    fixture.install([]).expect_failure(exit_code::LOCAL, "cannot search the filesystem mirror");
 }
 
 #[test]
@@ -258,7 +258,8 @@ fn patterns_select_the_method() {
     let outcome = fixture.run(["versions", &format!("{HOST}/acme/net")]).expect_code(0);
     assert!(!outcome.stdout.contains("2.0.0"), "{outcome}");
 
-    let outcome = fixture.run(["versions", &format!("{HOST}/acme/dns")]).expect_code(12);
+    let outcome =
+        fixture.run(["versions", &format!("{HOST}/acme/dns")]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("no installation method serves"), "{outcome}");
 }
 
@@ -267,7 +268,7 @@ fn empty_block_means_that_nothing_can_be_installed() {
     let mut fixture = with_mirrored_versions(&[]);
     fixture.methods("");
     fixture.root([("acme/net", "")]);
-    let outcome = fixture.install([]).expect_code(12);
+    let outcome = fixture.install([]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("no installation method serves"), "{outcome}");
 }
 
@@ -382,7 +383,7 @@ fn offline_uses_directories_and_asks_no_mirror() {
     fixture.root([("acme/net", "")]);
 
     fixture.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
-    fixture.install(["--offline"]).expect_failure(12, "`--offline` forbids");
+    fixture.install(["--offline"]).expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
 
     let both =
         format!("{}{}direct {{}}\n", network_mirror(&server, ""), fixture.filesystem_mirror(""));

@@ -7,7 +7,7 @@ use provender_test_support::fixtures::module_mirror::registry_with_app_module;
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::registry::paths;
 use provender_test_support::signing::Signer;
-use provender_test_support::{Outcome, ProviderSpec, Reply};
+use provender_test_support::{Outcome, ProviderSpec, Reply, exit_code};
 use serde_json::json;
 
 fn days(count: u64) -> Duration {
@@ -196,7 +196,7 @@ fn min_age_option_overrides_the_default_but_not_provider_blocks() {
     assert_eq!(chosen(&fixture, &[]).as_deref(), Some("2.0.0"));
 
     fixture.cx.env("PROVENDER_MIN_AGE", "soon");
-    let outcome = fixture.run(["list"]).expect_code(2);
+    let outcome = fixture.run(["list"]).expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("`PROVENDER_MIN_AGE` is not valid"), "{outcome}");
 }
 
@@ -256,7 +256,7 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     }
 
     fixture.registry.route(&published, Reply::status(500));
-    let outcome = mirror(&fixture).expect_code(13);
+    let outcome = mirror(&fixture).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains("cannot find out when `acme/net` 2.0.0"));
     assert!(outcome.stderr.contains("pass `--min-age 0d`"), "{outcome}");
 
@@ -300,7 +300,11 @@ fn two_documents(old: &'static str, new: &'static str) -> Fixture {
 
 #[test]
 fn packages_that_were_signed_later_than_others_of_their_version_are_held_back() {
-    for (old, new, code) in [("old", "new", 12), ("other", "new", 12), ("old", "old", 0)] {
+    for (old, new, code) in [
+        ("old", "new", exit_code::NOT_FOUND),
+        ("other", "new", exit_code::NOT_FOUND),
+        ("old", "old", 0),
+    ] {
         let fixture = two_documents(old, new);
         for arguments in [
             &["install"][..],
@@ -378,7 +382,7 @@ fn new_package_of_a_locked_version_is_held_back() {
         for outcome in
             [fixture.run(["lock"]), fixture.run(["lock"]), fixture.mirror(["--root", "."])]
         {
-            assert_eq!(outcome.code, 12, "{outcome}");
+            assert_eq!(outcome.code, exit_code::NOT_FOUND, "{outcome}");
             assert!(redact_times(&outcome).stderr.contains(HELD), "{outcome}");
         }
     }

@@ -8,7 +8,7 @@ use provender_test_support::fixtures::git::{add_submodule, mirror_root_a};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::repository::git;
-use provender_test_support::{Fault, Reply, Request, TestServer, When, server, tree};
+use provender_test_support::{Fault, Reply, Request, TestServer, When, exit_code, server, tree};
 
 #[test]
 fn archive_with_another_checksum_is_not_installed() {
@@ -34,13 +34,13 @@ fn archive_with_another_checksum_is_not_installed() {
     let wrong = "0".repeat(64);
     let source = fixture.server.url(&format!("/a.zip?checksum=sha256:{wrong}"));
     fixture.root("d", [("x", &source)]);
-    let outcome = fixture.install("d", []).expect_code(10);
+    let outcome = fixture.install("d", []).expect_code(exit_code::VERIFICATION);
 
     for text in [right, wrong] {
         assert!(outcome.stderr.contains(&text), "{outcome}");
     }
     assert!(!fixture.installed("d", "x").exists());
-    fixture.install("d", ["--offline"]).expect_failure(12, "`--offline` forbids");
+    fixture.install("d", ["--offline"]).expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
 }
 
 #[test]
@@ -155,7 +155,7 @@ fn key_of_the_source_is_given_to_ssh_and_removed() {
     // `the key` in base64.
     let source = "git::ssh://git@localhost/a.git?ref=v1&sshkey=dGhlIGtleQ==";
     fixture.root("a", [("x", source)]);
-    let outcome = fixture.install("a", []).expect_code(13);
+    let outcome = fixture.install("a", []).expect_code(exit_code::REMOTE);
     assert!(!outcome.to_string().contains("dGhlIGtleQ"), "{outcome}");
 
     let log = fs::read_to_string(log).unwrap();
@@ -167,7 +167,7 @@ fn key_of_the_source_is_given_to_ssh_and_removed() {
     assert!(!fixture.cache_contains("the key"));
 
     fixture.root("b", [("x", "git::ssh://git@localhost/a.git?sshkey=***")]);
-    let outcome = fixture.install("b", []).expect_code(1);
+    let outcome = fixture.install("b", []).expect_code(exit_code::LOCAL);
     let expected = "refused the git source: its `sshkey` is not base64";
     assert!(outcome.stderr.contains(expected), "{outcome}");
 }
@@ -256,7 +256,7 @@ fn missing_ref_repository_or_archive_is_not_found() {
         (fixture.server.url("/none.zip"), "a server may hide packages"),
     ] {
         fixture.root("a", [("x", &source)]);
-        let outcome = fixture.install("a", []).expect_code(12);
+        let outcome = fixture.install("a", []).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains(message), "{source}: {outcome}");
     }
 }
@@ -271,7 +271,7 @@ fn git_fetch_is_retried_after_transient_failures_only() {
 
     let [refused, limited] = [403, 429].map(|status| {
         fixture.server.fault(REFS, Fault::status(status));
-        let outcome = fixture.install("a", []).expect_code(13);
+        let outcome = fixture.install("a", []).expect_code(exit_code::REMOTE);
         assert!(outcome.stderr.contains(&format!("error: {status}")), "{outcome}");
 
         fixture.server.clear_faults();
@@ -324,7 +324,7 @@ fn no_submodule_is_fetched_offline() {
     add_submodule(&repository, "sub", other.url.trim_start_matches("git::"), &commit);
     repository.commit([("main.tf", "")], "v1");
     fixture.root("a", [("x", &format!("git::file://{}", repository.work.display()))]);
-    fixture.install("a", ["--offline"]).expect_failure(12, "`--offline` forbids");
+    fixture.install("a", ["--offline"]).expect_failure(exit_code::NOT_FOUND, "`--offline` forbids");
     assert_eq!(fixture.requests(), [""; 0]);
 
     fixture.install("a", []).expect_code(0);

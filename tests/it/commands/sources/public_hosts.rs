@@ -9,7 +9,7 @@ use provender_test_support::proxy::start_proxy;
 use provender_test_support::registry::paths;
 use provender_test_support::repository::Repository;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{ProviderSpec, Reply, TestRegistry, programs};
+use provender_test_support::{ProviderSpec, Reply, TestRegistry, exit_code, programs};
 use serde_json::json;
 
 const GITHUB: &str = "github.com";
@@ -114,7 +114,7 @@ fn redirect_from_github_to_a_private_address_is_refused() {
         (request.header("host") == Some(GITHUB)).then(|| Reply::redirect("https://10.0.0.1/a"))
     });
 
-    let outcome = fixture.mirror([&format!("{HOST}/acme/net")]).expect_code(13);
+    let outcome = fixture.mirror([&format!("{HOST}/acme/net")]).expect_code(exit_code::REMOTE);
 
     assert!(outcome.stderr.contains("is on a private network"), "{outcome}");
 }

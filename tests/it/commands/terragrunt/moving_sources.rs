@@ -1,6 +1,7 @@
 //! Sources that Terragrunt may download in another version than the locked one.
 
 use provender_test_support::Reply;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::run_line;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
@@ -26,7 +27,7 @@ fn branch_is_reported_once_by_lock_and_by_the_check_when_it_moves() {
     run_line(fixture, "verify --registry -r").expect_code(0);
 
     repository.commit([("main.tf", "# two")], "v2");
-    let outcome = run_line(fixture, "verify --registry -r").expect_code(11);
+    let outcome = run_line(fixture, "verify --registry -r").expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains("moved-source"), "{outcome}");
     run_line(fixture, "verify --registry -C c").expect_code(0);
 
@@ -45,5 +46,5 @@ fn registry_source_without_an_exact_version_is_checked_against_the_newest() {
 
     let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"1.1.0"}]}]}"#;
     fixture.registry.route("/v1/modules/acme/far/any/versions", Reply::body(versions));
-    run_line(&fixture, "verify --registry").expect_failure(11, "moved-source");
+    run_line(&fixture, "verify --registry").expect_failure(exit_code::DIFFERENCE, "moved-source");
 }

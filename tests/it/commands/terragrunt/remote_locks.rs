@@ -2,6 +2,7 @@
 
 use provender_foundation::address::Platform;
 use provender_test_support::ProviderSpec;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers, run_line};
 use provender_test_support::fixtures::names::{HOST, LOCK_FILE};
 use provender_test_support::fixtures::terragrunt::{
@@ -73,10 +74,11 @@ fn release_policy_applies_to_the_versions_of_the_source() {
     ] {
         fixture.cx.write("provender.hcl", rule);
 
-        let outcome = run_line(&fixture, "lock -C live").expect_code(12);
+        let outcome = run_line(&fixture, "lock -C live").expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("the unit's source locks"), "{outcome}");
         assert_eq!(versions_in_lock_file(&fixture, "live"), None);
-        run_line(&fixture, "mirror --root live --to mirror").expect_failure(12, reason);
+        run_line(&fixture, "mirror --root live --to mirror")
+            .expect_failure(exit_code::NOT_FOUND, reason);
     }
 }
 
@@ -85,7 +87,7 @@ fn registry_check_fails_until_the_unit_has_its_own_file() {
     let fixture = repository();
     run_line(&fixture, "lock --modules-only -C live").expect_code(0);
     run_line(&fixture, "verify --registry -C live")
-        .expect_failure(11, "has no dependency lock file");
+        .expect_failure(exit_code::DIFFERENCE, "has no dependency lock file");
 
     run_line(&fixture, "lock -C live").expect_code(0);
     run_line(&fixture, "verify --registry -C live").expect_code(0);

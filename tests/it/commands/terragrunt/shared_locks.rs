@@ -1,5 +1,6 @@
 //! Units that use the lock files of their source.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{
     Fixture, required_providers, run_line, write_program,
 };
@@ -47,7 +48,8 @@ fn one_file_serves_the_source_and_its_units() {
     assert_eq!(all_versions(&fixture), ["1.1.0", "", ""]);
 
     fixture.root_in("app", [("acme/net", ">= 2.0.0")]);
-    run_line(&fixture, "lock --check -C live/a").expect_failure(11, "1.1.0 -> 2.0.0");
+    run_line(&fixture, "lock --check -C live/a")
+        .expect_failure(exit_code::DIFFERENCE, "1.1.0 -> 2.0.0");
     run_line(&fixture, "lock -r").expect_code(0);
     assert_eq!(all_versions(&fixture), ["2.0.0", "", ""]);
 
@@ -91,7 +93,7 @@ fn ignored_file_of_a_unit_follows_the_source() {
     fixture.cx.write(&format!("live/a/{LOCK_FILE}"), &old);
     fixture.root_in("app", [("acme/net", ">= 1.1.0")]);
 
-    let outcome = run_line(&fixture, "lock -C live/a").expect_code(11);
+    let outcome = run_line(&fixture, "lock -C live/a").expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("run the same command in"), "{outcome}");
 
     let outcome = run_line(&fixture, "lock -r").expect_code(0);
@@ -126,10 +128,10 @@ fn committed_file_of_a_unit_stays_its_own() {
 #[test]
 fn registry_check_finds_every_file_that_a_unit_could_use() {
     for (unit_dir, source, lock_dir, code) in [
-        ("skipped", "../.modules/app", ".modules/app", 10),
-        ("skipped", "${get_env(\"SOURCE\")}", ".modules/app", 10),
-        (".live", "../app", ".live", 10),
-        ("skipped", "../app", "prod/.provender-locks/app", 10),
+        ("skipped", "../.modules/app", ".modules/app", exit_code::VERIFICATION),
+        ("skipped", "${get_env(\"SOURCE\")}", ".modules/app", exit_code::VERIFICATION),
+        (".live", "../app", ".live", exit_code::VERIFICATION),
+        ("skipped", "../app", "prod/.provender-locks/app", exit_code::VERIFICATION),
         ("skipped", "../app", ".modules/app", 0),
         ("skipped", "${get_env(\"SOURCE\")}", "app/.terraform/modules/a", 0),
     ] {

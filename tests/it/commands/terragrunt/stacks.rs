@@ -4,6 +4,7 @@ use std::fs;
 use std::time::SystemTime;
 
 use insta::assert_snapshot;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_line, write_program};
 use provender_test_support::fixtures::names::LOCK_FILE;
 use provender_test_support::fixtures::remote_module::{
@@ -83,7 +84,7 @@ fn file_of_a_generated_unit_is_taken_over() {
         .write(&format!("{UNIT}/{LOCK_FILE}"), fixture.cx.read(&format!("plain/{LOCK_FILE}")));
 
     run_line(&fixture, "lock --check -r")
-        .expect_failure(11, "`.terraform.lock.hcl` does not exist");
+        .expect_failure(exit_code::DIFFERENCE, "`.terraform.lock.hcl` does not exist");
     run_line(&fixture, "lock -r").expect_code(0);
 
     assert_eq!(versions_in_lock_file(&fixture, KEPT).unwrap(), "1.1.0");
@@ -107,7 +108,10 @@ fn stack_that_is_not_generated_fails_what_has_to_be_complete() {
     for line in
         ["verify --registry -r", "mirror -r --to mirror", "mirror prune -r --mirror mirror --yes"]
     {
-        assert!(run_line(&fixture, line).expect_code(1).stderr.contains("not generated"), "{line}");
+        assert!(
+            run_line(&fixture, line).expect_code(exit_code::LOCAL).stderr.contains("not generated"),
+            "{line}"
+        );
     }
 
     fixture.cx.write("provender.hcl", "platforms = [\"linux_amd64\"]\nexclude = [\"prod\"]\n");
@@ -123,7 +127,7 @@ fn unit_that_was_added_to_a_generated_stack_is_missed() {
 
     fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu") + &member("unit", "db"));
     for line in ["lock --check -r", "lock -r", "upgrade -r"] {
-        let outcome = run_line(&fixture, line).expect_code(1);
+        let outcome = run_line(&fixture, line).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("generate --working-dir prod` first"), "{outcome}");
     }
 }
@@ -154,7 +158,7 @@ fn registry_check_reads_the_kept_file_and_its_copy() {
             .cx
             .write(&format!("{dir}/{LOCK_FILE}"), honest.replace(&hash("1.0.0"), &hash("2.0.0")));
         run_line(&fixture, "verify --registry -r --platform linux_amd64")
-            .expect_failure(10, "unpublished-hash");
+            .expect_failure(exit_code::VERIFICATION, "unpublished-hash");
         fixture.cx.write(&format!("{dir}/{LOCK_FILE}"), &honest);
     }
 }
@@ -191,12 +195,13 @@ fn registry_check_fails_for_kept_files_that_it_cannot_verify() {
     let excluding = "verify --registry -r --exclude prod/.provender-locks/us";
 
     fixture.cx.write("prod/.provender-locks/us/.provender.lock.hcl", "");
-    run_line(&fixture, "verify --registry -r").expect_failure(11, "its unit is not generated");
+    run_line(&fixture, "verify --registry -r")
+        .expect_failure(exit_code::DIFFERENCE, "its unit is not generated");
     run_line(&fixture, excluding).expect_code(0);
 
     let link = fixture.cx.work_dir().join("prod/.provender-locks/asia");
     std::os::unix::fs::symlink("us", link).unwrap();
-    run_line(&fixture, excluding).expect_failure(1, "may hide lock files");
+    run_line(&fixture, excluding).expect_failure(exit_code::LOCAL, "may hide lock files");
 }
 
 #[test]
@@ -255,7 +260,7 @@ fn working_copy_from_before_an_upgrade_is_repaired_by_init() {
     call_far(&fixture, UNIT, "2.0.0");
     run_line(&fixture, "lock -r").expect_code(0);
 
-    let stderr = run_line(&fixture, "verify -r").expect_code(11).stderr;
+    let stderr = run_line(&fixture, "verify -r").expect_code(exit_code::DIFFERENCE).stderr;
     assert!(stderr.contains("hint: run `provender exec -- terragrunt init`"), "{stderr}");
 
     call_far(&fixture, COPY, "2.0.0");
@@ -268,7 +273,7 @@ fn path_in_a_working_copy_is_printed_without_its_hashes() {
     let fixture = initialized_unit();
     fs::write(fixture.installed_in(COPY, "1.0.0", "added"), "").unwrap();
 
-    let outcome = run_line(&fixture, "verify -r").expect_code(10);
+    let outcome = run_line(&fixture, "verify -r").expect_code(exit_code::VERIFICATION);
 
     assert!(outcome.stdout.contains(".terragrunt-cache/*/*/.terraform"), "{outcome}");
 }

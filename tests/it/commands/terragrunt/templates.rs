@@ -3,6 +3,7 @@
 use std::fs;
 use std::time::SystemTime;
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers, run_line};
 use provender_test_support::fixtures::names::LOCK_FILE;
 use provender_test_support::fixtures::terragrunt::{init_repository, versions_in_lock_file};
@@ -38,7 +39,12 @@ fn template_is_a_source_before_and_after_generation() {
         let fixture = repository(&member("unit", source));
         let outcome = run_line(&fixture, "list -r -v").expect_code(0);
         assert!(outcome.stdout.contains("units/app  source  template of `live`"), "{outcome}");
-        assert!(run_line(&fixture, "lock -r").expect_code(1).stderr.contains("stack generate"));
+        assert!(
+            run_line(&fixture, "lock -r")
+                .expect_code(exit_code::LOCAL)
+                .stderr
+                .contains("stack generate")
+        );
 
         write_unit(&fixture, UNIT);
         for command in
@@ -69,7 +75,7 @@ fn templates_of_nested_and_excluded_stacks_are_skipped() {
 fn disabled_block_makes_no_template() {
     let fixture = repository(&member("unit", "../units").replace('}', "enabled = false\n}"));
 
-    let outcome = run_line(&fixture, "lock --check -r").expect_code(11);
+    let outcome = run_line(&fixture, "lock --check -r").expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("units/app"), "{outcome}");
 }
 
@@ -79,7 +85,8 @@ fn plain_root_module_is_never_a_template() {
     fixture.root_in("units/plain", [("acme/net", "")]);
     fixture.backend_in("units/plain");
 
-    let outcome = run_line(&fixture, "lock --check -r --exclude live").expect_code(11);
+    let outcome =
+        run_line(&fixture, "lock --check -r --exclude live").expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("out of date in `units/plain`"), "{outcome}");
 }
 
@@ -88,7 +95,7 @@ fn stacks_that_name_each_other_are_not_skipped() {
     let fixture = repository(&member("stack", "../other"));
     fixture.cx.write("other/terragrunt.stack.hcl", member("stack", "../live"));
 
-    let outcome = run_line(&fixture, "lock --check -r").expect_code(1);
+    let outcome = run_line(&fixture, "lock --check -r").expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("`live`, `other` are not generated"), "{outcome}");
 }
 
@@ -104,12 +111,14 @@ fn lock_file_of_a_template_is_verified_and_marks_a_readable_unit() {
     fixture.cx.write(&path, &honest);
     run_line(&fixture, "verify --registry -r").expect_code(0);
     fixture.cx.write(&path, honest.replace(&hash("1.0.0"), &hash("2.0.0")));
-    run_line(&fixture, "verify --registry -r").expect_failure(10, "unpublished-hash");
+    run_line(&fixture, "verify --registry -r")
+        .expect_failure(exit_code::VERIFICATION, "unpublished-hash");
 
     fixture.cx.write(&path, "");
     run_line(&fixture, "lock --check -r").expect_code(0);
     fixture.cx.write("units/env.hcl", "");
-    run_line(&fixture, "lock --check -r").expect_failure(11, "acme/net` 1.0.0 is not locked");
+    run_line(&fixture, "lock --check -r")
+        .expect_failure(exit_code::DIFFERENCE, "acme/net` 1.0.0 is not locked");
 }
 
 #[test]
@@ -117,9 +126,9 @@ fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
     let newer = required_providers([("acme/net", "1.1.0")]);
 
     for (name, text, code) in [
-        ("main.tf", Some(newer.as_str()), 1),
-        ("terragrunt.hcl", Some(""), 1),
-        ("more.tf", Some(""), 1),
+        ("main.tf", Some(newer.as_str()), exit_code::TOOL_ERROR),
+        ("terragrunt.hcl", Some(""), exit_code::TOOL_ERROR),
+        ("more.tf", Some(""), exit_code::TOOL_ERROR),
         ("terragrunt.hcl", Some("terraform { update_source_with_cas = true }"), 0),
         ("new/more.tf", Some(""), 0),
         ("files/policy.json", Some("[]"), 0),
@@ -156,10 +165,10 @@ fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
 fn hints_cover_unused_templates_and_missing_units() {
     let fixture = repository("");
 
-    let outcome = run_line(&fixture, "lock -r").expect_code(11);
+    let outcome = run_line(&fixture, "lock -r").expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("only a template, add it to `exclude`"), "{outcome}");
 
-    let outcome = run_line(&fixture, &format!("lock --root {UNIT}")).expect_code(1);
+    let outcome = run_line(&fixture, &format!("lock --root {UNIT}")).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains("hint: run `terragrunt stack generate`"), "{outcome}");
 }
 

@@ -11,7 +11,7 @@ use provender_test_support::fixtures::remote_module::{
 };
 use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::module::call;
-use provender_test_support::{Outcome, Reply, tree};
+use provender_test_support::{Outcome, Reply, exit_code, tree};
 
 const LOCK: &str = "unit/.terraform.lock.hcl";
 const UNIT_MODULE_LOCK: &str = "unit/.provender.lock.hcl";
@@ -95,7 +95,8 @@ fn registry_source_is_locked_mirrored_and_cached() {
     assert_eq!(entry_names(&fixture, "unit"), ["local", "own.tf", "terragrunt.hcl"]);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
 
-    run(&fixture, &["lock", "--check"]).expect_failure(11, "far/any` 1.0.0 is not locked");
+    run(&fixture, &["lock", "--check"])
+        .expect_failure(exit_code::DIFFERENCE, "far/any` 1.0.0 is not locked");
     run(&fixture, &["lock"]).expect_code(0);
     assert_eq!(locked(&fixture), ["1.0.0", "1.0.0"]);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
@@ -206,12 +207,13 @@ fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
     fixture.root_in("app", [("acme/net", "")]);
     write_unit(&fixture, "../app", UNKNOWN);
     for command in ["lock", "upgrade"] {
-        run(&fixture, &[command]).expect_failure(11, "requires providers that are not in");
+        run(&fixture, &[command])
+            .expect_failure(exit_code::DIFFERENCE, "requires providers that are not in");
         assert_eq!(entry_names(&fixture, "unit"), ["terragrunt.hcl"]);
     }
 
     write_unit(&fixture, "${run_cmd(\"source\")}", "");
-    let stderr = run(&fixture, &["lock", "--check"]).expect_code(11).stderr;
+    let stderr = run(&fixture, &["lock", "--check"]).expect_code(exit_code::DIFFERENCE).stderr;
     assert!(stderr.contains("hint: let Terragrunt write it"), "{stderr}");
 }
 
@@ -234,7 +236,7 @@ fn source_with_an_environment_variable_requires_allow_env() {
     run(&fixture, &["lock", "--check"]).expect_code(0);
     run(&fixture, &["verify", "--registry", "--allow-env", "FAR"]).expect_code(0);
 
-    let stderr = run(&fixture, &["verify", "--registry"]).expect_code(11).stderr;
+    let stderr = run(&fixture, &["verify", "--registry"]).expect_code(exit_code::DIFFERENCE).stderr;
     assert!(stderr.contains("cannot compute the source"), "{stderr}");
     assert!(stderr.contains("hint: add `--allow-env FAR`"), "{stderr}");
 
@@ -278,7 +280,7 @@ fn install_refuses_a_package_that_the_lock_file_of_a_unit_rejects() {
         .cx
         .write(LOCK, fixture.lock_block("acme/net", "1.0.0", "").replace("\"1.0.0\"", "\"1.1.0\""));
 
-    run(&fixture, &["install"]).expect_failure(10, "but the lock file allows");
+    run(&fixture, &["install"]).expect_failure(exit_code::VERIFICATION, "but the lock file allows");
 }
 
 #[test]
@@ -297,7 +299,7 @@ fn verify_reads_the_packages_in_the_working_copy() {
     run(&fixture, &["verify"]).expect_code(0);
 
     fs::write(fixture.installed_in(dir, "1.0.0", "added"), "").unwrap();
-    run(&fixture, &["verify"]).expect_failure(10, "mismatch");
+    run(&fixture, &["verify"]).expect_failure(exit_code::VERIFICATION, "mismatch");
     run(&fixture, &["verify", "--fix"]).expect_code(0);
     assert!(!fixture.installed_in(dir, "1.0.0", "added").exists());
 }
@@ -325,7 +327,7 @@ fn unreadable_unit_without_a_lock_file_fails_every_command() {
     ] {
         let outcome = fixture.cx.run(command.split(' ').chain(["--recursive"]));
         assert_eq!(outcome.stderr.matches("--allow-env WHERE").count(), 1, "{command}: {outcome}");
-        outcome.expect_code(11);
+        outcome.expect_code(exit_code::DIFFERENCE);
     }
 }
 

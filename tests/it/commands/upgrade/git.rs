@@ -1,5 +1,6 @@
 //! Commit pins and branches.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::git::mirror_root_a;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::upgrade::upgrade_as_announced;
@@ -55,7 +56,9 @@ fn moved_branch_is_outdated_until_it_is_followed() {
     );
 
     let new = repository.commit([("new.tf", "")], "second");
-    fixture.run(["outdated", "--check"]).expect_failure(11, "allow a newer version");
+    fixture
+        .run(["outdated", "--check"])
+        .expect_failure(exit_code::DIFFERENCE, "allow a newer version");
     let result = upgrade_as_announced(fixture, &[]);
 
     assert!(result.ends_with(&format!("{old} {new}")), "{result}");

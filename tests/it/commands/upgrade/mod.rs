@@ -19,7 +19,7 @@ use provender_test_support::fixtures::upgrade::{
 };
 use provender_test_support::module::call;
 use provender_test_support::signing::Signer;
-use provender_test_support::{ProviderSpec, Signing};
+use provender_test_support::{ProviderSpec, Signing, exit_code};
 use serde_json::json;
 
 #[test]
@@ -89,7 +89,8 @@ fn lock_stays_within_the_major_version_or_takes_the_named_one() {
     }
 
     assert_eq!(fixture.cx.read("main.tf"), required_providers([("acme/net", ">= 1.0")]));
-    run_upgrade(&fixture, &[&format!("{HOST}/acme/typo")]).expect_failure(12, "does not require");
+    run_upgrade(&fixture, &[&format!("{HOST}/acme/typo")])
+        .expect_failure(exit_code::NOT_FOUND, "does not require");
 }
 
 #[test]
@@ -187,7 +188,7 @@ fn tampered_release_holds_back_only_its_provider() {
     let fixture = Fixture::with_providers([net_with_minor_versions(), broken]);
     fixture.root([("acme/net", "1.0.0"), ("acme/dns", "1.0.0")]);
 
-    let outcome = run_upgrade(&fixture, &[]).expect_code(10);
+    let outcome = run_upgrade(&fixture, &[]).expect_code(exit_code::VERIFICATION);
 
     assert!(
         outcome.stderr.contains("cannot lock `registry.example.test/acme/dns` 1.1.0"),
@@ -227,7 +228,8 @@ fn conflict_with_a_named_version_lists_only_what_excludes_it() {
         required_providers([("acme/net", "1.0.0")]) + &constrained_module_call("\"1.1.0\""),
     );
 
-    let outcome = run_upgrade(&fixture, &[&format!("{HOST}/acme/net@1.2.0")]).expect_code(12);
+    let outcome = run_upgrade(&fixture, &[&format!("{HOST}/acme/net@1.2.0")])
+        .expect_code(exit_code::NOT_FOUND);
     assert_snapshot!(outcome.stderr, @"
     error: cannot select `registry.example.test/acme/net` 1.2.0
       caused by: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
@@ -402,7 +404,7 @@ fn outdated_shows_only_the_named_address_and_suggests_a_similar_one() {
     let rows = describe_rows(document["outdated"].as_array().unwrap(), ["current", "compatible"]);
     assert_eq!(rows, ["acme/far/any 1.0.0 1.1.0"]);
 
-    let outcome = fixture.run(["outdated", "far"]).expect_code(12);
+    let outcome = fixture.run(["outdated", "far"]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("did you mean `module.far`?"), "{outcome}");
 }
 
@@ -411,7 +413,7 @@ fn check_previews_and_fails_until_the_upgrade_is_done() {
     let fixture = Fixture::with_providers([net_with_minor_versions()]);
     fixture.root([("acme/net", "1.0.0")]);
 
-    let check = run_upgrade(&fixture, &["--check"]).expect_code(11);
+    let check = run_upgrade(&fixture, &["--check"]).expect_code(exit_code::DIFFERENCE);
     assert_eq!(check.stdout, run_upgrade(&fixture, &["--dry-run"]).expect_code(0).stdout);
     assert_eq!(fixture.lock_file(), None);
 

@@ -2,6 +2,7 @@
 
 use insta::assert_snapshot;
 use provender_test_support::Reply;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{
     Fixture, net_with_minor_versions, required_providers,
 };
@@ -79,7 +80,7 @@ fn unreachable_provider_keeps_its_lock_entry_and_fails_the_command() {
     fixture.run(["lock", "--no-cache", "--platform", LINUX]).expect_code(0);
     fixture.registry.route(&paths::versions("acme/dns"), Reply::status(404));
 
-    run_upgrade(&fixture, &[]).expect_failure(12, "has no provider");
+    run_upgrade(&fixture, &[]).expect_failure(exit_code::NOT_FOUND, "has no provider");
 
     assert_eq!(
         fixture.cx.read("main.tf"),
@@ -124,7 +125,8 @@ fn file_of_a_root_module_outside_the_run_is_not_edited() {
     }
 
     fixture.cx.write("prod/.terraform.lock.hcl", "invalid {");
-    run_upgrade(&fixture, &["--recursive"]).expect_failure(1, "cannot use the lock file `prod/");
+    run_upgrade(&fixture, &["--recursive"])
+        .expect_failure(exit_code::LOCAL, "cannot use the lock file `prod/");
     assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"1.0.0\""));
 
     fixture.cx.write("prod/.terraform.lock.hcl", "");
@@ -165,7 +167,8 @@ fn unreachable_module_limits_providers_by_its_locked_constraints() {
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.registry.route("/v1/modules/acme/far/any/1.1.0/module.zip", Reply::status(404));
 
-    run_upgrade(&fixture, &["--no-cache"]).expect_failure(12, "the server answered 404");
+    run_upgrade(&fixture, &["--no-cache"])
+        .expect_failure(exit_code::NOT_FOUND, "the server answered 404");
 
     assert_eq!(fixture.cx.read("main.tf"), text("1.1.0"));
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
@@ -208,7 +211,7 @@ fn hint_of_a_check_selects_the_same_root_modules() {
         ),
         (&["--check", "--root", "app"], "upgrade --root app --platform"),
     ] {
-        let outcome = run_upgrade(&fixture, options).expect_code(11);
+        let outcome = run_upgrade(&fixture, options).expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 }
@@ -223,7 +226,7 @@ fn provider_that_is_not_named_is_not_downgraded() {
         fixture.run(["lock", "--platform", LINUX]).expect_code(0);
         fixture.root([("acme/net", lowered), ("acme/dns", "1.0.0")]);
 
-        let outcome = run_upgrade(&fixture, &[&dns]).expect_code(11);
+        let outcome = run_upgrade(&fixture, &[&dns]).expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stderr.contains("`provender lock --allow-downgrade"), "{outcome}");
         assert!(locks_version(&fixture, ".", "1.2.0"));
 

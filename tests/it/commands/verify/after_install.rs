@@ -9,7 +9,7 @@ use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
 use provender_test_support::module::call;
-use provender_test_support::{Outcome, ProviderSpec};
+use provender_test_support::{Outcome, ProviderSpec, exit_code};
 
 /// A root module with a provider and a module, locked and installed.
 fn installed() -> Fixture {
@@ -89,7 +89,9 @@ fn lock_file_from_another_platform_is_compared_through_the_archive() {
         assert!(outcome.stderr.contains("`provender lock --platform linux_amd64`"), "{outcome}");
 
         fs::write(fixture.installed_in(".", "1.0.0", "extra"), "").unwrap();
-        fixture.run(["verify", "--platform", LINUX]).expect_failure(10, "mismatch");
+        fixture
+            .run(["verify", "--platform", LINUX])
+            .expect_failure(exit_code::VERIFICATION, "mismatch");
     }
 }
 
@@ -98,7 +100,9 @@ fn package_of_another_platform_is_only_verified_on_request() {
     let fixture = installed();
     fixture.cx.write(&format!(".terraform/providers/{HOST}/acme/net/1.0.0/darwin_arm64/old"), "");
     install_and_verify(&fixture, &[]);
-    fixture.run(["verify", "--platform", "darwin_arm64"]).expect_failure(10, "mismatch");
+    fixture
+        .run(["verify", "--platform", "darwin_arm64"])
+        .expect_failure(exit_code::VERIFICATION, "mismatch");
 }
 
 #[test]
@@ -126,7 +130,7 @@ fn module_that_is_installed_past_its_lock_entry_is_named() {
     let stale = fixture.cx.read(".provender.lock.hcl").replace("acme/far/any", "acme/former/any");
     fixture.cx.write(".provender.lock.hcl", stale);
 
-    let outcome = fixture.run(["verify", "--platform", LINUX]).expect_code(11);
+    let outcome = fixture.run(["verify", "--platform", LINUX]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains("acme/far/any"), "{outcome}");
     assert!(outcome.stderr.contains("run `provender lock"), "{outcome}");
 
@@ -144,7 +148,8 @@ fn locked_provider_that_the_constraints_exclude_is_named() {
     for constraint in [">= 2.0.0", "< 2.0.0"] {
         fixture.root([("acme/net", constraint)]);
 
-        let outcome = fixture.run(["verify", "--platform", LINUX]).expect_code(11);
+        let outcome =
+            fixture.run(["verify", "--platform", LINUX]).expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stderr.contains(constraint), "{outcome}");
 
         let hint = outcome.stderr.split('`').find_map(|text| text.strip_prefix("provender "));

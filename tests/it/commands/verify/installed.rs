@@ -11,7 +11,7 @@ use provender_test_support::fixtures::verify::{
     AfterFix, Damage, reported_problems, run_verify, without_lines,
 };
 use provender_test_support::provider::default_platforms;
-use provender_test_support::{Outcome, ProviderSpec, programs, tree};
+use provender_test_support::{Outcome, ProviderSpec, exit_code, programs, tree};
 
 /// A root module with two providers, installed and locked.
 fn installed() -> Fixture {
@@ -47,42 +47,42 @@ const DAMAGES: [Damage; 20] = [
         "file changed",
         |fixture| replace(plugin(fixture), "evil"),
         &["mismatch 1.0.0 linux_amd64"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "plugin that may not be executed",
         |fixture| fs::set_permissions(plugin(fixture), Permissions::from_mode(0o644)).unwrap(),
         &["not-executable 1.0.0 linux_amd64"],
-        11,
+        exit_code::DIFFERENCE,
         AfterFix::Nothing,
     ),
     (
         "file added",
         |fixture| fs::write(dir(fixture, "net", "1.0.0").join("extra"), "x").unwrap(),
         &["mismatch 1.0.0 linux_amd64"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "file gone",
         |fixture| fs::remove_file(plugin(fixture)).unwrap(),
         &["mismatch 1.0.0 linux_amd64"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "package gone",
         |fixture| fs::remove_dir_all(dir(fixture, "net", "1.0.0")).unwrap(),
         &["missing 1.0.0 linux_amd64"],
-        11,
+        exit_code::DIFFERENCE,
         AfterFix::Nothing,
     ),
     (
         "everything gone",
         |fixture| fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap(),
         &["missing 2.0.0 linux_amd64", "missing 1.0.0 linux_amd64"],
-        11,
+        exit_code::DIFFERENCE,
         AfterFix::Nothing,
     ),
     (
@@ -93,7 +93,7 @@ const DAMAGES: [Damage; 20] = [
             link(&fixture.cx.work_dir().join("nowhere"), &dir);
         },
         &["missing 1.0.0 linux_amd64"],
-        11,
+        exit_code::DIFFERENCE,
         AfterFix::Nothing,
     ),
     (
@@ -104,14 +104,14 @@ const DAMAGES: [Damage; 20] = [
             link(&dir(fixture, "dns", "2.0.0"), &net);
         },
         &["mismatch 1.0.0 linux_amd64"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "link out of the package",
         |fixture| link(&fixture.cx.work_dir(), &dir(fixture, "net", "1.0.0").join("out")),
         &["damaged 1.0.0 linux_amd64"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
@@ -162,7 +162,7 @@ const DAMAGES: [Damage; 20] = [
             });
         },
         &["mismatch 2.0.0 linux_amd64"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::All,
     ),
     (
@@ -243,7 +243,7 @@ const DAMAGES: [Damage; 20] = [
             });
         },
         &["unlocked - -"],
-        11,
+        exit_code::DIFFERENCE,
         AfterFix::All,
     ),
 ];
@@ -269,7 +269,8 @@ fn provider_under_another_spelling_is_reported_and_removed() {
 
     for plant in [&in_place as &dyn Fn(&Fixture), &behind_a_link] {
         plant(&fixture);
-        let outcome = fixture.run(["verify", "--platform", LINUX]).expect_code(11);
+        let outcome =
+            fixture.run(["verify", "--platform", LINUX]).expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stdout.contains("may run either"), "{outcome}");
 
         fixture.install(["--locked"]).expect_code(0);
@@ -302,7 +303,7 @@ fn expired_keys_option_is_rejected_if_no_signature_is_checked() {
     let fixture = installed();
     let reject = ["--expired-keys", "reject"];
 
-    let outcome = run_verify(&fixture, &reject).expect_code(2);
+    let outcome = run_verify(&fixture, &reject).expect_code(exit_code::USAGE);
     assert!(outcome.stderr.contains("no signatures are checked"), "{outcome}");
 
     run_verify(&fixture, &[&reject[..], &["--registry"]].concat()).expect_code(0);
@@ -317,7 +318,7 @@ fn pipe_in_place_of_the_lock_file_is_not_waited_for() {
     fixture.cx.run_program(&mkfifo, [&path]).expect_code(0);
 
     for arguments in [&[][..], &["--registry"]] {
-        let outcome = run_verify(&fixture, arguments).expect_code(1);
+        let outcome = run_verify(&fixture, arguments).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains("a pipe or device"), "{outcome}");
     }
 }
@@ -416,7 +417,7 @@ fn every_lock_file_below_is_verified() {
     fixture.root_in("unlocked", [("acme/net", "")]);
     fixture.backend_in("unlocked");
     for more in [&[][..], &["--registry"]] {
-        let outcome = verify(more).expect_code(1);
+        let outcome = verify(more).expect_code(exit_code::LOCAL);
         let message = "the lock file `unlocked/.terraform.lock.hcl` does not exist";
         assert!(outcome.stderr.contains(message), "{outcome}");
     }
@@ -437,12 +438,12 @@ fn missing_lock_file_is_an_error() {
     ");
 
     let code = |arguments: &[&str]| fixture.cx.run(arguments).code;
-    assert_eq!(code(&["verify"]), 1);
-    assert_eq!(code(&["verify", "--recursive"]), 1);
-    assert_eq!(code(&["verify", "--lock", "x"]), 2);
-    assert_eq!(code(&["verify", "--lock", "x", "--registry"]), 1);
-    assert_eq!(code(&["mirror", "verify", "--mirror", "x"]), 1);
-    assert_eq!(code(&["mirror", "verify", "--mirror", "https://x.example/"]), 2);
+    assert_eq!(code(&["verify"]), exit_code::LOCAL);
+    assert_eq!(code(&["verify", "--recursive"]), exit_code::LOCAL);
+    assert_eq!(code(&["verify", "--lock", "x"]), exit_code::USAGE);
+    assert_eq!(code(&["verify", "--lock", "x", "--registry"]), exit_code::LOCAL);
+    assert_eq!(code(&["mirror", "verify", "--mirror", "x"]), exit_code::LOCAL);
+    assert_eq!(code(&["mirror", "verify", "--mirror", "https://x.example/"]), exit_code::USAGE);
 }
 
 #[test]

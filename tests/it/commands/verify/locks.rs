@@ -7,7 +7,9 @@ use provender_test_support::fixtures::basic::{Fixture, net_with_one_version};
 use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, NET};
 use provender_test_support::fixtures::verify::{reported_problems, without_lines};
 use provender_test_support::registry::paths;
-use provender_test_support::{Outcome, ProviderSpec, Reply, Signing, TestRegistry, TestServer};
+use provender_test_support::{
+    Outcome, ProviderSpec, Reply, Signing, TestRegistry, TestServer, exit_code,
+};
 
 /// A lock file of `acme/net` 1.0.0, and a mirror of it for two platforms.
 fn locked_and_mirrored(net: ProviderSpec) -> Fixture {
@@ -84,18 +86,18 @@ fn missing_and_changed_packages_in_a_mirror_are_found() {
     let (zh, h1) = hash(&healthy);
     let (other_zh, other_h1) = hash(&other);
     fs::write(&index, text.replace(&zh, &other_zh).replace(&h1, &other_h1)).unwrap();
-    found("mismatch", "mismatch", 10);
+    found("mismatch", "mismatch", exit_code::VERIFICATION);
 
     // The archive is not a zip file.
     fs::write(&archive, "no zip").unwrap();
     let no_zip = archive::zh(b"no zip");
     fs::write(&index, text.replace(&zh, &no_zip).replace(&h1, &no_zip)).unwrap();
-    found("mismatch", "damaged", 10);
+    found("mismatch", "damaged", exit_code::VERIFICATION);
 
     // The archive is missing.
     fs::remove_file(&archive).unwrap();
     fs::write(&index, text.replace(LINUX, "plan9_386")).unwrap();
-    found("missing", "missing", 11);
+    found("missing", "missing", exit_code::DIFFERENCE);
 
     // `--fix` restores the archive of a mirror directory from the registry.
     let outcome = verify(&fixture, &["--json", "--fix", "--mirror", "mirror"]);
@@ -120,7 +122,7 @@ fn platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
         let outcome = verify(location);
         assert_eq!(reported_problems(&outcome), unlocked, "{outcome}");
         assert!(outcome.stdout.contains("other platforms: `linux_amd64`"));
-        outcome.expect_code(11);
+        outcome.expect_code(exit_code::DIFFERENCE);
     }
 
     // A locked hash that matches no package could belong to this platform, so this is a mismatch.
@@ -128,7 +130,7 @@ fn platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
     edit_lock(&fixture, |text| text.replacen("  ]", &lost, 1));
     let mismatch = format!("mismatch 1.0.0 {macos}");
     for location in ["mirror", &url] {
-        let outcome = verify(location).expect_code(10);
+        let outcome = verify(location).expect_code(exit_code::VERIFICATION);
         assert!(reported_problems(&outcome).contains(&mismatch), "{outcome}");
     }
 }
@@ -149,7 +151,8 @@ fn locked_package_in_the_place_of_another_platform_hides_no_change() {
         fixture.cx.write(&format!("plain/{HOST}/acme/net/{name}"), bytes);
     }
 
-    let outcome = verify(&fixture, &["--json", "--mirror", "plain"]).expect_code(10);
+    let outcome =
+        verify(&fixture, &["--json", "--mirror", "plain"]).expect_code(exit_code::VERIFICATION);
     assert_eq!(reported_problems(&outcome), ["mismatch 1.0.0 linux_amd64"]);
 }
 
@@ -172,7 +175,7 @@ fn both_forms_of_h1_are_distinguished() {
 
     edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
     let outcome = verify(&fixture, &["--mirror", "mirror"]);
-    assert_eq!(outcome.code, 11, "{outcome}");
+    assert_eq!(outcome.code, exit_code::DIFFERENCE, "{outcome}");
     assert!(outcome.stdout.starts_with("problem       address"), "{outcome}");
     assert!(outcome.stdout.contains("\nincomparable  registry.example.test/acme/net"), "{outcome}");
     assert!(outcome.stdout.contains("the archive unpacks to the locked directory"), "{outcome}");
@@ -228,23 +231,31 @@ fn publish(fixture: &mut Fixture, net: ProviderSpec) {
 #[test]
 fn withdrawn_and_replaced_releases_are_found() {
     let cases: [(ProviderSpec, &[&str], i32); 5] = [
-        (net_with_one_version().payload_size(77), &["unpublished-hash 1.0.0 -"], 10),
-        (ProviderSpec::new("acme/net").version("1.0.1"), &["not-published 1.0.0 -"], 12),
+        (
+            net_with_one_version().payload_size(77),
+            &["unpublished-hash 1.0.0 -"],
+            exit_code::VERIFICATION,
+        ),
+        (
+            ProviderSpec::new("acme/net").version("1.0.1"),
+            &["not-published 1.0.0 -"],
+            exit_code::NOT_FOUND,
+        ),
         (
             net_with_one_version().platforms(["darwin_arm64"]),
             &["not-published 1.0.0 linux_amd64"],
-            12,
+            exit_code::NOT_FOUND,
         ),
         (
             net_with_one_version()
                 .archive(LINUX, archive::zip(&archive::release_entries("net", "1.0.0", "5", 77))),
             &["unpublished-hash 1.0.0 -"],
-            10,
+            exit_code::VERIFICATION,
         ),
         (
             net_with_one_version().signing(Signing::Garbage),
             &["bad-signature 1.0.0 linux_amd64"],
-            10,
+            exit_code::VERIFICATION,
         ),
     ];
 
@@ -281,7 +292,9 @@ fn lock_files_with_different_platforms_are_all_checked() {
     let path = "b/.terraform.lock.hcl";
     fixture.cx.write(path, fixture.cx.read(path).replace(&h1("1.0.0"), &h1("1.1.0")));
 
-    let outcome = fixture.run(["verify", "--registry", "--recursive", "--json"]).expect_code(10);
+    let outcome = fixture
+        .run(["verify", "--registry", "--recursive", "--json"])
+        .expect_code(exit_code::VERIFICATION);
     assert!(outcome.stdout.contains("unpublished-hash"), "{outcome}");
 }
 
@@ -295,7 +308,7 @@ fn unlisted_version_counts_as_withdrawn() {
     let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
         (reported_problems(&outcome), outcome.code),
-        (vec!["not-published 1.0.0 -".to_owned()], 12)
+        (vec!["not-published 1.0.0 -".to_owned()], exit_code::NOT_FOUND)
     );
 }
 
@@ -304,9 +317,11 @@ fn unavailable_version_list_is_a_failure() {
     let fixture = locked_and_mirrored(net_with_one_version());
     let path = paths::versions("acme/net");
 
-    for (status, found, code) in
-        [(404, &["not-published 1.0.0 -"][..], 12), (403, &[], 4), (400, &[], 13)]
-    {
+    for (status, found, code) in [
+        (404, &["not-published 1.0.0 -"][..], exit_code::NOT_FOUND),
+        (403, &[], exit_code::AUTHENTICATION),
+        (400, &[], exit_code::REMOTE),
+    ] {
         let response = Reply::status(status);
         fixture.registry.route(&path, response);
         let outcome = verify(&fixture, &["--json", "--registry"]);
@@ -331,7 +346,7 @@ fn metadata_that_contradicts_the_signed_document_is_found() {
     let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
         (reported_problems(&outcome), outcome.code),
-        (vec!["mismatch 1.0.0 linux_amd64".to_owned()], 10)
+        (vec!["mismatch 1.0.0 linux_amd64".to_owned()], exit_code::VERIFICATION)
     );
 }
 
@@ -344,7 +359,7 @@ fn version_missing_from_a_network_mirror_index_is_reported() {
     let outcome = verify(&fixture, &["--json", "--mirror", &server.url("/")]);
     assert_eq!(
         (reported_problems(&outcome), outcome.code),
-        (vec!["missing 1.0.0 linux_amd64".to_owned()], 11),
+        (vec!["missing 1.0.0 linux_amd64".to_owned()], exit_code::DIFFERENCE),
         "{outcome}"
     );
 }
@@ -362,7 +377,7 @@ fn unpublished_hash_is_found() {
     let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
         (reported_problems(&outcome), outcome.code),
-        (vec!["unpublished-hash 1.0.0 -".to_owned()], 10)
+        (vec!["unpublished-hash 1.0.0 -".to_owned()], exit_code::VERIFICATION)
     );
 
     edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
@@ -391,7 +406,7 @@ fn hash_of_a_platform_that_the_server_lacks_is_unchecked() {
     };
 
     let honest = fixture.cx.read(LOCK_FILE);
-    let outcome = check(&honest).expect_code(10);
+    let outcome = check(&honest).expect_code(exit_code::VERIFICATION);
     assert_eq!(reported_problems(&outcome), ["unchecked-hash 1.0.0 -"]);
     assert!(outcome.stdout.contains("the source lacks `darwin_arm64`"), "{outcome}");
     assert!(!outcome.to_string().contains("forged"), "{outcome}");
@@ -426,7 +441,7 @@ fn named_mirror_replaces_the_registry_whether_signed_or_not() {
         fixture.run(check).expect_code(0);
 
         edit_lock(&fixture, |text| text.replace("hashes = [", &forged));
-        let outcome = fixture.run(check).expect_code(10);
+        let outcome = fixture.run(check).expect_code(exit_code::VERIFICATION);
         assert_eq!(reported_problems(&outcome), [format!("{problem} 1.0.0 -")]);
 
         fs::remove_file(fixture.cx.work_dir().join(LOCK_FILE)).unwrap();
@@ -439,7 +454,7 @@ fn named_mirror_replaces_the_registry_whether_signed_or_not() {
 fn hashes_that_no_tool_would_write_are_found() {
     let fixture = locked_and_mirrored(net_with_one_version());
     edit_lock(&fixture, |text| text.replacen("  ]", "    \"h1:short\",\n  ]", 1));
-    let outcome = verify(&fixture, &["--json", "--registry"]).expect_code(10);
+    let outcome = verify(&fixture, &["--json", "--registry"]).expect_code(exit_code::VERIFICATION);
     assert_eq!(reported_problems(&outcome), ["unpublished-hash 1.0.0 -", "hand-edited 1.0.0 -"]);
 }
 
@@ -463,7 +478,7 @@ fn every_lock_file_below_is_compared_and_each_package_fetched_once() {
         .cx
         .write(&format!("b/{LOCK_FILE}"), fixture.lock_file().unwrap().replace("1.0.0", "1.0.1"));
     let outcome = verify(&["--mirror", "mirror"]);
-    assert_eq!(outcome.code, 11, "{outcome}");
+    assert_eq!(outcome.code, exit_code::DIFFERENCE, "{outcome}");
     assert!(outcome.stdout.contains("linux_amd64  b\n"), "{outcome}");
 }
 
@@ -473,7 +488,8 @@ fn offline_makes_no_request() {
     fixture.registry.clear_requests();
 
     verify(&fixture, &["--offline", "--mirror", "mirror"]).expect_code(0);
-    verify(&fixture, &["--offline", "--registry"]).expect_failure(12, "has to ask the source");
+    verify(&fixture, &["--offline", "--registry"])
+        .expect_failure(exit_code::NOT_FOUND, "has to ask the source");
 
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert!(fixture.lock_file().unwrap().contains(NET));

@@ -10,7 +10,7 @@ use provender_test_support::fixtures::basic::{Fixture, package_digests};
 use provender_test_support::fixtures::names::{HOST, LINUX, MACOS, NET};
 use provender_test_support::fixtures::verify::reported_problems;
 use provender_test_support::signing::Signer;
-use provender_test_support::{Outcome, ProviderSpec, TestRegistry, tree};
+use provender_test_support::{Outcome, ProviderSpec, TestRegistry, exit_code, tree};
 use serde_json::Value;
 
 /// A mirror of two versions for two platforms.
@@ -156,12 +156,13 @@ fn directory_without_mirror_files_is_not_a_mirror() {
         let outcome = fixture.cx.run(["mirror", "verify", "--mirror", dir, "--fix"]);
         let message = format!("`{dir}` is not a mirror");
         assert!(outcome.stderr.contains(&message), "{outcome}");
-        assert_eq!((outcome.code, outcome.stdout.as_str()), (1, ""), "{outcome}");
+        assert_eq!((outcome.code, outcome.stdout.as_str()), (exit_code::LOCAL, ""), "{outcome}");
     }
 
     for part in ["", "/acme", "/acme/net"] {
         let dir = format!("mirror/{HOST}{part}");
-        let outcome = fixture.cx.run(["mirror", "verify", "--mirror", &dir]).expect_code(1);
+        let outcome =
+            fixture.cx.run(["mirror", "verify", "--mirror", &dir]).expect_code(exit_code::LOCAL);
         let message = "hint: it seems to be part of the mirror `mirror`";
         assert!(outcome.stderr.contains(message), "{outcome}");
     }
@@ -175,7 +176,7 @@ fn empty_argument_is_not_a_mirror() {
         &["lock", "--mirror", ""],
         &["mirror", "--to", "mirror", "--from", "", NET],
     ] {
-        fixture.cx.run(arguments).expect_failure(2, "a value is required");
+        fixture.cx.run(arguments).expect_failure(exit_code::USAGE, "a value is required");
     }
 }
 
@@ -212,7 +213,7 @@ fn metadata_of_macos_and_windows_is_ignored() {
     verify(&fixture, &[]).expect_code(0);
 
     write(&fixture, "._dir/notes.txt", "");
-    let outcome = verify(&fixture, &[]).expect_code(11);
+    let outcome = verify(&fixture, &[]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.to_string().contains("notes.txt"), "{outcome}");
 }
 
@@ -233,7 +234,7 @@ fn damaged_catalog_hides_no_other_problem_and_is_not_changed() {
     fixture.cx.write(&path, "{ mine");
     write(&fixture, &archive("1.1.0", LINUX), "damaged");
 
-    let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(10);
+    let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(exit_code::VERIFICATION);
 
     assert_eq!(reported_problems(&outcome), ["mismatch 1.1.0 linux_amd64 fixed"]);
     assert!(outcome.stdout.contains("dns.json` is damaged"), "{outcome}");
@@ -261,7 +262,7 @@ fn directory_that_cannot_be_read_hides_no_other_problem() {
     write(&fixture, &archive("1.1.0", LINUX), "damaged");
 
     if let Some(outcome) = verify_without_access(&fixture, &dir) {
-        let outcome = outcome.expect_code(10);
+        let outcome = outcome.expect_code(exit_code::VERIFICATION);
         assert_eq!(reported_problems(&outcome), ["mismatch 1.1.0 linux_amd64"]);
     }
 
@@ -274,7 +275,7 @@ fn archive_that_cannot_be_read_is_not_verified() {
     let fixture = mirrored();
     let path = file(&fixture, &archive("1.0.0", LINUX));
     if let Some(outcome) = verify_without_access(&fixture, &path) {
-        let outcome = outcome.expect_code(1);
+        let outcome = outcome.expect_code(exit_code::LOCAL);
         let document = outcome.result();
         assert_eq!(document["summary"]["verified"], 3, "{outcome}");
     }
@@ -288,13 +289,13 @@ fn offline_fix_deletes_damaged_packages_so_that_they_are_mirrored_again() {
     edit(&fixture, &name, |bytes| bytes[40] ^= 1);
 
     let hint = "run with `--fix`";
-    let outcome = verify(&fixture, &[]).expect_code(10);
+    let outcome = verify(&fixture, &[]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains(hint), "{outcome}");
 
     let outcome = verify(&fixture, &["--fix", "--offline", "--no-cache"]);
     assert!(outcome.stderr.contains("deleted the damaged package"), "{outcome}");
     assert!(outcome.stderr.contains("import an export that has this package"), "{outcome}");
-    assert!(outcome.code == 12 && !outcome.stderr.contains(hint), "{outcome}");
+    assert!(outcome.code == exit_code::NOT_FOUND && !outcome.stderr.contains(hint), "{outcome}");
     assert_eq!(reported_problems(&verify(&fixture, &["--json"])), ["missing 1.0.0 linux_amd64"]);
 
     fixture.mirror(["--all-versions", NET]).expect_code(0);
@@ -307,7 +308,8 @@ fn offline_fix_changes_nothing_if_the_signature_contradicts_the_catalog() {
     edit_release(&fixture, |release| release["packages"][LINUX]["sha256"] = "0".repeat(64).into());
     let before = digests(&fixture);
 
-    verify(&fixture, &["--fix", "--offline", "--no-cache"]).expect_failure(10, "bad-signature");
+    verify(&fixture, &["--fix", "--offline", "--no-cache"])
+        .expect_failure(exit_code::VERIFICATION, "bad-signature");
     assert_eq!(digests(&fixture), before);
 }
 
@@ -332,7 +334,8 @@ fn keys_file_overrides_the_keys_in_the_mirror() {
     let publisher = Signer::publisher();
     let untrusted = Signer::untrusted();
     fixture.cx.write("keys.txt", keys.replace(publisher.key_id(), untrusted.key_id()));
-    let outcome = verify(&fixture, &["--keys", "keys.txt", "--json"]).expect_code(10);
+    let outcome =
+        verify(&fixture, &["--keys", "keys.txt", "--json"]).expect_code(exit_code::VERIFICATION);
     assert_eq!(reported_problems(&outcome), ["changed-key 1.0.0 -", "changed-key 1.1.0 -"]);
 
     // The command from the hint works even though the mirror already has the package.
@@ -343,7 +346,7 @@ fn keys_file_overrides_the_keys_in_the_mirror() {
 #[test]
 fn mirror_location_defaults_to_the_environment_variable() {
     let mut fixture = mirrored();
-    fixture.run(["mirror", "verify"]).expect_failure(2, "no mirror is specified");
+    fixture.run(["mirror", "verify"]).expect_failure(exit_code::USAGE, "no mirror is specified");
 
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
     let outcome = fixture.run(["mirror", "verify", "--json"]).expect_code(0);
@@ -375,28 +378,28 @@ const DAMAGES: &[MirrorDamage] = &[
         "bit in a package",
         |fixture| flip(fixture, &archive("1.0.0", LINUX)),
         MISMATCH,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "short package",
         |fixture| write(fixture, &archive("1.0.0", LINUX), "PK"),
         MISMATCH,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "no package",
         |fixture| remove(fixture, &archive("1.0.0", LINUX)),
         &["missing 1.0.0 linux_amd64"],
-        11,
+        exit_code::DIFFERENCE,
         MirrorAfterFix::Repaired,
     ),
     (
         "bit in the catalog's signature",
         flip_signature_bit,
         &["wrong-index - -", "bad-signature 1.0.0 -", "wrong-index 1.0.0 -"],
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
@@ -407,84 +410,84 @@ const DAMAGES: &[MirrorDamage] = &[
             });
         },
         &["wrong-index - -", "wrong-index 1.0.0 -", "mismatch 1.0.0 linux_amd64"],
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "bit in index.json",
         |fixture| flip(fixture, "index.json"),
         WRONG_LIST,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "bit in catalog.json",
         |fixture| flip(fixture, "catalog.json"),
         WRONG_LIST,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "no list of versions",
         |fixture| remove(fixture, "versions"),
         WRONG_LIST,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "bit in a version document",
         |fixture| flip(fixture, "1.0.0.json"),
         WRONG_INDEX,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "bit in a response",
         |fixture| flip(fixture, "1.0.0/download/linux/amd64"),
         WRONG_INDEX,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "bit in SHA256SUMS",
         |fixture| flip(fixture, &sums("1.0.0")),
         WRONG_INDEX,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "no signature file",
         |fixture| remove(fixture, &(sums("1.0.0") + ".sig")),
         WRONG_INDEX,
-        10,
+        exit_code::VERIFICATION,
         MirrorAfterFix::Repaired,
     ),
     (
         "hidden archive of terraform",
         |fixture| write(fixture, &format!(".{}", archive("1.0.0", LINUX)), "poison"),
         &["leftover - -"],
-        11,
+        exit_code::DIFFERENCE,
         MirrorAfterFix::Repaired,
     ),
     (
         "unknown archive",
         |fixture| write(fixture, &archive("9.0.0", LINUX), "PK"),
         STRAY,
-        11,
+        exit_code::DIFFERENCE,
         MirrorAfterFix::Kept,
     ),
     (
         "unpacked files",
         |fixture| write(fixture, "1.0.0/linux_amd64/plugin", "other"),
         STRAY,
-        11,
+        exit_code::DIFFERENCE,
         MirrorAfterFix::Kept,
     ),
     (
         "file at the top",
         |fixture| _ = fixture.cx.write("mirror/notes.txt", ""),
         STRAY,
-        11,
+        exit_code::DIFFERENCE,
         MirrorAfterFix::Kept,
     ),
 ];
@@ -537,7 +540,7 @@ fn fix_rejects_a_republished_release() {
     let damaged = package_digests(&fixture);
     assert!(damaged.iter().any(|line| line.contains("net.json ")), "{damaged:?}");
 
-    let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
+    let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(exit_code::VERIFICATION);
 
     assert!(outcome.stderr.contains("--replace"), "{outcome}");
     assert_eq!(package_digests(&fixture), damaged);
@@ -551,16 +554,24 @@ fn mirror_without_catalogs_is_compared_with_its_index_and_not_repaired() {
         (
             |fixture| copy_file(fixture, &archive("1.1.0", LINUX), &archive("1.0.0", LINUX)),
             MISMATCH,
-            10,
+            exit_code::VERIFICATION,
         ),
         (
             |fixture| write(fixture, &archive("1.0.0", LINUX), "x"),
             &["damaged 1.0.0 linux_amd64"],
-            10,
+            exit_code::VERIFICATION,
         ),
-        (|fixture| remove(fixture, &archive("1.0.0", LINUX)), &["missing 1.0.0 linux_amd64"], 11),
-        (|fixture| write(fixture, &archive("9.0.0", LINUX), "x"), STRAY, 11),
-        (|fixture| write(fixture, "1.0.0.json", "{"), &["stray - -", "wrong-index 1.0.0 -"], 10),
+        (
+            |fixture| remove(fixture, &archive("1.0.0", LINUX)),
+            &["missing 1.0.0 linux_amd64"],
+            exit_code::DIFFERENCE,
+        ),
+        (|fixture| write(fixture, &archive("9.0.0", LINUX), "x"), STRAY, exit_code::DIFFERENCE),
+        (
+            |fixture| write(fixture, "1.0.0.json", "{"),
+            &["stray - -", "wrong-index 1.0.0 -"],
+            exit_code::VERIFICATION,
+        ),
     ];
 
     let fixture = Fixture::standard();
@@ -577,7 +588,7 @@ fn mirror_without_catalogs_is_compared_with_its_index_and_not_repaired() {
 
         let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(code);
         assert_eq!(reported_problems(&outcome), expected);
-        assert_eq!(verify(&fixture, &["--require-signature"]).code, 10);
+        assert_eq!(verify(&fixture, &["--require-signature"]).code, exit_code::VERIFICATION);
 
         fs::remove_dir_all(fixture.mirrored("net")).unwrap();
     }

@@ -10,7 +10,7 @@ use provender_test_support::fixtures::module_mirror::{
 };
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::module::call;
-use provender_test_support::{Reply, tree};
+use provender_test_support::{Reply, exit_code, tree};
 
 const APP: &str = "modules/registry.example.test/acme/app/any";
 
@@ -31,26 +31,61 @@ fn find_file(mirror: &Path, suffix: &str) -> PathBuf {
 const MODULE: &str = "app/any/1.0.0/module.zip";
 
 const DAMAGES: &[ModuleDamage] = &[
-    (|dir| flip_bit_in_file(&find_file(dir, MODULE)), "mismatch", MODULE, 10),
-    (|dir| fs::write(find_file(dir, MODULE), "PK").unwrap(), "mismatch", MODULE, 10),
-    (|dir| fs::remove_file(find_file(dir, MODULE)).unwrap(), "missing", MODULE, 11),
+    (|dir| flip_bit_in_file(&find_file(dir, MODULE)), "mismatch", MODULE, exit_code::VERIFICATION),
+    (
+        |dir| fs::write(find_file(dir, MODULE), "PK").unwrap(),
+        "mismatch",
+        MODULE,
+        exit_code::VERIFICATION,
+    ),
+    (
+        |dir| fs::remove_file(find_file(dir, MODULE)).unwrap(),
+        "missing",
+        MODULE,
+        exit_code::DIFFERENCE,
+    ),
     (
         |dir| flip_bit_in_file(&dir.join(APP).join("1.0.0/download")),
         "wrong-index",
         "1.0.0/download",
-        10,
+        exit_code::VERIFICATION,
     ),
-    (|dir| flip_bit_in_file(&dir.join(APP).join("versions")), "wrong-index", "any/versions", 10),
-    (|dir| fs::write(dir.join(APP).join("1.0.0/notes"), "").unwrap(), "stray", "1.0.0/notes", 11),
-    (|dir| flip_bit_in_file(&find_file(dir, ".bin")), "mismatch", ".bin", 10),
-    (|dir| fs::remove_file(find_file(dir, ".bin")).unwrap(), "missing", ".bin", 11),
-    (|dir| flip_bit_in_file(&find_file(dir, ".bundle")), "mismatch", ".bundle", 10),
-    (|dir| fs::remove_file(find_file(dir, ".bundle")).unwrap(), "missing", ".bundle", 11),
+    (
+        |dir| flip_bit_in_file(&dir.join(APP).join("versions")),
+        "wrong-index",
+        "any/versions",
+        exit_code::VERIFICATION,
+    ),
+    (
+        |dir| fs::write(dir.join(APP).join("1.0.0/notes"), "").unwrap(),
+        "stray",
+        "1.0.0/notes",
+        exit_code::DIFFERENCE,
+    ),
+    (|dir| flip_bit_in_file(&find_file(dir, ".bin")), "mismatch", ".bin", exit_code::VERIFICATION),
+    (
+        |dir| fs::remove_file(find_file(dir, ".bin")).unwrap(),
+        "missing",
+        ".bin",
+        exit_code::DIFFERENCE,
+    ),
+    (
+        |dir| flip_bit_in_file(&find_file(dir, ".bundle")),
+        "mismatch",
+        ".bundle",
+        exit_code::VERIFICATION,
+    ),
+    (
+        |dir| fs::remove_file(find_file(dir, ".bundle")).unwrap(),
+        "missing",
+        ".bundle",
+        exit_code::DIFFERENCE,
+    ),
     (
         |dir| fs::write(find_file(dir, ".bundle").with_file_name("0.bundle"), "").unwrap(),
         "leftover",
         "0.bundle",
-        11,
+        exit_code::DIFFERENCE,
     ),
 ];
 
@@ -152,7 +187,7 @@ fn fix_accepts_only_the_bytes_in_the_catalog_entry() {
     let outcome = fixture
         .cx
         .run(["mirror", "verify", "--mirror", "mirror", "--fix", "--allow-host=localhost"])
-        .expect_code(10);
+        .expect_code(exit_code::VERIFICATION);
 
     assert!(outcome.stderr.contains("has changed at its origin"), "{outcome}");
     assert!(!archive.exists());

@@ -10,7 +10,7 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::{HOST, MANIFEST, MODULE_LOCK};
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
-use provender_test_support::{Outcome, tree};
+use provender_test_support::{Outcome, exit_code, tree};
 
 const PACKAGE: &str = "/v1/modules/acme/deep/any/1.0.0/module.zip";
 
@@ -82,7 +82,7 @@ fn another_directory_is_found_and_repaired() {
             &["install", "--modules-only"],
         ] {
             redirect(&fixture, &from, &to);
-            let outcome = run(&fixture, &["verify", "--json"]).expect_code(10);
+            let outcome = run(&fixture, &["verify", "--json"]).expect_code(exit_code::VERIFICATION);
             let finding = &outcome.result()["findings"][0];
             assert_eq!(finding["kind"], "mismatch", "{outcome}");
             assert_eq!(finding["key"], key, "{outcome}");
@@ -136,7 +136,7 @@ fn directory_changed_by_the_registry_is_rejected() {
         &["lock", "--no-cache"],
         &["mirror", "--no-cache", "--root", ".", "--to", "mirror"],
     ] {
-        let outcome = run(&fixture, arguments).expect_code(10);
+        let outcome = run(&fixture, arguments).expect_code(exit_code::VERIFICATION);
         let is_mirror = arguments.contains(&"mirror");
         assert!(is_mirror || outcome.stderr.contains(&message), "{outcome}");
         assert!(outcome.stderr.contains("of its package, but `"), "{outcome}");
@@ -161,7 +161,8 @@ fn pattern_is_locked_as_the_matching_directory() {
 
     let dir = ".terraform/modules/net";
     redirect(&fixture, &format!("{dir}/modules/one"), &format!("{dir}/other"));
-    run(&fixture, &["verify"]).expect_failure(10, "points to another directory");
+    run(&fixture, &["verify"])
+        .expect_failure(exit_code::VERIFICATION, "points to another directory");
     run(&fixture, &["verify", "--fix"]).expect_code(0);
 }
 
@@ -187,7 +188,7 @@ fn local_call_through_a_symlink_out_of_the_package_is_rejected() {
         &["install", "--modules-only"],
         &["lock", "--modules-only"],
     ] {
-        let outcome = run(&fixture, arguments).expect_code(1);
+        let outcome = run(&fixture, arguments).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains(message), "{arguments:?}\n{outcome}");
     }
 
@@ -205,7 +206,7 @@ fn local_call_through_a_symlink_out_of_the_package_is_rejected() {
     lock("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
     let outcome = run(&fixture, &["verify", "--json"]);
     lock(outcome.result()["findings"][0]["got"].as_str().unwrap());
-    let outcome = run(&fixture, &["verify"]).expect_code(1);
+    let outcome = run(&fixture, &["verify"]).expect_code(exit_code::LOCAL);
     assert!(outcome.stderr.contains(message), "{outcome}");
 }
 
@@ -215,7 +216,7 @@ fn directory_outside_of_the_package_is_refused_before_the_download() {
     fixture.cx.write("main.tf", call("out", &format!("{HOST}/acme/deep/any//..")));
 
     for command in [&["install", "--modules-only"][..], &["lock", "--modules-only"]] {
-        let outcome = run(&fixture, command).expect_code(10);
+        let outcome = run(&fixture, command).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("the directory `..` is outside the package"), "{outcome}");
     }
 

@@ -12,7 +12,7 @@ use provender_test_support::fixtures::remote_module::{
 };
 use provender_test_support::fixtures::verify::{AfterFix, Damage, run_verify};
 use provender_test_support::module::call;
-use provender_test_support::{Outcome, Reply, tree};
+use provender_test_support::{Outcome, Reply, exit_code, tree};
 
 /// A root module with `far` and, in a module of another registry package, `outer.far`, locked and installed.
 fn installed() -> Fixture {
@@ -65,28 +65,28 @@ const DAMAGES: [Damage; 15] = [
             fs::write(main, "").unwrap();
         },
         &["mismatch far"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "file added",
         |fixture| fs::write(dir(fixture, "outer").join("x/z.tf"), "").unwrap(),
         &["mismatch outer"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "file gone",
         |fixture| fs::remove_file(dir(fixture, "outer.far").join("main.tf")).unwrap(),
         &["mismatch outer.far"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "hidden file added",
         |fixture| fs::write(dir(fixture, "far").join(".internal.tf"), "").unwrap(),
         &["mismatch far"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
@@ -98,42 +98,42 @@ const DAMAGES: [Damage; 15] = [
             std::os::unix::fs::symlink(copy, main).unwrap();
         },
         &["mismatch far"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "file whose name forges lines of what is hashed",
         |fixture| fs::write(dir(fixture, "far").join("a\nb"), "").unwrap(),
         &["damaged far"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "package gone",
         |fixture| fs::remove_dir_all(dir(fixture, "outer")).unwrap(),
         &["missing outer"],
-        11,
+        exit_code::DIFFERENCE,
         AfterFix::Nothing,
     ),
     (
         "everything gone",
         |fixture| fs::remove_dir_all(fixture.cx.work_dir().join(".terraform/modules")).unwrap(),
         &["missing far", "missing outer", "missing outer.far"],
-        11,
+        exit_code::DIFFERENCE,
         AfterFix::Nothing,
     ),
     (
         "record of another source",
         |fixture| edit(fixture, MANIFEST, "acme/outer/any", "acme/other/any"),
         &["mismatch outer"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
         "record of another version",
         |fixture| edit(fixture, MANIFEST, "2.0.0", "2.0.1"),
         &["mismatch outer"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
@@ -142,7 +142,7 @@ const DAMAGES: [Damage; 15] = [
             edit(fixture, MANIFEST, ".terraform/modules/outer\"", ".terraform/modules/far\"");
         },
         &["mismatch outer"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::Nothing,
     ),
     (
@@ -176,7 +176,7 @@ const DAMAGES: [Damage; 15] = [
             edit(fixture, MODULE_LOCK, &hash, none);
         },
         &["mismatch far", "mismatch outer.far"],
-        10,
+        exit_code::VERIFICATION,
         AfterFix::All,
     ),
     (
@@ -252,7 +252,7 @@ fn module_from_a_changed_archive_is_reported_with_both_hashes() {
     fixture.install([]).expect_code(0);
     fixture.cx.write(MODULE_LOCK, &lock_text);
 
-    let json = run_verify(&fixture, &["--json"]).expect_code(10).result();
+    let json = run_verify(&fixture, &["--json"]).expect_code(exit_code::VERIFICATION).result();
     let got = json["findings"][0]["got"].as_str().unwrap().to_owned();
     assert!(got.starts_with("h1:") && got != expected);
     assert_eq!(
@@ -278,7 +278,8 @@ hint: after finding the cause, run `provender verify --fix --platform linux_amd6
     );
 
     // `--fix` fails, because the registry only has the changed archive.
-    let outcome = run_verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
+    let outcome =
+        run_verify(&fixture, &["--fix", "--no-cache"]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("has changed since it was locked"), "{outcome}");
 
     let finding = &json["findings"][0];
@@ -299,7 +300,7 @@ fn root_modules_without_providers_and_trees_are_verified() {
     fixture.cx.write("b/main.tf", remote_module_call() + &required_providers([("acme/net", "")]));
     run_lock(&fixture, &["--recursive", "--modules-only"]).expect_code(0);
 
-    let outcome = run_verify(&fixture, &["--chdir", "a"]).expect_code(11);
+    let outcome = run_verify(&fixture, &["--chdir", "a"]).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stderr.contains("nothing is installed"), "{outcome}");
 
     fixture.install(["--recursive"]).expect_code(0);

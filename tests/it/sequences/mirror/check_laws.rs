@@ -4,15 +4,14 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use provender_test_support::exit_code;
+
 use super::fixture::MirrorFixture;
 use super::laws::current_roots;
 use super::step::{Platforms, Scope};
 use super::storage::release_address;
 use crate::sequences::checkout::Transcript;
 use crate::sequences::step::Constraint;
-
-/// The exit code for a mirror that is not up to date.
-const DIFFERENCE: i32 = 11;
 
 /// `check` is the transcript of `mirror --check` for the same scope and platforms.
 pub(super) fn checks_agree(
@@ -30,7 +29,7 @@ pub(super) fn checks_agree(
     let outputs = format!("{check}{verify}");
 
     // The run has stopped early, for example at a locked version that is denied.
-    if ![0, DIFFERENCE].contains(&check.last().code) {
+    if ![0, exit_code::DIFFERENCE].contains(&check.last().code) {
         if verify.is_success() {
             return Err(format!(
                 "`mirror verify` passes although `mirror --check` fails\n{outputs}"

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::fmt::Write as _;
 
 use provender_test_support::archive::{release_entries, zh, zip};
+use provender_test_support::exit_code;
 use provender_test_support::signing::Signer;
 use provender_test_support::tree::{self, remove_path};
 use serde_json::Value;
@@ -12,9 +13,6 @@ use super::directory::{MirrorDir, Offer};
 use super::step::{DeltaDelivery, Destination, Disk, Name, PackageVersion};
 use crate::sequences::checkout::{Checkout, Transcript};
 use crate::sequences::origins::release_platforms;
-
-/// The exit code for a version number that is taken, and for a missing signature.
-pub(super) const REFUSAL_CODE: i32 = 10;
 
 pub(super) struct Storage {
     /// The mirror that the project fills.
@@ -291,7 +289,7 @@ impl Storage {
         let transcript = self.run(&command);
 
         // The tools' `providers mirror` adds unsigned versions, also of providers with a pinned key.
-        if transcript.last().code == REFUSAL_CODE
+        if transcript.last().code == exit_code::VERIFICATION
             && transcript.stdout_contains("to get its signature")
         {
             return self.run(&format!("{command} --accept-new-keys"));

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use provender_test_support::exit_code;
+
 use super::directory::{MirrorDir, Offer};
 use super::fixture::MirrorFixture;
 use super::laws::{current_roots, is_empty, lost_offers, still_installs};
 use super::step::{Destination, MirrorStep, Name, PackageVersion, Scope};
-use super::storage::{Content, REFUSAL_CODE, release_address};
+use super::storage::{Content, release_address};
 use crate::sequences::checkout::Transcript;
 use crate::sequences::laws::succeeds;
 
@@ -178,7 +180,7 @@ fn refuses_the_same_numbers(fixture: &MirrorFixture<'_>, target: &MirrorDir) -> 
 
     for &release in &storage.releases.published {
         let transcript = storage.publish_to(target, release, Content::Other);
-        if transcript.last().code != REFUSAL_CODE {
+        if transcript.last().code != exit_code::VERIFICATION {
             return Err(format!("the destination does not refuse {release:?}\n{transcript}"));
         }
     }

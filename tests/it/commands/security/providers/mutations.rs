@@ -7,6 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::archive::hash_directory;
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::LINUX;
 use provender_test_support::fixtures::security::accepts_or_refuses;
@@ -155,7 +156,7 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
 
         let is_reported = || {
             let registry = ["verify", "--registry", "--platform", LINUX, "-C", "a"];
-            fixture.run(registry).code == 10
+            fixture.run(registry).code == exit_code::VERIFICATION
         };
         let is_other = || tree::tree_with_digests(&package_dir) != expected && !is_reported();
         if has_cache {

@@ -4,7 +4,7 @@ use provender_test_support::fixtures::basic::{Fixture, with_compromised_registry
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::fixtures::security::write_unsigned_mirror;
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, Reply, TestServer};
+use provender_test_support::{Fault, Reply, TestServer, exit_code};
 
 /// The path of the archive of `acme/net` for Linux.
 fn archive(version: &str) -> String {
@@ -24,7 +24,7 @@ fn later_of_two_first_runs_accepts_no_other_key() {
     fixture.registry.route(&metadata, Reply::status(404));
     fixture.registry.resume_stalled();
 
-    let outcome = late.wait().expect_code(10);
+    let outcome = late.wait().expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("but this provider is known to use `"), "{outcome}");
     assert!(!outcome.stderr.contains("could not be compared"), "{outcome}");
     assert!(!fixture.mirrored("net").join("2.0.0.json").exists());
@@ -45,7 +45,7 @@ fn later_of_two_first_runs_adds_nothing_unsigned() {
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
 
     server.resume_stalled();
-    let outcome = late.wait().expect_code(10);
+    let outcome = late.wait().expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     assert!(!fixture.mirrored("net").join(name).exists());
 }
@@ -64,7 +64,7 @@ fn verify_with_fix_does_not_disturb_a_run() {
     // 1.1.0 is stored, but not yet in the catalog.
     fixture
         .run(["mirror", "verify", "--mirror", "mirror", "--fix"])
-        .expect_failure(11, "no index lists this archive");
+        .expect_failure(exit_code::DIFFERENCE, "no index lists this archive");
 
     fixture.registry.resume_stalled();
     run.wait().expect_code(0);

@@ -6,7 +6,7 @@ use std::fs;
 use provender_test_support::fixtures::basic::{Fixture, mirror_digests};
 use provender_test_support::fixtures::names::{HOST, LINUX, MACOS, NET};
 use provender_test_support::signing::Signer;
-use provender_test_support::{Outcome, ProviderSpec, Signing, TestRegistry};
+use provender_test_support::{Outcome, ProviderSpec, Signing, TestRegistry, exit_code};
 use serde_json::json;
 
 fn net() -> ProviderSpec {
@@ -46,7 +46,10 @@ fn archive(fixture: &Fixture) -> std::path::PathBuf {
 fn assert_rejected<const N: usize>(fixture: &Fixture, arguments: [&str; N]) {
     let before = mirror_digests(fixture);
     let usual = ["--to", "mirror", "--platform", LINUX];
-    let outcome = fixture.cx.run([&["mirror"][..], &arguments, &usual].concat()).expect_code(10);
+    let outcome = fixture
+        .cx
+        .run([&["mirror"][..], &arguments, &usual].concat())
+        .expect_code(exit_code::VERIFICATION);
 
     let words = "1.0.0 differs from what the mirror has";
     assert!(outcome.stderr.contains(words), "{outcome}");
@@ -98,7 +101,7 @@ fn republished_release_with_a_new_key_stays_refused_on_a_new_machine() {
     for _ in 0..2 {
         fixture
             .mirror([NET, "--no-cache", "--platform", MACOS])
-            .expect_failure(10, "this provider is known to use");
+            .expect_failure(exit_code::VERIFICATION, "this provider is known to use");
         assert_eq!(mirror_digests(&fixture), before);
     }
 }
@@ -132,7 +135,7 @@ fn document_with_fewer_packages_does_not_replace_one_with_more() {
     let first = net().version("1.0.0").platforms([LINUX]);
     let fixture = mirror_then_republish(first, net().version("1.0.0").platforms([MACOS]));
     let before = mirror_digests(&fixture);
-    let outcome = fixture.mirror(["--platform", MACOS, NET]).expect_code(10);
+    let outcome = fixture.mirror(["--platform", MACOS, NET]).expect_code(exit_code::VERIFICATION);
     let words = "does not list its package for linux_amd64";
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert_eq!(mirror_digests(&fixture), before);
@@ -161,7 +164,7 @@ fn replace_removes_the_other_platforms_of_the_earlier_release() {
 fn replace_does_not_accept_a_new_key() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished_with_untrusted_key());
     let before = mirror_digests(&fixture);
-    let outcome = fixture.mirror(["--replace", NET]).expect_code(10);
+    let outcome = fixture.mirror(["--replace", NET]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("`--accept-new-keys`"), "{outcome}");
     assert_eq!(mirror_digests(&fixture), before);
 }
@@ -182,7 +185,7 @@ fn republished_release_fails_a_new_mirror_if_all_platforms_are_locked() {
     switch_registry(&mut fixture, republished());
 
     for _ in 0..2 {
-        let outcome = fixture.mirror(["--root", "."]).expect_code(10);
+        let outcome = fixture.mirror(["--root", "."]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains("so it cannot be installed"), "{outcome}");
     }
 }
