@@ -1,8 +1,10 @@
 //! Redirect loops, redirects to other hosts, and redirects from HTTPS to HTTP.
 
+use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::faults::{
     FaultFixture, Route, mirror_net_arguments, net_with_payload,
 };
+use provender_test_support::module::call;
 use provender_test_support::server::Transport;
 use provender_test_support::{Fault, Reply, TestRegistry, TestServer, When, exit_code};
 
@@ -65,4 +67,39 @@ fn other_host_is_followed_without_the_token() {
     assert_eq!(requests.len(), 1);
     assert!(requests.iter().all(|request| request.header("authorization").is_none()));
     fixture.assert_has_package();
+}
+
+/// A root module that calls the page `/vpc`, whose response names the module's `location`.
+fn with_module_redirect(location: impl FnOnce(&Fixture) -> String) -> Fixture {
+    let fixture = Fixture::standard();
+    let reply = Reply::status(204).header("X-Terraform-Get", &location(&fixture));
+    fixture.registry.route("/vpc", reply);
+    fixture.cx.write("main.tf", call("vpc", &fixture.registry.url("/vpc")));
+    fixture
+}
+
+#[test]
+fn module_redirect_loop_ends() {
+    let fixture = with_module_redirect(|fixture| fixture.registry.url("/vpc"));
+
+    for outcome in [fixture.install([]), fixture.install(["--no-cache"])] {
+        outcome.expect_failure(exit_code::REMOTE, "the servers redirect more than 10 times");
+    }
+}
+
+#[test]
+fn module_redirect_to_a_local_path_or_plain_http_is_refused() {
+    let plain = TestServer::builder().transport(Transport::Plain).start();
+
+    for (location, reason) in [
+        ("file:///private".to_owned(), "it is a path on this machine"),
+        (plain.numeric_url() + "/vpc.zip", "it leads from https to an unencrypted connection"),
+    ] {
+        let fixture = with_module_redirect(|_| location);
+
+        let outcome = fixture.install([]).expect_failure(exit_code::VERIFICATION, reason);
+        assert!(outcome.stderr.contains("refused the server's redirect"), "{outcome}");
+    }
+
+    assert_eq!(plain.connections(), 0);
 }

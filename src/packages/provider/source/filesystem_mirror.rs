@@ -176,3 +176,43 @@ impl PackageSource for FilesystemMirrorSource {
         true
     }
 }
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::symlink;
+
+    use provender_foundation::diagnostic::Diagnostic;
+
+    use super::*;
+
+    const NET: &str = "registry.example.test/acme/net";
+
+    /// Looks up a package in `mirror` whose archive is a symlink to the file `target`.
+    async fn find_linked_archive(target: &str) -> Result<PackageMeta, SourceError> {
+        let id = PackageId {
+            addr: ProviderAddr::parse_canonical(NET).unwrap(),
+            version: "1.0.0".parse().unwrap(),
+            platform: "linux_amd64".parse().unwrap(),
+        };
+
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("mirror");
+        let target = dir.path().join(target);
+        fs::create_dir_all(root.join(NET)).unwrap();
+        fs::write(&target, "").unwrap();
+        symlink(target, root.join(NET).join(id.archive_name())).unwrap();
+
+        FilesystemMirrorSource::new(root, AcceptedLayouts::Archives).meta(&id).await
+    }
+
+    #[tokio::test]
+    async fn symlink_to_an_archive_must_stay_in_the_mirror() {
+        find_linked_archive("mirror/shared.zip").await.unwrap();
+
+        let error = Diagnostic::from(find_linked_archive("private.zip").await.unwrap_err());
+        assert_eq!(error.kind(), ErrorKind::Verification);
+        assert!(error.to_string().contains("private.zip`, outside `"), "{error}");
+    }
+}

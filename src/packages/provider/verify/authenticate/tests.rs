@@ -1,11 +1,12 @@
 //! Which packages `authenticate` accepts and refuses, and in which order it checks.
 
 use std::fs;
+use std::io::Write;
 use std::path::PathBuf;
 use std::time::SystemTime;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::archive::hash_zip;
+use provender_foundation::archive::{ArchiveError, hash_zip};
 use provender_foundation::fs::ConfinedPath;
 use provender_protocols::signature::SigningPolicy;
 
@@ -207,4 +208,20 @@ fn unpacking_a_verified_package_computes_its_hashes() {
     assert_eq!(contents.h1_zip, h1);
     assert_eq!(verified.hashes().len(), 2);
     assert_eq!(verified.inspect().unwrap(), contents);
+}
+
+#[test]
+fn archive_that_changed_after_its_verification_fails_to_unpack() {
+    let (directory, package, _) = existing_package();
+    let verified = authenticate(package, PackageExpectation::Nothing).unwrap();
+    verified.inspect().unwrap();
+
+    let mut writer = zip::ZipWriter::new(fs::File::create(verified.path()).unwrap());
+    writer.start_file("terraform-provider-net", zip::write::SimpleFileOptions::default()).unwrap();
+    writer.write_all(b"evil").unwrap();
+    writer.finish().unwrap();
+
+    let error = verified.unpack(&ConfinedPath::new(directory.path()).join("target")).unwrap_err();
+    let ArchiveError::Read { source, .. } = &error else { panic!("{error}") };
+    assert_eq!(source.to_string(), "it has changed since it was verified");
 }
