@@ -294,3 +294,42 @@ fn is_alias(mirror: &Mirror, inventory: &MirrorInventory, link: &MirrorPath) -> 
             dir.starts_with(&target) || (is_version && target.parent() == Some(dir.as_path()))
         })
 }
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn package_that_changes_during_a_transfer_is_refused() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("mirror");
+        let package = root.join("registry.example.test/acme/net/1.0.0/linux_amd64");
+        let program = package.join("terraform-provider-net");
+        fs::create_dir_all(package).unwrap();
+        fs::write(&program, "good").unwrap();
+
+        let mirror = Mirror::in_directory(root);
+        let inventory = Box::pin(mirror.existing_inventory()).await.unwrap();
+        let source = SourceMirror {
+            mirror,
+            inventory,
+            filter: CopyFilter::default(),
+            rules: ReleaseRules::default(),
+            temp_dir: dir.path().to_owned(),
+            unindexed: Mutex::default(),
+            omitted: Mutex::default(),
+        };
+
+        let catalog = Box::pin(source.read_for_transfer(&source.ids()[0])).await.unwrap();
+        let files = catalog.entries().next().unwrap().files(&catalog.id);
+        source.fetch_verified(&files[0]).await.unwrap();
+
+        fs::write(&program, "evil").unwrap();
+
+        let error = source.fetch_verified(&files[0]).await.unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::Verification);
+        assert!(error.to_string().ends_with("has changed during the transfer"), "{error}");
+    }
+}

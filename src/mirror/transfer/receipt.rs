@@ -112,3 +112,17 @@ impl fmt::Display for ReceiptLabel {
         write!(f, "the receipt of `{}` from {}", self.mirror, format_utc_minute(self.created))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn receipt_in_a_newer_format_is_refused() {
+        let label = ReceiptLabel { mirror: "mirror".to_owned(), created: Timestamp::UNIX_EPOCH };
+        let receipt = Receipt { format: 99, label, packages: BTreeSet::new() };
+
+        let error = Receipt::parse(receipt.render().as_bytes()).unwrap_err();
+        assert!(matches!(&error, JsonError::FormatVersion { found } if found == "99"), "{error}");
+    }
+}

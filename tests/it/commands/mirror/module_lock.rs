@@ -227,3 +227,18 @@ fn verify_names_locked_modules_that_the_mirror_does_not_have() {
     let outcome = fixture.cx.run(verify).expect_code(exit_code::DIFFERENCE);
     assert!(outcome.stdout.contains("app.base"), "{outcome}");
 }
+
+#[test]
+fn verify_names_a_mirrored_module_that_differs_from_the_lock() {
+    let fixture = registry_with_app_module();
+    fixture.mirror([&app_address()]).expect_code(0);
+    replace(&fixture, "# new");
+    locked(&fixture, &call("app", &app_address()));
+
+    let verify = ["mirror", "verify", "--root", "root", "--mirror", "mirror"];
+    let outcome = fixture.run(verify).expect_code(exit_code::VERIFICATION);
+
+    for message in ["app.base", "it has changed since it was locked"] {
+        assert!(outcome.stdout.contains(message), "{message}\n{outcome}");
+    }
+}

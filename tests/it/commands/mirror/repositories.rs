@@ -3,7 +3,7 @@
 use std::fs;
 
 use provender_test_support::exit_code;
-use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::basic::{Fixture, edit_json, only_file, required_providers};
 use provender_test_support::fixtures::module_mirror::{
     commit_changes, install_from_mirror, mirror_dir, mirror_source, mirrored_file,
     registry_with_app_module, repository_catalog, tagged_repository,
@@ -233,5 +233,27 @@ fn repository_is_shown_with_the_range_of_its_tags() {
     for line in [import.as_str(), "mirror list inside"] {
         let output = fixture.cx.run(line.split(' ')).expect_code(0).to_string();
         assert!(output.contains(" v0.7.2..v2.0.0"), "{output}");
+    }
+}
+
+#[test]
+fn repository_that_lacks_a_bundle_is_refused_as_damaged() {
+    // Without the first bundle, git cannot unpack the second. Without the second, the branch points
+    // to a missing commit.
+    for missing in [0, 1] {
+        let fixture = registry_with_app_module();
+        let url = tagged_repository(&fixture, "net", &[("main.tf", "# one")]);
+        mirror_source(&fixture, &url, &[]).expect_code(0);
+        change(&fixture, "# two");
+        mirror_source(&fixture, &url, &[]).expect_code(0);
+
+        edit_json(&only_file(&mirror_dir(&fixture).join("catalogs/git"), ".json"), |catalog| {
+            let bundles = &mut catalog["entries"][0]["contents"]["repository"]["bundles"];
+            bundles.as_array_mut().unwrap().remove(missing);
+        });
+
+        let (_client, outcome) = install_from_mirror(&fixture, &url);
+        let message = "the mirror's copy of `git.example.test/net` is damaged";
+        outcome.expect_failure(exit_code::VERIFICATION, message);
     }
 }

@@ -304,3 +304,18 @@ fn server_logs_that_a_transferred_provider_is_unsigned() {
     assert_eq!(log.matches("unsigned, so it needs").count(), 2, "{log}");
     assert!(!log.contains("not in this mirror"), "{log}");
 }
+
+#[test]
+fn invalid_index_file_stops_the_transfer_of_its_provider() {
+    let fixture = Fixture::standard();
+    add_unpacked(&fixture, OWN, "1.0.0", 7);
+    fixture.cx.write(&format!("mirror/{OWN}/index.json"), r#"{"versions":{"2.0.0":{}}}"#);
+    fixture.cx.write(&format!("mirror/{OWN}/2.0.0.json"), "{");
+
+    for command in [COPY, EXPORT] {
+        expect_error(&fixture.cx, command, exit_code::VERIFICATION, "2.0.0.json` is invalid");
+    }
+
+    assert!(!fixture.cx.work_dir().join("copy").join(OWN).exists());
+    assert!(!fixture.cx.work_dir().join("a.tar").exists());
+}

@@ -139,7 +139,7 @@ fn forged_export_with_its_own_digest_changes_nothing() {
     fixture.run(["mirror", "export", EXPORT_FILE, "--mirror", "near"]).expect_code(0);
     let original = unpack(&read_export(&fixture));
 
-    let cases: [(&str, Forgery); 9] = [
+    let cases: [(&str, Forgery); 12] = [
         ("it ends too early", |members| drop(members.pop())),
         ("is damaged", |members| drop(members.remove(2))),
         ("is invalid", |members| members[2].1[45] ^= 1),
@@ -149,6 +149,17 @@ fn forged_export_with_its_own_digest_changes_nothing() {
         }),
         ("does not have the key", |members| {
             edit_catalog(members, |catalog| catalog["keys"] = json!([]));
+        }),
+        ("does not have the key", |members| {
+            edit_catalog(members, |catalog| catalog["keys"][0]["key_id"] = "A".repeat(16).into());
+        }),
+        ("does not have the key", |members| {
+            let fingerprint = "A".repeat(40);
+            edit_catalog(members, |catalog| catalog["keys"][0]["fingerprint"] = fingerprint.into());
+        }),
+        ("does not have the key", |members| {
+            // The packages still claim to be signed.
+            edit_release(members, |release| release["checksums"] = Value::Null);
         }),
         ("is not authentic", |members| {
             edit_release(members, |release| {
@@ -185,6 +196,20 @@ fn forged_export_with_its_own_digest_changes_nothing() {
     }
 
     import_delta(&fixture, &write_export(&fixture, &pack(&original)), "far").expect_code(0);
+}
+
+#[test]
+fn export_with_a_catalog_in_a_newer_format_changes_nothing() {
+    let fixture = with_near_mirror();
+    export_delta(&fixture, "near", "far");
+
+    let mut members = unpack(&read_export(&fixture));
+    edit_catalog(&mut members, |catalog| catalog["format"] = 99.into());
+    let digest = write_export(&fixture, &pack(&members));
+
+    import_delta(&fixture, &digest, "far")
+        .expect_failure(exit_code::LOCAL, "`update.tar` needs a newer version of `provender`");
+    assert_eq!(mirror_files(&fixture, "far"), [""; 0]);
 }
 
 #[test]
