@@ -56,7 +56,7 @@ fn forbidden_download_asks_for_no_password() {
     let archive = paths::archive("acme/net", "1.0.0", LINUX);
     fixture.registry.route(&archive, block_page().with_status(403));
 
-    let outcome = fixture.install([]);
+    let outcome = fixture.install([]).expect_code(exit_code::AUTHENTICATION);
     assert!(outcome.stderr.contains("hint: a proxy or a firewall may block"), "{outcome}");
     assert!(!outcome.stderr.contains("password"), "{outcome}");
 }
@@ -69,7 +69,9 @@ fn status_of_a_proxy_is_shown() {
         let mut fixture = Fixture::standard();
         fixture.cx.env("HTTPS_PROXY", refusing_proxy(status));
 
-        let outcome = fixture.run(["versions", "behind.example.test/acme/net"]);
+        let outcome = fixture
+            .run(["versions", "behind.example.test/acme/net"])
+            .expect_code(exit_code::REMOTE);
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 }
@@ -80,9 +82,10 @@ fn proxy_hint_follows_what_was_sent_and_offered() {
         "407 No\r\nProxy-Authenticate: NTLM\r\nProxy-Authenticate: Negotiate, Basic";
     const DIGEST: &str = "407 No\r\nProxy-Authenticate: Digest realm=\"a, Basic b\"";
 
-    for (variable, source) in [
-        ("HTTPS_PROXY", "https://behind.example.test/a.zip"),
-        ("HTTP_PROXY", "http://behind.example.test/a.zip"),
+    // A refused tunnel is a failed connection. Without a tunnel, the 407 is the response itself.
+    for (variable, source, code) in [
+        ("HTTPS_PROXY", "https://behind.example.test/a.zip", exit_code::REMOTE),
+        ("HTTP_PROXY", "http://behind.example.test/a.zip", exit_code::AUTHENTICATION),
     ] {
         for (login, response, expected) in [
             ("", BASIC, "add them to its URL in"),
@@ -93,7 +96,7 @@ fn proxy_hint_follows_what_was_sent_and_offered() {
             fixture.cx.env(variable, refusing_proxy(response).replace("http://", login));
             fixture.cx.write("main.tf", call("a", source));
 
-            let outcome = fixture.install([]);
+            let outcome = fixture.install([]).expect_code(code);
             assert!(outcome.stderr.contains(&format!("{expected} `{variable}`")), "{outcome}");
         }
     }
@@ -161,7 +164,7 @@ fn empty_list_of_versions_names_the_token_that_was_sent() {
     for command in
         ["install", "lock", "tree", "mirror --to m", &format!("versions {HOST}/acme/net")]
     {
-        let outcome = fixture.cx.run(command.split(' '));
+        let outcome = fixture.cx.run(command.split(' ')).expect_code(exit_code::NOT_FOUND);
         assert!(outcome.stderr.contains("the token in `TF_TOKEN_"), "{command}: {outcome}");
     }
 }
