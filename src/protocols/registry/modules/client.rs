@@ -442,6 +442,20 @@ mod tests {
     }
 
     #[test]
+    fn direct_location_must_be_a_web_url_without_a_fragment() {
+        let url = Url::parse("https://example.com/m/download").unwrap();
+
+        for (location, expected) in [
+            ("?format=raw", Ok("https://example.com/m/download?format=raw")),
+            ("/blobs/41#", Err("it has a fragment")),
+            ("oci://example.com/ops/queue", Err("it is neither http nor https")),
+        ] {
+            let resolved = resolve_direct_url(&url, &url, location).map(String::from);
+            assert_eq!(resolved, expected.map(str::to_owned), "{location}");
+        }
+    }
+
+    #[test]
     fn plain_http_is_accepted_on_the_registrys_own_host() {
         for (location, is_accepted) in [
             ("http://example.com/a.zip", true),
