@@ -10,7 +10,6 @@ use std::path::PathBuf;
 
 use serde_json::{Map, Value};
 
-use super::fault::Fault;
 use super::registry::paths;
 use super::reply::Reply;
 use super::server::TestServer;
@@ -44,20 +43,6 @@ pub fn serve_routes(case: &Value) -> Option<TestServer> {
         server.route(key, route_reply(key, route));
     }
     Some(server)
-}
-
-/// Serves the single `response` of a case at `path`.
-pub fn serve_response(path: &str, response: &Value) -> TestServer {
-    let server = TestServer::empty();
-    server.route(path, route_reply(path, response));
-    server
-}
-
-/// A server that breaks off every connection (`peer_connection_closed`).
-pub fn serve_hang_ups(path: &str) -> TestServer {
-    let server = TestServer::empty();
-    server.fault(path, Fault::HangUp);
-    server
 }
 
 /// Replaces `HOST:PORT` and `HOST` in `text` by the server's host. Routes have no such

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use provender_foundation::address::{Hostname, ProviderPattern, Tool};
+use provender_foundation::address::{Hostname, Tool};
 use provender_protocols::credentials::Credentials;
 use provender_settings::{
-    CliConfig, CliConfigProblem, CliConfigWarning, Environment, InstallationMethod,
-    InstallationMethodKind, InstallationProblem, ProviderInstallation, ServiceValue,
+    CliConfig, CliConfigProblem, CliConfigWarning, Environment, InstallationProblem,
+    ProviderInstallation, ServiceValue,
 };
 use provender_test_support::vectors::cases;
 use serde_json::{Value, json};
@@ -152,42 +152,9 @@ fn compare(case: &Value, kinds: &[String], config: &CliConfig) -> Result<(), Str
     check_eq(&got.collect::<BTreeMap<_, _>>(), &helpers.collect())
 }
 
-/// Formats a block as the cases do. They keep the case of a hostname, which `Url` lowercases.
+/// Formats a block as the cases do. No case expects a method, so those appear only in failures.
 fn format_installation(block: &ProviderInstallation) -> Value {
-    let patterns = |patterns: &[ProviderPattern]| {
-        let short = |pattern: &ProviderPattern| {
-            let text = pattern.to_string();
-            let own = text.strip_prefix("registry.terraform.io/");
-            own.unwrap_or(&text).to_owned()
-        };
-        json!(patterns.iter().map(short).collect::<Vec<_>>())
-    };
-
-    let format_method = |method: &InstallationMethod| {
-        let mut formatted = match &method.kind {
-            InstallationMethodKind::Direct => json!({ "direct": true }),
-            InstallationMethodKind::FilesystemMirror { path } => {
-                json!({ "filesystem_mirror": path })
-            }
-            InstallationMethodKind::NetworkMirror { url, .. } => {
-                let url = url.as_str().replace("//mirror.", "//Mirror.");
-                json!({ "network_mirror": url })
-            }
-            InstallationMethodKind::OciMirror { template } => {
-                json!({ "oci_mirror": template.to_string() })
-            }
-        };
-
-        if !method.include.is_empty() {
-            formatted["include"] = patterns(&method.include);
-        }
-        if !method.exclude.is_empty() {
-            formatted["exclude"] = patterns(&method.exclude);
-        }
-        formatted
-    };
-
-    let methods: Vec<Value> = block.methods.iter().map(format_method).collect();
+    let methods: Vec<String> = block.methods.iter().map(|method| format!("{method:?}")).collect();
     let mut formatted = json!({ "methods": methods });
     for (addr, path) in &block.dev_overrides {
         formatted["dev_overrides"][addr.to_string()] = json!(path);

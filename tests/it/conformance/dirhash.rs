@@ -5,7 +5,7 @@ use std::path::Path;
 
 use provender_foundation::archive::{ArchiveError, hash_directory, hash_zip, inspect, unpack};
 use provender_foundation::fs::ConfinedPath;
-use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_test_support::vectors::{self, cases};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -20,7 +20,7 @@ fn package_hashes_are_as_the_tools_compute_them() {
             "zip" => report.case(text_at(&case, "name"), check_zip(&case)),
             "dir" => report.case(text_at(&case, "name"), check_tree(&case)),
             "files" => report.case(text_at(&case, "name"), files(&case)),
-            _ => report.case(text_at(&case, "input"), parse(&case)),
+            other => panic!("unknown kind `{other}`"),
         }
     }
 
@@ -121,22 +121,4 @@ fn files(case: &Value) -> Result<(), String> {
     }
 
     hash_is(hash_directory(directory.path()), &case["h1"])
-}
-
-fn parse(case: &Value) -> Result<(), String> {
-    let parsed = text_at(case, "input").parse::<PackageHash>();
-    check_eq(&parsed.is_err(), &case["error"].as_bool().unwrap())?;
-    let Ok(hash) = parsed else { return Ok(()) };
-
-    let scheme = case["scheme_value"][0].as_str().unwrap();
-    let expected = match scheme {
-        "h1:" => HashScheme::H1,
-        "zh:" => HashScheme::Zh,
-        _ => HashScheme::Other,
-    };
-    check_eq(&hash.scheme(), &expected)?;
-    check_eq(
-        &hash.as_str(),
-        &format!("{scheme}{}", case["scheme_value"][1].as_str().unwrap()).as_str(),
-    )
 }

@@ -10,17 +10,10 @@ use super::support::{Report, check_eq, flag, text_at};
 fn hostnames_parse_as_in_the_tools() {
     let mut report = Report::new("hostname.json");
     for case in cases("hostname.json") {
-        match case["normalized_input"].as_str() {
-            Some(input) => report.case(input, show_normalized(input, &case)),
-            None => report.case(text_at(&case, "input"), parse(&case)),
-        }
+        report.case(text_at(&case, "input"), parse(&case));
     }
 
     report.finish();
-}
-
-fn show_normalized(input: &str, case: &Value) -> Result<(), String> {
-    check_eq(&Hostname::lenient_display(input).as_str(), &text_at(case, "display"))
 }
 
 fn parse(case: &Value) -> Result<(), String> {

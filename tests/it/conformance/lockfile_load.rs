@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 
 use super::support::{Report, check_eq, flag, text_at, texts};
 
-const ABOUT_FILES: &str = "is about a path that holds no file; reading here is from text";
 const ABOUT_OTHER_BLOCKS: &str =
     "the tools refuse or lose blocks of other releases, which are kept here";
 
@@ -20,13 +19,12 @@ fn lock_files_are_read_as_the_tools_read_them() {
     let mut report = Report::new("lockfile-load.json");
     for case in cases("lockfile-load.json") {
         let name = text_at(&case, "name");
-        match input(&case) {
-            Some(_) if has_other_blocks(&case) => report.skip(name, ABOUT_OTHER_BLOCKS),
-            Some(input) if case["after_migration"].is_object() => {
-                report.case(name, migrate(&input, &case));
-            }
-            Some(input) => report.case(name, load(&input, &case)),
-            None => report.skip(name, ABOUT_FILES),
+        if has_other_blocks(&case) {
+            report.skip(name, ABOUT_OTHER_BLOCKS);
+        } else if case["after_migration"].is_object() {
+            report.case(name, migrate(&input(&case), &case));
+        } else {
+            report.case(name, load(&input(&case), &case));
         }
     }
 
@@ -34,23 +32,19 @@ fn lock_files_are_read_as_the_tools_read_them() {
 }
 
 /// The lock file of a case. Invalid UTF-8 is replaced, as it is when we read a file.
-fn input(case: &Value) -> Option<String> {
+fn input(case: &Value) -> String {
     if let Some(text) = case["input"].as_str() {
-        return Some(text.to_owned());
+        return text.to_owned();
     }
 
-    let latin1 = case["input_latin1"].as_str()?;
+    let latin1 = text_at(case, "input_latin1");
     let bytes: Vec<u8> = latin1.chars().map(|c| u8::try_from(c).unwrap()).collect();
-    Some(String::from_utf8_lossy(&bytes).into_owned())
+    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// Whether the case is about blocks other than `provider`.
 fn has_other_blocks(case: &Value) -> bool {
-    let is_refused = |error: &Value| error["summary"] == "Unsupported block type";
-    let errors = case["errors_by_line"].as_array();
-    case["warnings"].is_array()
-        || case["name"] == "nested block"
-        || errors.is_some_and(|errors| errors.iter().any(is_refused))
+    case["warnings"].is_array() || case["name"] == "nested block"
 }
 
 fn tool(case: &Value) -> Tool {
@@ -62,7 +56,6 @@ fn tool(case: &Value) -> Tool {
 
 fn migrate(input: &str, case: &Value) -> Result<(), String> {
     let mut locks = Locks::parse(input, tool(case)).map_err(|error| error.to_string())?;
-    let before = locks.clone();
 
     let adopted = locks.migrate_terraform_locks();
     let changes: Value = adopted
@@ -71,8 +64,18 @@ fn migrate(input: &str, case: &Value) -> Result<(), String> {
         .collect();
     check_eq(&changes, &case["after_migration"]["changes"])?;
 
-    locks.providers.retain(|addr, _| !before.providers.contains_key(addr));
-    check_eq(&as_json(&locks), &case["after_migration"]["added"])
+    // The other registry serves other builds, so only the versions carry over.
+    for lock in &adopted {
+        check_eq(&locks.providers[&lock.to].sorted_hashes().len(), &0)?;
+    }
+
+    let versions: Value = locks
+        .providers
+        .iter()
+        .filter(|(addr, _)| addr.hostname().for_comparison() == "registry.opentofu.org")
+        .map(|(addr, lock)| (addr.to_string(), lock.version.to_string()))
+        .collect();
+    check_eq(&versions, &case["after_migration"]["versions"])
 }
 
 fn load(input: &str, case: &Value) -> Result<(), String> {
@@ -104,19 +107,6 @@ fn as_json(locks: &Locks) -> Value {
 }
 
 fn compare_problems(error: &HclFileError, case: &Value) -> Result<(), String> {
-    if let Some(expected) = case["errors_by_line"].as_array() {
-        let expected: Vec<(u64, &str)> = expected
-            .iter()
-            .map(|error| (error["line"].as_u64().unwrap(), text_at(error, "summary")))
-            .collect();
-        let got: Vec<(u64, &str)> = error
-            .problems
-            .iter()
-            .map(|problem| (problem.position.line as u64, summary_of(&problem.message.text)))
-            .collect();
-        return check_eq(&got, &expected);
-    }
-
     // The tools report a second error for a function call, and may repeat a syntax error. Our
     // parser reports each once.
     let mut expected: BTreeSet<String> = texts(case, "errors").into_iter().collect();

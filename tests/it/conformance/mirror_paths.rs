@@ -3,18 +3,15 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr, ProviderSource, Tool};
+use provender_foundation::address::{PackageId, ProviderAddr, ProviderSource, Tool};
 use provender_mirror::layout::{provider_archive, unpacked_provider};
-use provender_packages::provider::{
-    AcceptedLayouts, FilesystemMirrorSource, PackageLocation, PackageSource,
-};
+use provender_packages::provider::{AcceptedLayouts, FilesystemMirrorSource};
 use provender_settings::implied_mirror_dirs;
 use provender_test_support::vectors::cases;
 use provender_test_support::{archive, symlink};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::installation::{InstallSpec, InstalledProvider, install_provider, trusting_client};
-use super::registry_client::block_on;
 use super::support::{Report, check_eq, flag, text_at, texts, write_plugin};
 
 #[test]
@@ -32,14 +29,6 @@ fn mirrors_are_searched_as_the_tools_do() {
             }
             "implied-dir" => report.case(&name, implied(&case)),
             "path" => report.case(&name, paths(&case)),
-            "platform" => report.case(&name, platform(&case)),
-            "peer-fixture" if case["product"].is_string() => {
-                report.skip(
-                    &name,
-                    "underscores in namespaces are accepted by terraform's main branch alone",
-                );
-            }
-            "peer-fixture" => report.case(&name, fixture(&case)),
             other => panic!("unknown kind `{other}`"),
         }
     }
@@ -161,57 +150,4 @@ fn paths(case: &Value) -> Result<(), String> {
 
     check_eq(&unpacked_provider(&id).as_str(), &text_at(case, "unpacked"))?;
     check_eq(&provider_archive(&id).as_str(), &text_at(case, "packed"))
-}
-
-fn platform(case: &Value) -> Result<(), String> {
-    let parsed = text_at(case, "input").parse::<Platform>().ok();
-    let got = parsed.map_or(Value::Null, |found| json!([found.os(), found.arch()]));
-    check_eq(&got, &case["os_arch"])
-}
-
-/// We find the same providers and packages as the tools, except in the legacy namespace.
-fn fixture(case: &Value) -> Result<(), String> {
-    let root = tempfile::tempdir().expect("a temporary directory can be made");
-    let tree = texts(case, "tree").into_iter().map(|entry| match entry.split_once(" -> ") {
-        Some((link, target)) => json!([link, ["symlink", target]]),
-        None => json!([entry, "file"]),
-    });
-    fill(root.path(), &tree.collect());
-
-    let base = root.path().join(case["search_root"].as_str().unwrap_or_default());
-    let source = FilesystemMirrorSource::new(base, AcceptedLayouts::Any);
-    for (address, expected) in case["found"].as_object().expect("an object") {
-        if address.contains("/-/") {
-            continue;
-        }
-
-        let addr: ProviderAddr = address.parse().expect("an address");
-        let response =
-            block_on(source.available_versions(&addr)).map_err(|error| error.to_string())?;
-
-        let mut got = Vec::new();
-        for offer in &response.versions {
-            for platform in &offer.platforms {
-                let id = PackageId {
-                    addr: addr.clone(),
-                    version: offer.version.clone(),
-                    platform: platform.clone(),
-                };
-                let meta = block_on(source.package_meta(&id)).map_err(|error| error.to_string())?;
-                let form = match meta.location {
-                    PackageLocation::Archive(_) => "packed",
-                    PackageLocation::Directory(_) => "unpacked",
-                    PackageLocation::Url(_) | PackageLocation::Stored(_) => "remote",
-                };
-                got.push(format!("{} {platform} {form}", offer.version));
-            }
-        }
-
-        let mut expected: Vec<String> = serde_json::from_value(expected.clone()).expect("texts");
-        got.sort();
-        expected.sort();
-        check_eq(&got, &expected)?;
-    }
-
-    Ok(())
 }

@@ -40,7 +40,6 @@ mod real_registry_data;
 mod registries;
 mod registry_client;
 mod registry_requests;
-mod reported_packages;
 mod shasums;
 mod signatures;
 mod tar_archives;

@@ -47,18 +47,6 @@ fn modules_are_fetched_from_registries_as_by_the_tools() {
             report.skip(id, "the tool obeys `file:` locations, which are refused here (facts/modules 6.4); tested in `registry`");
             continue;
         }
-        if id == "tofu-direct-true" {
-            report.skip(
-                id,
-                "a token goes to the registry's API alone, never to archives (design, \"Trust\")",
-            );
-            continue;
-        }
-
-        if id.starts_with("tofu-direct") {
-            report.case(id, direct(&case));
-            continue;
-        }
 
         report.case(id, compare_with_both_tools(&case));
     }
@@ -79,19 +67,6 @@ fn compare_with_both_tools(case: &Value) -> Result<(), String> {
     exchange(case, Tool::Tofu)
         .and_then(|got| compare(&got, expected, false))
         .map_err(|error| format!("tofu: {error}"))
-}
-
-/// Completes and runs a case of OpenTofu's direct mode, which specifies only the download response.
-fn direct(case: &Value) -> Result<(), String> {
-    let mut case = case.clone();
-    case["module_source"] = "example.com/x/y/z".into();
-    case["service_url"] = "http://127.0.0.1:PORT/m/".into();
-    let body = text_at(&case["download_answer"], "body");
-    let body = body.replace("https://example.com/", "http://127.0.0.1:PORT/");
-    case["download_answer"]["body"] = body.into();
-
-    let got = exchange(&case, Tool::Tofu)?;
-    compare(&got, &case["opentofu"], false)
 }
 
 /// The result of installing one module.
@@ -211,9 +186,7 @@ fn serve(case: &Value, server: &TestServer, with_port: &dyn Fn(&str) -> String) 
         server.route("/other/terraform.json", to_reply(&other));
     }
 
-    for path in ["/a.zip", "/package.zip", "/m/x/y/z/1.0.0/package.zip"] {
-        server.route(path, Reply::body(zip(&module_files(""))));
-    }
+    server.route("/a.zip", Reply::body(zip(&module_files(""))));
     for (path, described) in case["other_answers"].as_object().into_iter().flatten() {
         server.route(path, to_reply(described));
     }

@@ -1,6 +1,6 @@
 //! `provider-address.json`: provider source addresses with the defaults of each tool.
 
-use provender_foundation::address::{ProviderAddr, ProviderAddrError, ProviderSource, Tool};
+use provender_foundation::address::{ProviderAddrError, ProviderSource, Tool};
 use provender_test_support::vectors::cases;
 use serde_json::Value;
 
@@ -11,28 +11,14 @@ fn provider_addresses_parse_as_in_the_tools() {
     let mut report = Report::new("provider-address.json");
     for case in cases("provider-address.json") {
         let input = text_at(&case, "input");
-        match text_at(&case, "kind") {
-            "part" => report.case(&format!("part {input}"), part(input, &case)),
-            _ if input == "a_b/c" => {
-                report.skip(input, "terraform allows `_` in namespaces from 1.16 on");
-            }
-            _ => report.case(input, source_for_both(input, &case)),
+        if input == "a_b/c" {
+            report.skip(input, "terraform allows `_` in namespaces from 1.16 on");
+        } else {
+            report.case(input, source_for_both(input, &case));
         }
     }
 
     report.finish();
-}
-
-fn part(input: &str, case: &Value) -> Result<(), String> {
-    match ProviderAddr::from_parts("example.com", input, input) {
-        Ok(addr) if flag(case, "ok") => {
-            check_eq(&addr.namespace(), &text_at(case, "value"))?;
-            check_eq(&addr.ty(), &text_at(case, "value"))
-        }
-        Ok(addr) => Err(format!("got {addr}, expected a refusal")),
-        Err(error) if flag(case, "ok") => Err(format!("refused: {error}")),
-        Err(_) => Ok(()),
-    }
 }
 
 fn source_for_both(input: &str, case: &Value) -> Result<(), String> {

@@ -23,9 +23,6 @@ fn include_and_exclude_match_as_in_the_tools() {
             str::to_owned,
         );
         match case["kind"].as_str() {
-            None if text_at(&case, "provider").starts_with("terraform.io/builtin/") => {
-                report.skip(&name, "built-in providers are no addresses to install from");
-            }
             None => report.case(&name, served(&case)),
             Some("cli-config") => report.case(&name, configured(&case)),
             Some(_) => report.skip(&name, "is run in `methods`"),

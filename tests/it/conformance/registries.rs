@@ -87,24 +87,12 @@ struct Installed {
 
 #[test]
 fn discovery_cases_install_or_fail_as_with_terraform() {
-    run_all("discovery.json", |name| {
-        if name.starts_with("service_url") || name.starts_with("discover:") {
-            "is run in `discovery`"
-        } else {
-            panic!("{name} has no routes")
-        }
-    });
+    run_all("discovery.json", |name| panic!("{name} has no routes"));
 }
 
 #[test]
 fn registry_cases_install_or_fail_as_with_terraform() {
-    run_all("registry-responses.json", |name| {
-        if name.starts_with("opentofu_packages:") {
-            "is run in `reported_packages`"
-        } else {
-            "is run in `registry_requests`"
-        }
-    });
+    run_all("registry-responses.json", |_| "is run in `registry_requests`");
 }
 
 fn run_all(file: &'static str, skip_reason: impl Fn(&str) -> &'static str) {

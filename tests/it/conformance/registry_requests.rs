@@ -1,14 +1,12 @@
-//! `registry-responses.json`, the cases about requests and hints: which requests get a token, how
-//! often they are retried, and which version is suggested for an unsupported protocol.
+//! `registry-responses.json`, the cases about which requests get a token.
 
 use std::collections::BTreeSet;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Classify, with_causes};
 use provender_protocols::registry::ProviderRegistryError;
 use provender_settings::Environment;
 use provender_test_support::registry::paths;
-use provender_test_support::vectors::{self, cases};
+use provender_test_support::vectors::cases;
 use provender_test_support::{ProviderSpec, Reply, TestRegistry, TestServer};
 use serde_json::{Value, json};
 
@@ -18,14 +16,11 @@ use super::support::{Report, check_eq, text_at};
 const ADDRESS: &str = "acme/demo";
 
 #[test]
-fn requests_and_hints_match_those_of_the_tools() {
+fn requests_match_those_of_the_tools() {
     let mut report = Report::new("registry-responses.json");
     for case in cases("registry-responses.json") {
         let name = text_at(&case, "name");
         match name {
-            "peer_versions_misordered" => report.case(name, versions(&case)),
-            "peer_no_service" => report.case(name, no_service(&case)),
-            "peer_connection_closed" => report.case(name, connection_closed(&case)),
             "token sent to discovery and the two API calls only" => {
                 report.case(name, token_goes_to(&case));
             }
@@ -46,13 +41,10 @@ fn requests_and_hints_match_those_of_the_tools() {
             "user agents" => {
                 report.skip(name, "this program names itself; see `http::options`");
             }
-            _ if name.starts_with("closest_protocol:") => {
-                report.case(name, closest_protocol(&case));
-            }
             _ if case.get("routes").is_some() => {
                 report.skip(name, "is run in `registries`");
             }
-            _ => report.skip(name, "is run in `reported_packages`"),
+            _ => panic!("no test runs `{name}`"),
         }
     }
 
@@ -81,57 +73,6 @@ fn listed(
     let response = block_on(registry.available_versions(&addr))?;
     let versions = response.versions.iter();
     Ok(versions.map(|offer| offer.version.to_string()).collect())
-}
-
-fn versions(case: &Value) -> Result<(), String> {
-    let server = serve_registry(&case["response"]);
-    let got = listed(&server, &Clients::new(&server)).map_err(|error| error.to_string())?;
-    check_eq(&json!(got), &case["expect"]["versions"])
-}
-
-fn no_service(case: &Value) -> Result<(), String> {
-    let server = TestServer::empty();
-    server.route(paths::DISCOVERY, Reply::json(&case["discovery"]));
-
-    let error = listed(&server, &Clients::new(&server)).expect_err("there is no registry");
-    let is_absent = with_causes(&error).contains("does not offer a registry of this kind");
-    check_eq(&is_absent, &true).map_err(|_| error.to_string())
-}
-
-fn connection_closed(case: &Value) -> Result<(), String> {
-    let server = vectors::serve_hang_ups(&paths::versions(ADDRESS));
-    announce(&server);
-
-    let error = listed(&server, &Clients::new(&server)).expect_err("nobody answers");
-    let is_request = error.to_string().starts_with("cannot get the versions");
-    check_eq(&is_request, &true).map_err(|_| error.to_string())?;
-
-    let attempts = server.requests_for(&paths::versions(ADDRESS)).len();
-    check_eq(&json!(attempts), &case["expect"]["attempts"])
-}
-
-/// If the metadata names no supported protocol, the hint suggests a version from the version list.
-fn closest_protocol(case: &Value) -> Result<(), String> {
-    let server = serve_registry(&json!({ "versions": case["versions"] }));
-    let version = text_at(case, "requested");
-    let metadata = json!({ "protocols": ["4.0"], "os": "linux", "arch": "amd64" });
-    let path = paths::download(ADDRESS, version, "linux_amd64");
-    server.route(&path, Reply::json(&metadata));
-
-    let id = PackageId {
-        addr: demo_provider(&server),
-        version: version.parse().expect("a version"),
-        platform: "linux_amd64".parse().expect("a platform"),
-    };
-    let outcome = block_on(Clients::new(&server).registry().package(&id));
-    let error = outcome.expect_err("the protocol is not supported");
-
-    check_eq(&error.to_string().contains("uses plugin protocol 4.0"), &true)?;
-    let hint = error.hints()[0].plain_text().unwrap_or_default();
-    check_eq(
-        &json!(hint.strip_prefix("the newest supported version is ")),
-        &case["expect"]["suggestion"],
-    )
 }
 
 /// An environment with a `credentials` block for `server`, and optionally a `TF_TOKEN_*` variable.

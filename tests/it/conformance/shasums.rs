@@ -20,16 +20,6 @@ fn shasums_documents_are_accepted_as_by_the_tools() {
     report.finish();
 }
 
-fn check(case: &Value) -> Result<(), String> {
-    let shasums = Shasums::parse(&document(case));
-    if case["filename"].is_string() {
-        return check_package(&shasums, case);
-    }
-
-    let hashes = shasums.package_hashes().ok_or("got no hashes")?;
-    check_eq(&set(hashes.iter().map(ToString::to_string)), &set(texts(case, "accepted_hashes")))
-}
-
 /// The document as text, or as the file that has it byte for byte.
 fn document(case: &Value) -> Vec<u8> {
     match case["document_file"].as_str() {
@@ -38,7 +28,8 @@ fn document(case: &Value) -> Vec<u8> {
     }
 }
 
-fn check_package(shasums: &Shasums, case: &Value) -> Result<(), String> {
+fn check(case: &Value) -> Result<(), String> {
+    let shasums = Shasums::parse(&document(case));
     let digest: Sha256Digest = text_at(case, "shasum").parse().unwrap();
     let found = shasums.file_digest(text_at(case, "filename"));
     let is_listed = found == Ok(digest);
