@@ -268,8 +268,7 @@ mod tests {
 
     #[test]
     fn display_form_parses_back_to_the_same_name() {
-        for text in
-            ["example.com", "Example.COM:8443", "Испытание.com", "faß.de:08", "example.com."]
+        for text in ["example.com", "Example.COM:8443", "Μητρώο.test", "faß.de:08", "example.com."]
         {
             let host: Hostname = text.parse().unwrap();
             let reparsed: Hostname = host.to_string().parse().unwrap();
@@ -294,8 +293,8 @@ mod tests {
             assert!(text.parse::<Hostname>().is_err(), "{text}");
         }
 
-        let host: Hostname = "Испытание.com:8443".parse().unwrap();
-        assert_eq!(host.url("/a?b").as_str(), "https://xn--80akhbyknj4f.com:8443/a%3Fb");
+        let host: Hostname = "Μητρώο.test:8443".parse().unwrap();
+        assert_eq!(host.url("/a?b").as_str(), "https://xn--sxajkho5d.test:8443/a%3Fb");
     }
 
     #[test]
@@ -314,7 +313,7 @@ mod tests {
 
     #[test]
     fn names_are_ordered_by_the_encoded_form() {
-        let encoded: Hostname = "münchen.de".parse().unwrap();
+        let encoded: Hostname = "søknad.test".parse().unwrap();
         let ascii: Hostname = "zebra.de".parse().unwrap();
         assert!(encoded < ascii);
     }
@@ -331,7 +330,7 @@ mod tests {
 
     #[test]
     fn hint_for_a_punycode_label_suggests_unicode() {
-        let error = "xn--mnchen-3ya.de".parse::<Hostname>().unwrap_err();
-        assert_eq!(error.hints(), ["write the label as `münchen`"]);
+        let error = "xn--sknad-vua.test".parse::<Hostname>().unwrap_err();
+        assert_eq!(error.hints(), ["write the label as `søknad`"]);
     }
 }

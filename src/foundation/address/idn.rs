@@ -76,8 +76,8 @@ mod tests {
 
     #[test]
     fn ascii_and_unicode_forms_are_equivalent() {
-        let name = Idn::map("MÜNCHEN.de").unwrap();
-        assert_eq!(name.ascii, "xn--mnchen-3ya.de");
-        assert_eq!(name.unicode, "münchen.de");
+        let name = Idn::map("SØKNAD.test").unwrap();
+        assert_eq!(name.ascii, "xn--sknad-vua.test");
+        assert_eq!(name.unicode, "søknad.test");
     }
 }

@@ -122,13 +122,13 @@ mod tests {
             ("==1.2", TermErrorKind::UnsupportedOperator("=")),
             ("=> 1.2", TermErrorKind::UnsupportedOperator(">=")),
             (">= 1.0 < 2.0", TermErrorKind::SeveralTerms),
-            ("1.0 || 2.0", TermErrorKind::SeveralTerms),
+            ("~> 4.2 || >= 6", TermErrorKind::SeveralTerms),
             ("1.*", TermErrorKind::Wildcard),
             ("1.x", TermErrorKind::Wildcard),
             ("~> v1.0", TermErrorKind::VPrefix),
             (">=  1.0", TermErrorKind::ExtraWhitespace),
             (", 1.0", TermErrorKind::Empty),
-            ("1.0.0.0", TermErrorKind::InvalidNumber("has more than three numbers")),
+            ("< 10.0.19045.3803", TermErrorKind::InvalidNumber("has more than three numbers")),
         ];
 
         for (text, problem) in cases {

@@ -367,7 +367,7 @@ mod tests {
         assert_eq!(parsed.to_string(), "example.com/acme/terraform-x");
 
         for (host, namespace) in
-            [("xn--mnchen-3ya.de", "a"), ("a.b", "-"), ("terraform.io", "builtin")]
+            [("xn--sknad-vua.test", "a"), ("a.b", "-"), ("terraform.io", "builtin")]
         {
             assert!(ProviderAddr::from_parts(host, namespace, "x").is_err(), "{host}/{namespace}");
         }

@@ -241,7 +241,7 @@ mod tests {
     fn services(value: &str) -> Services {
         Services::new(
             "example.com".parse().unwrap(),
-            "https://example.com/disco/foo.json".parse().unwrap(),
+            "https://example.com/tenants/7/services".parse().unwrap(),
             BTreeMap::from([("providers.v1".to_owned(), Some(value.to_owned()))]),
         )
     }
@@ -249,11 +249,10 @@ mod tests {
     #[test]
     fn values_resolve_against_the_final_discovery_url() {
         for (value, expected) in [
-            ("http://example.net/foo/bar", "http://example.net/foo/bar"),
-            ("./stu/", "https://example.com/disco/stu/"),
-            ("", "https://example.com/disco/foo.json"),
-            ("/baz", "https://example.com/baz"),
-            ("//example.net/", "https://example.net/"),
+            ("", "https://example.com/tenants/7/services"),
+            ("?api=providers", "https://example.com/tenants/7/services?api=providers"),
+            ("../../../api/", "https://example.com/api/"),
+            ("HTTP://Intranet:80", "http://intranet/"),
             ("/v1/?x=1#frag", "https://example.com/v1/?x=1"),
         ] {
             let url = services(value).url(ServiceId::PROVIDERS_V1).unwrap();
@@ -264,7 +263,7 @@ mod tests {
     #[test]
     fn refuses_other_schemes_and_user_information() {
         for value in
-            ["ftp://127.0.0.1/pub/", "https://u:p@example.com/", "https://", "***not a URL***:/x"]
+            ["mailto:ops@example.com", "https://u:p@example.com/", "https://", "10.0.0.7:8443/api/"]
         {
             let error = services(value).url(ServiceId::PROVIDERS_V1).unwrap_err();
             assert!(error.to_string().contains("has the invalid URL"), "{value}: {error}");

@@ -74,14 +74,9 @@ mod tests {
             protocols: strings(&[protocol]),
             platforms: Vec::new(),
         };
-        let offered = [
-            entry("0.1.0", "1.0"),
-            entry("2.0.0", "99.0"),
-            entry("1.2.0", "5.0"),
-            entry("1.0.0", "5.0"),
-        ];
+        let offered = [entry("3.11.0", "6.0"), entry("3.12.0", "4.0"), entry("3.9.0", "5.1")];
 
-        assert_eq!(newest_supported(&offered).unwrap().to_string(), "1.2.0");
+        assert_eq!(newest_supported(&offered).unwrap().to_string(), "3.11.0");
         assert_eq!(
             newest_supported(&[entry("1.0.0-rc1", "6.0")]).unwrap().to_string(),
             "1.0.0-rc1"
