@@ -192,3 +192,29 @@ impl Seek for ArchiveCursor<'_> {
         Ok(self.position)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+
+    #[test]
+    fn download_must_end_with_the_prefetched_tail() {
+        for (downloaded, expected) in [
+            ("headtail", None),
+            ("headtaiL", Some("the prefetched end of the file differs from the download")),
+            ("headtai", Some("the file is shorter than announced")),
+        ] {
+            let mut file = tempfile::tempfile().unwrap();
+            file.write_all(downloaded.as_bytes()).unwrap();
+            let download = DownloadState::default();
+            download.mark_complete();
+            let archive = ArchiveBytes::from_download(file, 8, Bytes::from("tail"), download);
+
+            let error = archive.check_tail().err().map(|error| error.to_string());
+
+            assert_eq!(error.as_deref(), expected, "{downloaded}");
+        }
+    }
+}

@@ -499,4 +499,22 @@ mod tests {
         let result = pack_module(empty.path(), &out, ModuleLimits::default());
         assert!(result.unwrap_err().to_string().contains("no files"));
     }
+
+    #[test]
+    fn subdirectory_outside_the_package_is_refused() {
+        let root = module();
+        let package = root.path().join("modules");
+        fs::create_dir(root.path().join("modules-private")).unwrap();
+        symlink("../modules-private", package.join("link")).unwrap();
+        let select = |dir: &str| {
+            PackedFiles::select_subdir(&package, &package.join(dir), ModuleLimits::default())
+                .map(|files| files.names())
+        };
+
+        assert_eq!(select("x").unwrap(), ["run.sh"]);
+        for dir in ["..", "../modules-private", "link"] {
+            let error = select(dir).unwrap_err();
+            assert_eq!(error.to_string(), "the directory is outside the package", "{dir}");
+        }
+    }
 }
