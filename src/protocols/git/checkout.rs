@@ -421,4 +421,63 @@ mod tests {
             assert_eq!(is_too_large, is_refused, "{attributes}: {result:?}");
         }
     }
+
+    const TOO_MANY_SUBMODULES: &str =
+        "the repository exceeds 1000 submodules or 10 levels of nesting";
+
+    fn checkout_into(dest: &Path) -> GitCheckout {
+        let source = GitSource::parse("https://h.example/a.git").unwrap();
+        GitCheckout::new(source, &ConfinedPath::new(dest), ModuleLimits::default())
+    }
+
+    #[test]
+    fn number_of_submodules_is_limited() {
+        let root = tempfile::tempdir().unwrap();
+        let mut checkout = checkout_into(root.path());
+        let job = checkout.next_job().unwrap();
+        let mut queue = |path: &str| checkout.queue_submodule(&job, path, job.source.clone());
+
+        for number in 0..MAX_SUBMODULES {
+            queue(&number.to_string()).unwrap();
+        }
+
+        assert_eq!(queue("last").unwrap_err().to_string(), TOO_MANY_SUBMODULES);
+    }
+
+    #[test]
+    fn nesting_of_submodules_is_limited() {
+        let root = tempfile::tempdir().unwrap();
+        let mut checkout = checkout_into(root.path());
+        let mut nest = || {
+            let parent = checkout.next_job().unwrap();
+            checkout.queue_submodule(&parent, "inner", parent.source.clone())
+        };
+
+        for _ in 0..MAX_SUBMODULE_DEPTH {
+            nest().unwrap();
+        }
+
+        assert_eq!(nest().unwrap_err().to_string(), TOO_MANY_SUBMODULES);
+    }
+
+    #[tokio::test]
+    async fn submodule_needs_an_empty_directory_inside_the_package() {
+        let root = tempfile::tempdir().unwrap();
+        let package = root.path().join("package");
+        let outside = root.path().join("outside");
+        std::fs::create_dir_all(package.join("empty")).unwrap();
+        std::fs::create_dir_all(package.join("used")).unwrap();
+        std::fs::write(package.join("used/main.tf"), "").unwrap();
+        let checkout = checkout_into(&package);
+
+        for path in ["empty", "new"] {
+            checkout.prepare_dir(Some(path.to_owned())).await.unwrap();
+        }
+
+        for path in ["../outside", "empty/../../outside", outside.to_str().unwrap(), ".", "used"] {
+            let result = checkout.prepare_dir(Some(path.to_owned())).await;
+            assert!(matches!(result, Err(GitError::SubmoduleOutside(_))), "{path}: {result:?}");
+        }
+        assert!(!outside.exists());
+    }
 }

@@ -404,6 +404,19 @@ fn git_follows_no_redirect_despite_user_settings() {
 }
 
 #[test]
+fn redirect_loop_of_a_repository_ends() {
+    let fixture = ModuleFixture::new();
+    let url = fixture.server.url("/acme/net.git");
+    let target = format!("{url}/info/refs?service=git-upload-pack");
+    fixture.server.route("/acme/net.git/info/refs", Reply::redirect(&target));
+    fixture.root("a", [("m", &format!("git::{url}?ref=main"))]);
+
+    let outcome = mirror_root_a(&fixture, &[]).expect_code(exit_code::REMOTE);
+
+    assert!(outcome.stderr.contains("the servers redirect more than 5 times"), "{outcome}");
+}
+
+#[test]
 fn copy_refuses_symlinks_to_local_files() {
     let fixture = with_source_mirror();
     let name = format!("terraform-provider-net_1.1.0_{LINUX}.zip");

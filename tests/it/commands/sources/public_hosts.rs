@@ -118,3 +118,17 @@ fn redirect_from_github_to_a_private_address_is_refused() {
 
     assert!(outcome.stderr.contains("is on a private network"), "{outcome}");
 }
+
+#[test]
+fn old_git_does_not_mirror_from_other_public_hosts() {
+    let fixture = packages_on_github();
+    let url = "https://1.2.3.4/acme/vpc.git";
+    let location = Reply::status(204).header("X-Terraform-Get", &format!("git::{url}?ref=v1"));
+    fixture.registry.route("/v1/modules/acme/vpc/aws/1.0.0/download", location);
+
+    let outcome = fixture.mirror([&format!("{HOST}/acme/vpc/aws")]).expect_code(exit_code::LOCAL);
+
+    let message = "needs git 2.37 or newer, found git version 2.34.1";
+    assert!(outcome.stderr.contains(message), "{outcome}");
+    assert!(outcome.stderr.contains("--allow-host 1.2.3.4"), "{outcome}");
+}
