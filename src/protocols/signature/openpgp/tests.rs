@@ -9,15 +9,16 @@ use pgp::packet::{
     KeyFlags, Notation, PacketTrait, RevocationCode, SecretKey, SecretSubkey, Signature,
     SignatureConfig, SignatureType, Subpacket, SubpacketData, UserId,
 };
-use pgp::types::{KeyDetails, Password, Tag, Timestamp};
+use pgp::types::{KeyDetails, KeyVersion, Password, Tag, Timestamp};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
 use crate::signature::certificate::InvalidKeyReason;
 use crate::signature::error::SignatureError;
-use crate::signature::openpgp::{KeyExpiry, Signer, verify_detached};
-use crate::signature::parse_keys::KeyParseError;
+use crate::signature::openpgp::{KeyExpiry, Signatures, Signer, verify_detached};
+use crate::signature::parse_keys::{KeyParseError, parse_certificates};
 use crate::signature::verdict::SigningKey;
+use crate::signature::work_limit::{MAX_STEPS, WorkLimit};
 
 const DOCUMENT: &[u8] = b"00  terraform-provider-net_1.0.0_linux_amd64.zip\n";
 const KEY_CREATED: u32 = 1_600_000_000;
@@ -301,6 +302,26 @@ fn rejects_input_that_is_not_a_binary_signature() {
 }
 
 #[test]
+fn refuses_signature_without_an_issuer_or_a_creation_time() {
+    let acme = TestKey::new(1);
+    let created = SubpacketData::SignatureCreationTime(Timestamp::from_secs(SIGNED_AT));
+    let issuer = SubpacketData::IssuerFingerprint(acme.primary.fingerprint());
+
+    for (only_subpacket, expected) in
+        [(created, SignatureError::NoIssuer), (issuer, SignatureError::Malformed)]
+    {
+        let mut config = config(SignatureType::Binary, &acme.primary, SIGNED_AT, vec![]);
+        config.hashed_subpackets = vec![Subpacket::regular(only_subpacket).unwrap()];
+        config.unhashed_subpackets.clear();
+        let signature = bytes(&config.sign(&acme.primary, &Password::empty(), DOCUMENT).unwrap());
+
+        // A packet that cannot be parsed would also be reported as malformed.
+        assert_eq!(Signatures::parse(&signature).unwrap().packets.len(), 1);
+        assert_eq!(verify(&signature, &[acme.block(vec![])]), Err(expected));
+    }
+}
+
+#[test]
 fn ignores_trailing_data_after_the_signature() {
     let acme = TestKey::new(1);
     let mut signature = acme.signature(SIGNED_AT, vec![]);
@@ -333,6 +354,30 @@ fn rejects_oversized_keys() {
         let source = KeyParseError::TooLarge;
         assert_eq!(result, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
     }
+}
+
+#[test]
+fn rejects_block_with_too_many_keys() {
+    let key = TestKey::new(1).bare().0;
+    let parse = |count| {
+        let text = KeyBlock(key.repeat(count)).armored().ascii_armor;
+        parse_certificates(&text, &WorkLimit::default()).map(|certificates| certificates.len())
+    };
+
+    assert_eq!(parse(MAX_STEPS), Ok(MAX_STEPS));
+    assert_eq!(parse(MAX_STEPS + 1), Err(KeyParseError::TooLarge));
+}
+
+#[test]
+fn rejects_key_that_ends_within_a_packet() {
+    let acme = TestKey::new(1);
+    let revocation = acme.revocation(&acme, RevocationCode::KeyCompromised, SIGNED_AT);
+    let mut block = acme.block(vec![]).with(&revocation);
+    block.0.pop();
+
+    let result = verify(&acme.signature(SIGNED_AT, vec![]), &[block]);
+    let source = KeyParseError::DamagedArmor;
+    assert_eq!(result, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
 }
 
 #[test]
@@ -416,10 +461,8 @@ fn raw_key(body: &[u8]) -> KeyBlock {
 fn unsupported_curve_is_reported_and_does_not_hide_another_key() {
     let brainpool = [9, 0x2b, 0x24, 3, 3, 2, 8, 1, 1, 7];
     let key = || raw_key(&[&[4, 0, 0, 0, 1, 19][..], &brainpool, &[2, 3], &[4; 65]].concat());
-    let work_limit = crate::signature::work_limit::WorkLimit::default();
-    let ring =
-        crate::signature::parse_keys::parse_certificates(&key().armored().ascii_armor, &work_limit)
-            .unwrap();
+    let work_limit = WorkLimit::default();
+    let ring = parse_certificates(&key().armored().ascii_armor, &work_limit).unwrap();
 
     let acme = TestKey::new(1);
     let mut config = config(SignatureType::Binary, &ring[0].primary, SIGNED_AT, vec![]);
@@ -626,6 +669,23 @@ fn ignores_key_with_a_revocation_by_another_key() {
 }
 
 #[test]
+fn ignores_subkey_with_a_revocation_by_another_key() {
+    let acme = TestKey::new(1);
+    let mallory = TestKey::new(2);
+    let subpackets = vec![signing_flags(), acme.back_signature(&acme)];
+    let block = acme
+        .block(vec![])
+        .with(acme.subkey.public_key())
+        .with(&acme.binding(&acme.subkey, SignatureType::SubkeyBinding, subpackets))
+        .with(&mallory.binding(&acme.subkey, SignatureType::SubkeyRevocation, vec![]));
+
+    assert_eq!(
+        invalid_key_reasons(verify(&acme.subkey_signature(), &[block])),
+        [InvalidKeyReason::ForeignRevocation]
+    );
+}
+
+#[test]
 fn refuses_unknown_critical_notation_and_ignores_an_uncritical_one() {
     let acme = TestKey::new(1);
     assert_eq!(
@@ -706,6 +766,52 @@ fn ignores_key_without_a_self_signature() {
             invalid_key_reasons(verify(&acme.signature(SIGNED_AT, vec![]), &[block])),
             [InvalidKeyReason::NoSelfSignature]
         );
+    }
+}
+
+fn v6_key(seed: u64) -> SecretKey {
+    let params = SecretKeyParamsBuilder::default()
+        .version(KeyVersion::V6)
+        .key_type(KeyType::Ed25519)
+        .created_at(Timestamp::from_secs(KEY_CREATED))
+        .primary_user_id("x".into())
+        .build()
+        .unwrap();
+    params.generate(StdRng::seed_from_u64(seed)).unwrap().primary_key
+}
+
+fn v6_config(typ: SignatureType, issuer: &SecretKey) -> SignatureConfig {
+    let rng = StdRng::seed_from_u64(0);
+    let mut v6 = SignatureConfig::v6(rng, typ, issuer.algorithm(), HashAlgorithm::Sha256).unwrap();
+    v6.hashed_subpackets = config(typ, issuer, SIGNED_AT, vec![]).hashed_subpackets;
+    v6
+}
+
+#[test]
+fn version_6_key_needs_its_own_direct_key_signature() {
+    let acme = v6_key(1);
+    let mallory = v6_key(2);
+    let password = Password::empty();
+    let signature = v6_config(SignatureType::Binary, &acme).sign(&acme, &password, DOCUMENT);
+    let signature = bytes(&signature.unwrap());
+
+    let bare = || KeyBlock(Vec::new()).with(acme.public_key());
+    let direct = |by: &SecretKey| {
+        v6_config(SignatureType::Key, &acme).sign_key(by, &password, acme.public_key()).unwrap()
+    };
+    let signer = verify(&signature, &[bare().with(&direct(&acme))]).unwrap();
+    assert_eq!(signer.fingerprint, format!("{:X}", acme.fingerprint()));
+
+    let certification = v6_config(SignatureType::CertPositive, &acme)
+        .sign_certification(&acme, acme.public_key(), &password, Tag::UserId, &user_id())
+        .unwrap();
+    for (case, block) in [
+        ("no signature", bare()),
+        ("forged signature", bare().with(&direct(&mallory))),
+        ("only a certified user id", bare().with(&user_id()).with(&certification)),
+    ] {
+        let reasons = invalid_key_reasons(verify(&signature, &[block]));
+        assert_eq!(reasons, [InvalidKeyReason::NoSelfSignature], "{case}");
     }
 }
 
