@@ -1,6 +1,7 @@
 //! Mirrors in OCI registries: they have the layout that OpenTofu expects, and commands treat them
 //! like directories.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use provender_test_support::archive::{archive_file, release_entries, zip};
@@ -44,7 +45,12 @@ fn mirror(fixture: &Fixture, to: &str, more: &[&str]) -> Outcome {
 
 /// Does what `docker login` does, as `robot` with the password `secret`.
 fn log_in(fixture: &Fixture, oci: &TestOciRegistry) {
-    let login = json!({ "auths": { oci.server.host(): { "auth": "cm9ib3Q6c2VjcmV0" } } });
+    store_login(fixture, oci, &json!({ "auth": "cm9ib3Q6c2VjcmV0" }));
+}
+
+/// Writes Docker's configuration file with this entry for the registry.
+fn store_login(fixture: &Fixture, oci: &TestOciRegistry, entry: &Value) {
+    let login = json!({ "auths": { oci.server.host(): entry } });
     let file = fixture.cx.home().join(".docker/config.json");
     fs::create_dir_all(file.parent().unwrap()).unwrap();
     fs::write(file, login.to_string()).unwrap();
@@ -341,6 +347,82 @@ fn password_that_the_token_server_got_is_masked_in_errors_of_the_registry() {
 
     let outcome = fixture.run(["mirror", "verify", "--mirror", &oci.url("m")]);
     assert!(outcome.stderr.contains("you sent *** before"), "{outcome}");
+}
+
+#[test]
+fn hint_for_a_forbidden_request_says_whether_a_login_was_sent() {
+    let other = TestServer::empty();
+    other.route("/forbidden", Reply::status(403));
+
+    for (needs_login, refusal, hint) in [
+        (false, Reply::status(403), "no login was sent"),
+        (true, Reply::status(403), "needs permission to read the repository"),
+        // The other server gets no login, so the hint must not blame it.
+        (true, Reply::redirect(&other.url("/forbidden")), "may refuse your network"),
+    ] {
+        let (fixture, oci) = fixture(["1.0.0"]);
+        log_in(&fixture, &oci);
+        oci.server.intercept(move |request| {
+            Some(if needs_login && request.header("authorization").is_none() {
+                Reply::status(401).header("WWW-Authenticate", "Basic realm=\"test\"")
+            } else {
+                refusal.clone()
+            })
+        });
+
+        let outcome = fixture
+            .run(["mirror", "verify", "--mirror", &oci.url("m")])
+            .expect_code(exit_code::AUTHENTICATION);
+
+        assert!(outcome.stderr.contains("the registry refuses"), "{outcome}");
+        assert!(outcome.stderr.contains(hint), "{outcome}");
+    }
+}
+
+/// Reads a mirror with the refresh token `secret`. The token server responds with `reply`.
+fn verify_with_refresh_token(reply: Reply) -> (Outcome, TestOciRegistry) {
+    let (fixture, oci) = fixture(["1.0.0"]);
+    store_login(&fixture, &oci, &json!({ "identitytoken": "secret" }));
+    use_token_server(&oci, &oci.server.url("/token"));
+    oci.server.fault("/token", Fault::Reply(reply));
+
+    (fixture.run(["mirror", "verify", "--mirror", &oci.url("m")]), oci)
+}
+
+#[test]
+fn refresh_token_is_exchanged_and_masked_in_errors_of_the_registry() {
+    let (outcome, oci) = verify_with_refresh_token(Reply::json(&json!({ "access_token": "k3y" })));
+
+    let outcome = outcome.expect_code(exit_code::REMOTE);
+    assert!(outcome.stderr.contains("you sent *** before"), "{outcome}");
+
+    let exchange = &oci.server.requests_for("/token")[0];
+    assert_eq!(exchange.line(), "POST /token");
+    let form: BTreeMap<_, _> = url::form_urlencoded::parse(&exchange.body).into_owned().collect();
+    assert_eq!(form["grant_type"], "refresh_token");
+    assert_eq!(form["refresh_token"], "secret");
+    assert_eq!(form["service"], "test");
+
+    let requests = oci.server.requests();
+    let sent: BTreeSet<_> =
+        requests.iter().filter_map(|request| request.header("authorization")).collect();
+    assert_eq!(sent, BTreeSet::from(["Bearer k3y"]));
+}
+
+#[test]
+fn refused_refresh_token_is_reported_but_not_shown() {
+    let errors = json!({ "errors": [{ "code": "DENIED", "message": "secret has expired" }] });
+
+    for (status, code, message) in [
+        (401, exit_code::AUTHENTICATION, "does not accept the login"),
+        (422, exit_code::REMOTE, "refuses to issue a token: *** has expired"),
+    ] {
+        let (outcome, _) = verify_with_refresh_token(Reply::json(&errors).with_status(status));
+
+        let outcome = outcome.expect_code(code);
+        assert!(outcome.stderr.contains(message), "{outcome}");
+        assert!(!outcome.stderr.contains("secret"), "{outcome}");
+    }
 }
 
 #[test]
