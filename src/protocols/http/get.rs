@@ -132,13 +132,13 @@ impl Client {
                         &response.details,
                         retry_after,
                     );
-                    attempts.record_failure(&error)
+                    attempts.record_failure(&permit, &error)
                 }
                 Ok(_) => {
                     attempts.record_success();
                     None
                 }
-                Err(error) => attempts.record_failure(error),
+                Err(error) => attempts.record_failure(&permit, error),
             };
             let Some(delay) = delay else {
                 return result.map_err(|error| error.into_error(attempts.count));

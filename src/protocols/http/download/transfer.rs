@@ -152,7 +152,7 @@ impl<'a> Transfer<'a> {
         let mut attempts = Attempts::new(self.client, &url, self.request.retry);
         loop {
             let permit = self.acquire_permit(&attempts).await;
-            let Err(error) = self.attempt().await else {
+            let Err(error) = self.attempt(&permit).await else {
                 attempts.record_success();
                 return Ok(());
             };
@@ -166,7 +166,7 @@ impl<'a> Transfer<'a> {
             if self.record_progress() {
                 attempts.reset_failures(self.restarts);
             }
-            let Some(delay) = attempts.record_failure(&error) else {
+            let Some(delay) = attempts.record_failure(&permit, &error) else {
                 return Err(error.into_error(attempts.count));
             };
 
@@ -231,9 +231,10 @@ impl<'a> Transfer<'a> {
     }
 
     /// Downloads the package or the rest of it, in ranges if one connection is slow.
-    async fn attempt(&mut self) -> Result<(), AttemptError> {
+    async fn attempt(&mut self, permit: &Permit) -> Result<(), AttemptError> {
         loop {
             let stream = self.send_request().await?;
+            let _download = permit.start_download();
             if let Some(source) = self.range_source(&stream) {
                 self.progress.on_ranges_available(source, self.offset);
             }

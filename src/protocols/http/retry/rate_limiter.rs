@@ -49,6 +49,10 @@ struct LimiterState {
     successes: usize,
     /// How many successes raise `max_in_flight` by one.
     threshold: usize,
+    /// How many requests the host has accepted in all. A download counts when it ends.
+    accepted: u64,
+    /// How many downloads the host is sending now.
+    downloads: usize,
     /// Whether packages may be fetched in ranges.
     supports_ranges: bool,
 }
@@ -61,6 +65,8 @@ impl Default for LimiterState {
             not_before: None,
             successes: 0,
             threshold: 0,
+            accepted: 0,
+            downloads: 0,
             supports_ranges: true,
         }
     }
@@ -78,6 +84,14 @@ enum Readiness {
 #[derive(Debug)]
 pub(crate) struct Permit {
     limiter: Arc<RateLimiter>,
+    /// How many requests the host had accepted when this one began.
+    pub(super) accepted_before: u64,
+}
+
+/// Marks a host as sending a download, until it is dropped.
+#[derive(Debug)]
+pub(crate) struct DownloadGuard<'a> {
+    limiter: &'a RateLimiter,
 }
 
 impl RateLimiter {
@@ -88,7 +102,8 @@ impl RateLimiter {
             let readiness = self.state.lock().try_acquire(Instant::now());
             match readiness {
                 Readiness::Now => {
-                    return Permit { limiter: self.clone() };
+                    let accepted_before = self.state.lock().accepted;
+                    return Permit { limiter: self.clone(), accepted_before };
                 }
                 Readiness::At(time) => sleep_until(time).await,
                 Readiness::AfterRelease => changed.await,
@@ -106,6 +121,13 @@ impl RateLimiter {
     pub(crate) fn record_success(&self) {
         self.state.lock().record_success();
         self.changed.notify_waiters();
+    }
+
+    /// Whether the host has accepted more than `accepted_before` requests, or is sending a
+    /// download.
+    pub(super) fn has_served_since(&self, accepted_before: u64) -> bool {
+        let state = self.state.lock();
+        state.accepted > accepted_before || state.downloads > 0
     }
 
     /// Whether packages may be fetched in ranges: no range request has failed so far.
@@ -132,6 +154,7 @@ impl LimiterState {
     }
 
     fn record_success(&mut self) {
+        self.accepted += 1;
         self.successes += 1;
         if self.successes >= self.threshold {
             self.successes = 0;
@@ -149,6 +172,20 @@ impl LimiterState {
 
         self.in_flight += 1;
         Readiness::Now
+    }
+}
+
+impl Permit {
+    /// Records that the host has begun to send the download that this permit is for.
+    pub(crate) fn start_download(&self) -> DownloadGuard<'_> {
+        self.limiter.state.lock().downloads += 1;
+        DownloadGuard { limiter: &self.limiter }
+    }
+}
+
+impl Drop for DownloadGuard<'_> {
+    fn drop(&mut self) {
+        self.limiter.state.lock().downloads -= 1;
     }
 }
 

@@ -398,3 +398,30 @@ async fn persistent_server_error_reports_status_and_attempts() {
     let url = server.url("/package.zip");
     assert_eq!(error.to_string(), format!("`{url}` responded with status 503 after 2 attempts"));
 }
+
+#[tokio::test]
+async fn refusals_do_not_count_while_another_download_is_running() {
+    let server = Server::start(|number, _| match number {
+        0 => ScriptedResponse::truncated(200, &[], b"01", BODY.len()).then_hang(),
+        _ => ScriptedResponse::complete(503, &[], ""),
+    })
+    .await;
+    let client = client();
+    let request = request(&server, 1);
+    let recorder = Recorder::default();
+
+    let refused = async {
+        while recorder.totals.lock().is_empty() {
+            tokio::task::yield_now().await;
+        }
+        run_with(&client, &request, &NoProgress).await.unwrap_err()
+    };
+    let error = tokio::select! {
+        _ = run_with(&client, &request, &recorder) => panic!("the first download has ended"),
+        error = refused => error,
+    };
+    assert!(matches!(error, HttpError::UnexpectedStatus { attempts: 22, .. }), "{error}");
+
+    let error = run_with(&client, &request, &NoProgress).await.unwrap_err();
+    assert!(matches!(error, HttpError::UnexpectedStatus { attempts: 2, .. }), "{error}");
+}

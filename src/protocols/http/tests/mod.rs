@@ -6,6 +6,6 @@ mod range_download;
 mod redirect;
 mod resume;
 mod retry;
-mod server;
+pub(super) mod server;
 mod specified_by;
 mod tls;

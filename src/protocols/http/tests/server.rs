@@ -210,7 +210,7 @@ pub(super) fn options() -> ClientOptions {
     }
 }
 
-pub(super) fn client() -> Client {
+pub(crate) fn client() -> Client {
     Client::new(options()).unwrap()
 }
 
