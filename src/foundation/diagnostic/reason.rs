@@ -40,7 +40,8 @@ pub enum ReasonKind {
 /// their requests have failed in the same way.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct RequestFailure {
-    /// The host and port of the server, which may be a download host of the registry.
+    /// The host and port of the server, which may be a download host of the registry. Empty if
+    /// git has made the request.
     pub server: String,
     /// The HTTP status; `None` if no complete response has arrived.
     pub status: Option<u16>,

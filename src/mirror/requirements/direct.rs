@@ -40,7 +40,10 @@ fn direct_hint(error: &Diagnostic) -> Option<String> {
     let is_public =
         host == "github.com" || Tool::ALL.into_iter().any(|tool| host == tool.default_host());
 
-    (error.kind() == ErrorKind::Remote && !is_public).then(|| {
+    // A host that has sent a status exists here. A proxy's refusal to connect has no such status.
+    let has_responded = error.request_failure().is_some_and(|failure| failure.status.is_some());
+
+    (error.kind() == ErrorKind::Remote && !is_public && !has_responded).then(|| {
         format!(
             "if the host exists only inside an air gap, add `direct = [\"{host}/**\"]` to `provender.hcl`"
         )

@@ -9,7 +9,7 @@ use url::Url;
 
 use provender_foundation::address::Organisation;
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, UserDisplay,
+    Classification, Classify, Diagnostic, ErrorKind, RequestFailure, UserDisplay,
 };
 use provender_foundation::fs::DiskError;
 
@@ -74,7 +74,11 @@ impl Classify for GitError {
                 if let Some(hint) = login_hint {
                     classification.hints = vec![hint.clone().into()];
                 }
-                classification
+
+                let failure = self
+                    .http_status()
+                    .map(|status| RequestFailure { server: String::new(), status: Some(status) });
+                classification.with_request_failure(failure)
             }
             Self::Disk(error) => error.classify(),
             Self::SubmoduleOutside(error) | Self::Other(error) => error.classify(),

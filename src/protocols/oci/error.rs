@@ -132,7 +132,9 @@ impl Classify for OciError {
             Self::Rejected { status: 413, .. } => ErrorKind::Remote
                 .hint("raise the size limit for requests in the registry, or in the proxy in front of it"),
             Self::Rejected { status: 404, .. } => ErrorKind::NotFound.into(),
-            Self::Rejected { .. } => ErrorKind::Remote.into(),
+            Self::Rejected { details, .. } => {
+                Classification::from(ErrorKind::Remote).with_request_failure(details.request_failure())
+            }
         }
     }
 }

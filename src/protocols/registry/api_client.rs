@@ -134,7 +134,8 @@ impl ApiClient {
             return Ok(response.body);
         }
 
-        let error = unexpected_status(&response, description, &[200], RequestedResource::Document);
+        let error = unexpected_status(&response, description, &[200], RequestedResource::Document)
+            .with_request_failure(response.details.request_failure());
         if may_be_expired(response.status) {
             return Err(ProviderRegistryError::UrlRefused(error));
         }

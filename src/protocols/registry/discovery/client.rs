@@ -162,7 +162,8 @@ impl DiscoveryClient {
         }
 
         let response = self.fetch_document(host, url).await?;
-        let services = parse_response(host, &response, &self.credentials)?;
+        let services = parse_response(host, &response, &self.credentials)
+            .map_err(|error| error.with_request_failure(response.details.request_failure()))?;
         Ok(services.with_redirect_chain(response.redirect_chain))
     }
 

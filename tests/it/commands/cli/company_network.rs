@@ -168,3 +168,12 @@ fn empty_list_of_versions_names_the_token_that_was_sent() {
         assert!(outcome.stderr.contains("the token in `TF_TOKEN_"), "{command}: {outcome}");
     }
 }
+
+#[test]
+fn proxy_that_does_not_reach_a_host_suggests_direct() {
+    let mut fixture = Fixture::standard();
+    fixture.cx.env("HTTPS_PROXY", refusing_proxy("503 Service Unavailable"));
+    fixture.cx.write("main.tf", call("inner", "behind.example.test/acme/inner/any"));
+
+    fixture.mirror(["--root", "."]).expect_failure(exit_code::REMOTE, "add `direct = [");
+}

@@ -2,8 +2,6 @@
 
 use std::fs;
 
-use provender_test_support::Outcome;
-use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::module_mirror::{
     app_address, locate, registry_with_app_module, tagged_repository,
@@ -11,6 +9,8 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::{HOST, LINUX, MODULE_LOCK};
 use provender_test_support::fixtures::provider_mirror::{expire_requests, run_prune};
 use provender_test_support::module::call;
+use provender_test_support::registry::paths;
+use provender_test_support::{Outcome, Reply, exit_code};
 
 const INNER_GIT: &str = "direct = [\"git.example.test/**\"]\n";
 
@@ -120,6 +120,42 @@ fn unreachable_host_suggests_direct() {
     fixture.cx.write("main.tf", call("inner", "git::https://127.0.0.1:1/team/inner.git"));
 
     assert_prints(mirror_root(&fixture), exit_code::REMOTE, "add `direct = [");
+}
+
+#[test]
+fn status_of_the_host_does_not_suggest_direct() {
+    for path in [
+        paths::DISCOVERY.to_owned(),
+        paths::versions("acme/net"),
+        paths::sums("acme/net", "1.0.0"),
+        paths::archive("acme/net", "1.0.0", LINUX),
+    ] {
+        let fixture = Fixture::standard();
+        fixture
+            .registry
+            .intercept(move |request| (request.path() == path).then(|| Reply::status(503)));
+        let source = format!("{}/acme/net", fixture.registry.host());
+        let requirement = format!("net = {{ source = \"{source}\", version = \"1.0.0\" }}");
+        fixture.cx.write(
+            "main.tf",
+            format!("terraform {{\n required_providers {{\n {requirement}\n }}\n}}\n"),
+        );
+
+        let outcome = mirror_root(&fixture).expect_failure(exit_code::REMOTE, "503");
+        assert!(!outcome.stderr.contains("direct"), "{outcome}");
+    }
+}
+
+#[test]
+fn status_of_a_git_server_does_not_suggest_direct() {
+    let mut fixture = Fixture::standard();
+    fixture.cx.env("GIT_SSL_NO_VERIFY", "1");
+    fixture.registry.intercept(|_| Some(Reply::status(503)));
+    let source = format!("git::https://{}/team/inner.git", fixture.registry.host());
+    fixture.cx.write("main.tf", call("inner", &source));
+
+    let outcome = mirror_root(&fixture).expect_failure(exit_code::REMOTE, "503");
+    assert!(!outcome.stderr.contains("direct"), "{outcome}");
 }
 
 #[test]
