@@ -286,3 +286,53 @@ impl<W: Write> Write for HashingStream<W> {
         self.inner.flush()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The tar header of a member with `size` bytes.
+    fn member_header(name: &str, size: u64) -> tar::Header {
+        let mut header = tar::Header::new_gnu();
+        header.set_path(name).unwrap();
+        header.set_size(size);
+        header.set_cksum();
+        header
+    }
+
+    #[test]
+    fn member_that_changes_after_the_digest_was_computed_is_refused() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("export.tar");
+        let write = |catalog: &str| {
+            let mut tar = tar::Builder::new(File::create(&path).unwrap());
+            for (name, text) in [("catalogs/1.json", catalog), (MANIFEST, r#"{"format":1}"#)] {
+                tar.append(&member_header(name, text.len() as u64), text.as_bytes()).unwrap();
+            }
+            tar.finish().unwrap();
+        };
+
+        write("good");
+        let export = ExportFile::open(&path, None).unwrap();
+        let member = export.members.catalogs[0];
+        export.copy(member, io::sink()).unwrap();
+
+        write("evil");
+        let error = export.copy(member, io::sink()).unwrap_err();
+        assert!(error.to_string().contains("is damaged"), "{error}");
+    }
+
+    #[test]
+    fn catalog_above_the_size_limit_is_refused() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("export.tar");
+        let mut file = File::create(&path).unwrap();
+        file.write_all(member_header("catalogs/1.json", MAX_CATALOG_LEN + 1).as_bytes()).unwrap();
+        // The zeros of a sparse file are both the catalog and the end of the archive.
+        file.set_len(MAX_CATALOG_LEN + 2048).unwrap();
+
+        let error = ExportMembers::scan(File::open(&path).unwrap()).unwrap_err();
+
+        assert_eq!(error.to_string(), "`catalogs/1.json` is invalid");
+    }
+}

@@ -90,6 +90,34 @@ fn no_mirror_reaches_the_shim() {
     assert!(fixture.cx.read(".terraform.lock.hcl").contains("\"2.0.0\""));
 }
 
+/// A pull request could add its own programs to a directory of shims in the checkout (promise 1).
+#[test]
+fn no_directory_of_the_checkout_is_added_to_the_path() {
+    let mut fixture = fixture();
+    fixture.cx.write(".git/HEAD", "");
+    let home = fixture.cx.work_dir().join("home-in-checkout");
+    fs::create_dir(&home).unwrap();
+    fixture.cx.env("HOME", &home);
+    fixture.cx.env("XDG_DATA_HOME", &home);
+
+    let outcome = fixture.run(["exec", "sh", "-c", "echo \"$PATH\""]).expect_code(0);
+
+    assert!(!outcome.stdout.contains("home-in-checkout"), "{outcome}");
+}
+
+/// The unit of such a copy is unknown, so its module lock would not apply (promise 4).
+#[test]
+fn init_in_a_terragrunt_copy_outside_of_its_download_is_refused() {
+    let fixture = fixture();
+    fixture.cx.write("copy/main.tf", "");
+    fixture.cx.write("copy/.terragrunt-module-manifest", "");
+
+    let outcome = exec(&fixture, "terraform -chdir=copy init")
+        .expect_failure(exit_code::TOOL_ERROR, "outside of its download");
+
+    assert_eq!(outcome.stdout, "");
+}
+
 #[test]
 fn from_module_is_copied_first_so_that_the_policy_applies() {
     let fixture = fixture();

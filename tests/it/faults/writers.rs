@@ -9,11 +9,13 @@ use std::{env, fs};
 
 use provender_test_support::external_store::ExternalStore;
 use provender_test_support::fixtures::faults::FaultFixture;
+use provender_test_support::fixtures::git::mirror_root_a;
+use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, NET_ADDRESS};
 use provender_test_support::module_origins::{MODULE_PACKAGE, ModuleOrigins, module_package};
 use provender_test_support::process::RunningProcess;
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, When, exit_code};
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, When, exit_code, tree};
 
 const PLATFORMS: [&str; 2] = [LINUX, "darwin_arm64"];
 
@@ -188,4 +190,33 @@ fn verify_waits_for_a_running_writer_and_deletes_nothing_of_it() {
         verify_beside_writer(&fixture, name, more).expect_code(0);
         assert_eq!(fixture.mirrored(), names);
     }
+}
+
+#[test]
+fn fix_keeps_a_bundle_that_a_running_writer_adds_to_an_existing_catalog() {
+    let fixture = ModuleFixture::new();
+    let cx = &fixture.base.cx;
+    let repository = fixture.repository("vpc");
+    let mirror = cx.work_dir().join("mirror");
+
+    for tag in ["v1", "v2"] {
+        repository.commit([("main.tf", &format!("# {tag}"))], tag);
+        fixture.root("a", [("vpc", &repository.source(&format!("?ref={tag}")))]);
+        mirror_root_a(&fixture, &[]).expect_code(0);
+        tree::copy(&mirror, &cx.path(tag));
+    }
+    let names = fixture.base.names("mirror");
+
+    // Simulate a writer that has stored the second bundle, but not yet its catalog.
+    let lock = fs::File::open(mirror.join("catalogs/.lock-writers")).unwrap();
+    lock.lock_shared().unwrap();
+    tree::copy(&cx.path("v1"), &mirror);
+
+    let fix = cx.spawn_interactive(["mirror", "verify", "--mirror=mirror", "--fix", "--offline"]);
+    fix.wait_for_line(|line| line.contains("waiting for another process"));
+    tree::copy(&cx.path("v2"), &mirror);
+    drop(lock);
+
+    fix.wait().expect_code(0);
+    assert_eq!(fixture.base.names("mirror"), names);
 }

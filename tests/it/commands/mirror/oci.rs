@@ -339,6 +339,35 @@ fn third_party_registry_gets_no_token_from_the_private_network() {
     }
 }
 
+/// Otherwise a third party could get a private package mirrored (promise 6).
+#[test]
+fn mirror_uses_no_login_for_a_package_that_a_third_party_names() {
+    let fixture = Fixture::with_providers([]);
+    let oci = TestOciRegistry::start(OciAuth::Basic("robot:secret".into()));
+    log_in(&fixture, &oci);
+
+    // The calling module is on the same host, so the rules for private networks allow the request.
+    let outer = zip(&[archive_file("main.tf", &call("inner", &oci.url("private")))]);
+    oci.server.intercept(move |request| {
+        Some(if request.path() == "/outer.zip" {
+            Reply::body(outer.clone())
+        } else {
+            Reply::status(401).header("WWW-Authenticate", "Basic realm=\"test\"")
+        })
+    });
+    fixture.cx.write("root/main.tf", call("outer", &oci.server.url("/outer.zip")));
+    let has_login =
+        || oci.server.requests().iter().any(|request| request.header("authorization").is_some());
+
+    let outcome = fixture.mirror(["--tool=tofu", "--root=root"]);
+    assert!(!has_login(), "{outcome}");
+    outcome.expect_failure(exit_code::AUTHENTICATION, "--allow-host");
+
+    let outcome =
+        fixture.mirror(["--tool=tofu", "--root=root", "--allow-host", &oci.server.host()]);
+    assert!(has_login(), "{outcome}");
+}
+
 #[test]
 fn password_that_the_token_server_got_is_masked_in_errors_of_the_registry() {
     let (fixture, oci) = fixture(["1.0.0"]);

@@ -123,6 +123,23 @@ fn release_that_a_restored_catalog_lacks_can_be_published_again() {
 }
 
 #[test]
+fn release_that_a_restored_catalog_lacks_is_not_replaced() {
+    let cx = publisher_context();
+    let catalog = format!("m/catalogs/modules/{VPC}.json");
+    run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")).expect_code(0);
+    let backup = cx.read(&catalog);
+    let publish = format!("publish {VPC}@1.1.0 vpc --mirror m");
+    run_words(&cx, &publish).expect_code(0);
+    cx.write(&catalog, backup);
+    let before = packages(&cx, "m");
+
+    cx.write("vpc/main.tf", "# other content\n");
+    expect_error(&cx, &publish, exit_code::VERIFICATION, "has this version with other content");
+
+    assert_eq!(packages(&cx, "m"), before);
+}
+
+#[test]
 fn denied_version_keeps_its_files_and_its_status() {
     let cx = publisher_context();
     publish_both(&cx, "m", 10);

@@ -95,6 +95,18 @@ fn bad_upload_leaves_nothing() {
 }
 
 #[test]
+fn first_line_of_an_upload_has_a_limit() {
+    let cx = publisher_context();
+    let server = start_server(&cx, NAMED);
+    let line = vec![b' '; (1 << 20) + 1];
+
+    let response = RawResponse::read(put(&server, PUBLISH_HOST, "acme", TOKEN, &line));
+
+    assert_eq!(response.status(), 422);
+    assert!(response.text().contains("its first line is too long"), "{}", response.text());
+}
+
+#[test]
 fn exactly_one_of_concurrent_uploads_wins() {
     let cx = publisher_context();
     let servers = [start_server(&cx, NAMED), start_server(&cx, NAMED)];

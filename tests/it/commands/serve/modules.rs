@@ -206,6 +206,20 @@ fn other_hosts_and_git_credentials_need_allow_host() {
     assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/1.0.0/module.zip")).status(), 200);
 }
 
+/// Otherwise a client could make the server contact any host (promise 9).
+#[test]
+fn module_of_a_registry_that_is_not_an_upstream_is_not_requested() {
+    let origins = pull_through_origins();
+    publish_vpc_locations(&origins, &[("1.0.0", "./module.zip")]);
+    let serve = ["serve", "mirror", "--pull-through", "--upstream", &origins.server.host()];
+    let server = MirrorServer::from_command(origins.base.cx.command(serve));
+
+    for route in ["versions", "1.0.0/download", "1.0.0/module.zip"] {
+        assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/{route}")).status(), 404, "{route}");
+    }
+    assert_eq!(origins.base.registry.request_lines(), [""; 0]);
+}
+
 #[test]
 fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
     let origins = pull_through_origins();

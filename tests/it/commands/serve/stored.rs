@@ -102,6 +102,29 @@ fn large_package_is_served_from_a_bucket() {
     assert_serves_large_package(&fixture, &bucket.url("tf"));
 }
 
+/// An unconditional write could undo a concurrent change by `mirror` or `import` (promise 10).
+#[test]
+fn downloads_are_recorded_only_in_a_bucket_with_conditional_writes() {
+    for has_conditional_writes in [true, false] {
+        let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
+        let bucket = TestBucket::start(&mut fixture.cx);
+        if !has_conditional_writes {
+            bucket.ignore_conditions();
+        }
+        mirror_to(&fixture, &bucket.url("tf"), NET);
+        bucket.server.clear_requests();
+
+        let mut server = MirrorServer::start(&fixture.cx, &bucket.url("tf"));
+        assert_eq!(server.get(&served_archive_path("1.0.0")).status(), 200);
+        let log = server.stop_and_read_log();
+
+        let is_recorded = bucket.server.requests().iter().any(|request| {
+            request.method == "PUT" && request.path().contains("/catalogs/providers/")
+        });
+        assert_eq!(is_recorded, has_conditional_writes, "{log}");
+    }
+}
+
 #[test]
 fn large_package_is_served_from_an_oci_registry() {
     let registry = TestOciRegistry::start(OciAuth::None);
