@@ -102,11 +102,13 @@ impl PackageChanges {
         // `install` locks a module after installing it. Keep only the line for locking, which also
         // has the old version.
         if matches!(change.action, Action::Locked | Action::WouldLock) {
+            // Only the line for locking has the commit or digest of a source that has moved.
+            let name = change.version.rsplit_once('@').map_or("", |(name, _)| name);
             self.0.retain(|other, _| {
                 !matches!(other.action, Action::Installed | Action::WouldInstall)
                     || other.call != change.call
                     || other.address != change.address
-                    || (is_recursive && other.version != change.version)
+                    || (is_recursive && other.version != change.version && other.version != name)
             });
         }
 

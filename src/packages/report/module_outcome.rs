@@ -4,7 +4,7 @@ use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleSource, split_query};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::hash::CommitId;
+use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::parse_pinned_commit;
 
@@ -21,7 +21,7 @@ pub struct ModuleOutcome {
     pub source: String,
     /// The version, if the module comes from a registry.
     pub version: Option<String>,
-    /// Only for modules from git: the tag or commit, for text output.
+    /// For text output: the git tag or commit, or the digest of a package that has changed.
     pub revision: Option<String>,
     /// The version or git revision that was locked before, if the run has changed it.
     pub previous: Option<String>,
@@ -82,7 +82,7 @@ impl ModuleOutcome {
         Self { revision: git_revision(&self.source, commit), ..self }
     }
 
-    /// Names the `old` lock entry that `new` replaces, if it is another version of the same module.
+    /// Names the `old` lock entry that `new` replaces, if it is another package of the same module.
     #[must_use]
     pub fn replacing(self, old: &LockedModule, new: &LockedModule) -> Self {
         if split_query(old.source.as_str()).0 != split_query(new.source.as_str()).0 {
@@ -91,15 +91,20 @@ impl ModuleOutcome {
 
         let packages = [old, new].map(|entry| (entry.source.as_str(), entry.identity.commit()));
         let [old_revision, revision] = compared_revisions(packages);
-        let has_moved = old.version != new.version || old_revision != revision;
+        if old.version != new.version || old_revision != revision {
+            let previous = old.version.as_ref().map(ToString::to_string).or(old_revision);
+            return Self { revision, previous, ..self };
+        }
+        if old.identity == new.identity && old.hash == new.hash {
+            return self;
+        }
 
-        let previous = old.version.as_ref().map(ToString::to_string).or(old_revision);
-        if has_moved { Self { revision, previous, ..self } } else { self }
+        Self { revision: Some(content_label(new)), previous: Some(content_label(old)), ..self }
     }
 
-    /// The version, or else the revision.
+    /// The revision, or else the version.
     pub fn version_label(&self) -> Option<String> {
-        self.version.clone().or_else(|| self.revision.clone())
+        self.revision.clone().or_else(|| self.version.clone())
     }
 
     /// The module as the subject of a finding.
@@ -117,6 +122,20 @@ impl ModuleOutcome {
     #[must_use]
     pub fn failed(self, error: Diagnostic) -> Self {
         Self { action: Action::Failed, error: Some(error), ..self }
+    }
+}
+
+/// Tells apart two packages with the same source and version: `1.0.0@1a2b3c4`, or `1a2b3c4`.
+fn content_label(entry: &LockedModule) -> String {
+    let id: String = match &entry.identity {
+        PackageIdentity::Commit(commit) => commit.short().to_owned(),
+        PackageIdentity::Archive(digest) => digest.to_string().chars().take(7).collect(),
+        PackageIdentity::Directory => entry.hash.all.to_string().chars().take(10).collect(),
+    };
+
+    match &entry.version {
+        Some(version) => format!("{version}@{id}"),
+        None => id,
     }
 }
 

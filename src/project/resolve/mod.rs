@@ -19,6 +19,7 @@ mod driver;
 mod loader;
 mod module_selector;
 mod modules;
+mod old_entry;
 mod options;
 mod overrides;
 mod parsed_root;

@@ -17,14 +17,16 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleVisitor, ModulesDir,
-    ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver, check_directory,
-    check_downloaded, find_entry_of_source, find_lock_entry, pins_package, visit_modules,
+    FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleResolver,
+    ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver,
+    check_directory, check_downloaded, find_entry_of_source, find_lock_entry, pins_package,
+    visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
 
 use crate::resolve::loader::PackageLoader;
+use crate::resolve::old_entry::OldEntry;
 use crate::resolve::options::ModuleFiles;
 use crate::resolve::overrides::VersionOverrides;
 use crate::resolve::parsed_root::ParsedRoot;
@@ -114,12 +116,16 @@ impl<'r> ModuleReadOptions<'r> {
     pub(super) async fn fetch<'l>(
         self,
         calls: Vec<ResolvedModuleJob>,
-        old_entry: impl Fn(&ModuleJob) -> Option<&'l LockedModule>,
+        old_entry: impl Fn(&ModuleJob) -> Option<OldEntry<'l>>,
     ) -> Vec<(ModuleJob, ModuleResult)> {
         let mut results = Vec::new();
         for (job, loaded) in self.loader.load(calls).await {
             let result = match loaded {
-                Ok(Some(package)) => hash_module(&job, package, old_entry(&job)).await.map(Some),
+                Ok(Some(package)) => {
+                    hash_module(self.loader.resolver(), &job, package, old_entry(&job))
+                        .await
+                        .map(Some)
+                }
                 Ok(None) => Ok(None),
                 Err(error) => Err(error),
             };
@@ -344,8 +350,10 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
     }
 
     async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, ModuleResult)> {
-        let old_entry =
-            |job: &ModuleJob| self.trees[job.tree_index].as_ref().ok()?.locks.module(&job.call.key);
+        let old_entry = |job: &ModuleJob| {
+            let tree = self.trees[job.tree_index].as_ref().ok()?;
+            OldEntry::find(tree.locks.modules.as_ref()?, job, tree.overrides)
+        };
         self.reading.fetch(calls, old_entry).await
     }
 
@@ -356,19 +364,27 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
     }
 }
 
-/// Hashes the package of a call. If the call is locked, it has to be the locked one. `old` is the
-/// entry under its key, even if that no longer matches the call.
+/// Hashes the package of a call. If the call is locked, or selects a locked release again, it has
+/// to be the locked package.
 async fn hash_module(
+    resolver: &ModuleResolver,
     job: &ModuleJob,
     FetchedModulePackage { downloaded, subdir }: FetchedModulePackage,
-    old: Option<&LockedModule>,
+    old: Option<OldEntry<'_>>,
 ) -> Result<HashedModule, ModuleInstallError> {
     let hashes = downloaded.hash().await?;
 
     let mut locked = job.locked.clone();
+    if let Some(old) = old {
+        let has_changed = check_downloaded(&downloaded, hashes, old.entry).is_err();
+        if Box::pin(old.is_binding(resolver, job, has_changed)).await? {
+            locked = Some(old.entry.clone());
+        }
+    }
+
     if let Some(locked) = &mut locked {
         // An entry without a commit or an archive is compared by its hash, and gains them.
-        if job.locked_package().is_none() {
+        if !pins_package(locked, &job.call.source) {
             locked.identity = downloaded.identity.clone();
         }
         check_downloaded(&downloaded, hashes, locked)?;
@@ -388,7 +404,9 @@ async fn hash_module(
             hash: hashes.for_package(&downloaded.identity).clone(),
             directory,
         };
-        let old = old.filter(|old| is_equivalent(old, &job.call, &new, &downloaded, hashes));
+        let old = old
+            .map(|old| old.entry)
+            .filter(|old| is_equivalent(old, &job.call, &new, &downloaded, hashes));
         old.cloned().unwrap_or(new)
     };
 
@@ -405,8 +423,6 @@ fn is_equivalent(
     hashes: &ModuleHashes,
 ) -> bool {
     pins_package(old, &call.source)
-        && old.source == new.source
-        && old.version == new.version
         && old.directory == new.directory
         && check_downloaded(downloaded, hashes, old).is_ok()
 }

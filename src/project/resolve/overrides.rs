@@ -67,6 +67,18 @@ impl VersionOverrides {
         self.unpinned_providers.includes(|named| named == addr)
     }
 
+    /// Whether the user has named this very call or its source, and not just a call above it.
+    pub(super) fn names_call(&self, call: &UnresolvedCall) -> bool {
+        let UnlockedDependencies::Only(names) = &self.unpinned_modules else { return false };
+
+        names.iter().any(|named| match named {
+            ModuleSelector::Call(key) => *key == *call.key,
+            ModuleSelector::Address(_) | ModuleSelector::Source(_) => {
+                named.matches(&call.key, call.source.id().as_str())
+            }
+        })
+    }
+
     pub(super) fn unpins_call(&self, call: &UnresolvedCall) -> bool {
         self.followed_branches.contains(&call.key)
             || self

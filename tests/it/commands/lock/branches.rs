@@ -116,6 +116,49 @@ fn moved_tag_fails_even_beside_a_branch_of_its_name() {
 }
 
 #[test]
+fn moved_release_is_locked_again_only_by_name() {
+    let fixture = ModuleFixture::new();
+    let cx = &fixture.base.cx;
+    let net = fixture.repository("net");
+    let source = net.source("?ref=net/v1.0.0");
+    net.commit([("main.tf", "# one")], "net/v1.0.0");
+    fixture.root(".", [("x", source.as_str())]);
+    cx.run(["lock"]).expect_code(0);
+    let before = cx.read(MODULE_LOCK);
+
+    net.commit([("main.tf", "# two")], "net/v1.0.0");
+    for name in ["x", "renamed"] {
+        fixture.root(".", [(name, source.as_str())]);
+        for line in ["lock --upgrade", "install --upgrade", "lock --upgrade --no-cache"] {
+            cx.run(line.split(' ')).expect_failure(exit_code::VERIFICATION, CHANGED);
+            assert_eq!(cx.read(MODULE_LOCK), before, "{line}");
+        }
+    }
+
+    cx.run(["lock", "--upgrade", "module.renamed"]).expect_code(0);
+    cx.run(["install", "--locked"]).expect_code(0);
+    assert_eq!(fixture.content(".", "renamed/main.tf"), "# two");
+}
+
+#[test]
+fn upgrade_follows_a_short_tag_and_a_branch_with_a_version() {
+    let fixture = ModuleFixture::new();
+    let net = fixture.repository("net");
+    git(&net.work, &["checkout", "--quiet", "-b", "release/1.2.3"]);
+    net.commit([("main.tf", "# one")], "v1.2");
+    git(&net.work, &["branch", "main"]);
+    net.publish();
+    lock(&fixture, "tag", &net.source("?ref=v1.2"));
+    lock(&fixture, "branch", &net.source("?ref=release/1.2.3"));
+
+    net.commit([("main.tf", "# two")], "v1.2");
+    let output = run(&fixture, "install --upgrade --recursive").expect_code(0).to_string();
+
+    assert_eq!(output.matches("~ module").count(), 2, "{output}");
+    assert!(!output.contains("+ module"), "{output}");
+}
+
+#[test]
 fn verify_rejects_a_commit_of_another_branch() {
     let fixture = ModuleFixture::new();
     let cx = &fixture.base.cx;

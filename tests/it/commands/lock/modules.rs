@@ -128,7 +128,10 @@ fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
     run_lock(&fixture, &["--check"]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
 
-    run_lock(&fixture, &["--upgrade"]).expect_code(0);
+    run_lock(&fixture, &["--upgrade"])
+        .expect_failure(exit_code::VERIFICATION, "--upgrade module.far");
+    let outcome = run_lock(&fixture, &["--upgrade", "module.far"]).expect_code(0);
+    assert!(outcome.to_string().contains(" -> 1.0.0@"), "{outcome}");
     assert_ne!(locked_value(&fixture, "hash"), old);
     fixture.install(["--locked"]).expect_code(0);
 }
