@@ -55,6 +55,10 @@ impl Catalog {
         }
 
         if let Some(stored) = self.get(&entry.id()) {
+            if let (Some(old), Some(new)) = (stored.release(), entry.release_mut()) {
+                keep_reported(old, new, overwrite);
+            }
+
             let added = mem::replace(&mut entry, stored.clone()).contents;
             if let Some(conflict) = entry.contents.add(added) {
                 if overwrite == Overwrite::Refuse {
@@ -151,7 +155,6 @@ fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<St
         old.protocols = mem::take(&mut new.protocols);
     }
 
-    keep_reported(old, &mut new);
     let contradiction = add_checksums(old, &mut new);
     add_packages(old, new);
     conflict.or(contradiction)
@@ -195,15 +198,17 @@ fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
     }
 }
 
-/// Copies the hashes and sizes that the registry has reported from `old` to `new`, if both have the
-/// same SHA256SUMS. The source of `new` may not report any.
-fn keep_reported(old: &ProviderRelease, new: &mut ProviderRelease) {
-    if let (Some(old), Some(new)) = (&old.checksums, &mut new.checksums)
-        && old.document == new.document
-    {
-        for (platform, package) in &old.reported {
-            new.reported.entry(platform.clone()).or_insert_with(|| package.clone());
-        }
+/// Copies the hashes and sizes that the registry has reported from `old` to `new`. Nobody has signed
+/// them, so another source changes them only if `overwrite` allows it (promise 3).
+fn keep_reported(old: &ProviderRelease, new: &mut ProviderRelease, overwrite: Overwrite) {
+    let (Some(old), Some(new)) = (&old.checksums, &mut new.checksums) else { return };
+    let is_kept = overwrite == Overwrite::Refuse && !old.reported.is_empty();
+
+    if old.document == new.document && (is_kept || new.reported.is_empty()) {
+        new.reported.clone_from(&old.reported);
+    } else if is_kept {
+        // A new SHA256SUMS may come with further platforms.
+        new.reported.extend(old.reported.clone());
     }
 }
 

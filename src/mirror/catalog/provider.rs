@@ -131,8 +131,8 @@ impl ProviderRelease {
     }
 
     /// The hashes and sizes that the registry has reported, for the download response for
-    /// `platform`. `None` if they contradict the stored package, because clients would then refuse
-    /// it.
+    /// `platform`. `None` if they contradict a stored package, because clients would then refuse it,
+    /// or lock the `h1:` of another one.
     pub fn reported_with(
         &self,
         platform: &Platform,
@@ -145,7 +145,12 @@ impl ProviderRelease {
         let is_described = u64::try_from(*size) == Ok(package.size)
             && hashes.contains(&zh)
             && hashes.iter().all(|hash| hash.scheme() != HashScheme::Zh || *hash == zh);
-        is_described.then_some(reported)
+
+        let has_other_h1 = self.packages.iter().any(|(platform, stored)| {
+            let mut hashes = reported.get(platform).into_iter().flat_map(|report| &report.hashes);
+            hashes.any(|hash| hash.scheme() == HashScheme::H1 && *hash != stored.h1)
+        });
+        (is_described && !has_other_h1).then_some(reported)
     }
 
     /// The packages that the SHA256SUMS document lists, which the registry protocol can serve.

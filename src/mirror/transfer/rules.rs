@@ -126,6 +126,22 @@ pub(super) fn add_entry(
     Ok(())
 }
 
+/// Keeps the `h1:` of each archive that the destination has. A transfer does not read these
+/// archives, so it cannot verify what the source claims about them (promise 3).
+fn with_stored_h1(mut contents: EntryContents, stored: Option<&Entry>) -> EntryContents {
+    if let EntryContents::Provider(release) = &mut contents {
+        for (platform, package) in &mut release.packages {
+            let stored = stored.and_then(|entry| entry.release()?.packages.get(platform));
+            if let Some(stored) = stored.filter(|stored| stored.sha256 == package.sha256) {
+                package.h1.clone_from(&stored.h1);
+                package.h1_reported = stored.h1_reported;
+            }
+        }
+    }
+
+    contents
+}
+
 fn add_packages(
     catalog: &mut Catalog,
     from: &Catalog,
@@ -152,7 +168,7 @@ fn add_packages(
     let stored = catalog.get(&id);
     let last_request = stored.and_then(|stored| stored.requested);
     let stored_files = stored.map_or(0, |stored| stored.files(&catalog.id).len());
-    catalog.merge(contents.clone(), overwrite)?;
+    catalog.merge(with_stored_h1(contents.clone(), stored), overwrite)?;
     copy_key(from, entry, catalog);
 
     if entry.is_own_release(&catalog.id) {
