@@ -254,7 +254,7 @@ impl<'a> CatalogVerifier<'a> {
     }
 
     fn record(&mut self, file: &PackageFile, verdict: Option<Verdict>) {
-        let details = CheckedDetails { verdict, size: Some(file.size) };
+        let details = CheckedDetails { verdict, size: Some(file.size), lacks_hash: false };
         self.results.checked.extend(file.package_id().map(|id| (id, details)));
     }
 

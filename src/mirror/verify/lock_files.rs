@@ -25,7 +25,7 @@ use provender_packages::provider::{
     ProviderDownloader, SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
 };
 use provender_packages::report::{
-    Action, CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
+    CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
 };
 use provender_project::{
     HashOwners, LockCoverage, LockFileSet, PackageLocks, VerifyResults, comparable_hashes,
@@ -229,7 +229,12 @@ impl LockVerifierRun<'_> {
                         None => wrong,
                     }));
                 }
-                known.clone()
+
+                let lacks_hash = known.lacks_hash && work.locks.is_empty();
+                if lacks_hash {
+                    tracing::warn!("{id} is not locked, so there is no hash to compare it with");
+                }
+                CheckedDetails { lacks_hash, ..known.clone() }
             }
         };
 
@@ -311,6 +316,7 @@ impl LockVerifierRun<'_> {
         let known = CheckedDetails {
             verdict: Some(fetched.package.verdict().clone()),
             size: Some(fetched.package.size()),
+            lacks_hash: matches!(fetched.package.verdict(), Verdict::Unauthenticated),
         };
         let zh = PackageHash::zh(fetched.package.digest());
 
@@ -332,7 +338,7 @@ impl LockVerifierRun<'_> {
     }
 
     fn record(&self, id: PackageId, known: CheckedDetails, findings: Vec<Finding>) {
-        let action = if findings.is_empty() { Action::Verified } else { Action::Failed };
+        let action = known.action(findings.first());
         let outcome = PackageOutcome::new(id.clone(), action, known.verdict.clone(), known.size);
         self.downloader.reporter.on_finish(&outcome);
 
@@ -377,6 +383,7 @@ fn hash_archive(id: &PackageId, path: &Path) -> Result<HashOutcome, PackageError
     let known = CheckedDetails {
         verdict: Some(Verdict::Unauthenticated),
         size: path.metadata().ok().map(|found| found.len()),
+        lacks_hash: true,
     };
 
     match inspect(path, id.addr.ty()) {
@@ -389,7 +396,8 @@ fn hash_unpacked(id: PackageId, path: PathBuf) -> Result<HashOutcome, PackageErr
     match UnpackedPackage::open(id, path) {
         Ok(package) => {
             let hashes = PackageHashes::Directory(package.h1().clone());
-            Ok(HashOutcome::Hashes(hashes, CheckedDetails::default()))
+            let known = CheckedDetails { lacks_hash: true, ..CheckedDetails::default() };
+            Ok(HashOutcome::Hashes(hashes, known))
         }
         Err(error) => invalid_or_error(PackageError::Unpacked(error)),
     }

@@ -209,6 +209,7 @@ impl<'a> UncatalogedVerifier<'a> {
         } else {
             tracing::warn!("{id} is unpacked, so there is no hash to compare it with");
             self.record(id, path, package.size(), None);
+            self.results.checked.entry(id.clone()).or_default().lacks_hash = true;
         }
     }
 
@@ -219,7 +220,11 @@ impl<'a> UncatalogedVerifier<'a> {
         let finding = finding.or(unsigned).map(|finding| finding.at(&self.path(path)).manual());
         self.results.findings.extend(finding);
 
-        let details = CheckedDetails { verdict: Some(Verdict::Unauthenticated), size: Some(size) };
+        let details = CheckedDetails {
+            verdict: Some(Verdict::Unauthenticated),
+            size: Some(size),
+            lacks_hash: false,
+        };
         self.results.checked.insert(id.clone(), details);
     }
 

@@ -17,7 +17,7 @@ pub enum Action {
     Kept,
     /// Would be downloaded (`--dry-run`).
     WouldFetch,
-    /// The provider has no package for this platform.
+    /// The provider has no package for this platform, or `verify` has no hash to compare it with.
     Skipped,
     /// Deleted from the package cache, or removed from a module lock.
     Removed,

@@ -145,7 +145,7 @@ impl FindingKind {
             Self::Missing => FindingKindSpec::new("missing", ErrorKind::Difference, "a file, package or module is missing")
                 .invalidating_verdict()
                 .fixable(),
-            Self::Unlocked => FindingKindSpec::new("unlocked", ErrorKind::Difference, "a package or module is not in the lock file")
+            Self::Unlocked => FindingKindSpec::new("unlocked", ErrorKind::Difference, "a package or module is not in the lock file, or the `h1` hash of an installed provider is not")
                 .with_hint(|| update_locks_hint(LockSuggestion::repair())),
             Self::MovedSource => FindingKindSpec::new("moved-source", ErrorKind::Difference, "Terragrunt would download another commit or version of a unit's source than the locked one")
                 .with_hint(|| hint!("name a tag, a commit or an exact version in the source").or(hint!("accept the new one with ", Suggestion::relock("module.terragrunt-source".to_owned())))),
@@ -161,7 +161,7 @@ impl FindingKind {
             Self::ManuallyEdited => FindingKindSpec::new("hand-edited", ErrorKind::Difference, "a lock file has a list of hashes that no tool would write")
                 .with_hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(Suggestion::lock(), " writes it as the tools do"))),
             Self::InvalidLockFile => FindingKindSpec::new("bad-lock", ErrorKind::Local, "a lock file cannot be parsed, or has an unresolved merge conflict")
-                .with_hint(|| hint!(Suggestion::lock(), " repairs `constraints`").and(hint!("after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run ", Suggestion::lock(), " to complete it"))),
+                .with_hint(|| hint!(Suggestion::lock(), " repairs `constraints`").and(hint!("after a merge conflict, take the main branch's lock files, run ", Suggestion::lock(), ", and repeat your own upgrades"))),
         }
     }
 

@@ -18,7 +18,7 @@ use crate::report::reasons::{module_fact, outdated_lock_error, update_locks_hint
 /// The checked packages and the findings of one `verify` run.
 #[derive(Debug, Default)]
 pub struct VerifyReport {
-    /// The checked packages, each verified or failed, and errors that prevented a check.
+    /// The checked packages, each verified, skipped or failed, and errors that prevented a check.
     pub summary: Summary,
     /// All problems, sorted by address, version, platform and kind.
     pub findings: Vec<Finding>,
@@ -81,10 +81,7 @@ impl VerifyReport {
             let related = by_package.for_package(&id);
             let package_findings = || related.iter().copied().filter(is_in_root);
 
-            let action = match package_findings().next() {
-                Some(_) => Action::Failed,
-                None => Action::Verified,
-            };
+            let action = details.action(package_findings().next());
             let is_invalidated =
                 package_findings().any(|finding| finding.kind.invalidates_verdict());
             let verdict = if is_invalidated { None } else { details.verdict };
@@ -224,6 +221,19 @@ pub struct CheckedPackage {
 pub struct CheckedDetails {
     pub verdict: Option<Verdict>,
     pub size: Option<u64>,
+    /// Whether there was no hash to compare the package with. It then counts as skipped.
+    pub lacks_hash: bool,
+}
+
+impl CheckedDetails {
+    /// How the package counts, given its first problem.
+    pub fn action(&self, finding: Option<&Finding>) -> Action {
+        match finding {
+            Some(_) => Action::Failed,
+            None if self.lacks_hash => Action::Skipped,
+            None => Action::Verified,
+        }
+    }
 }
 
 /// Problems by the provider and version that they concern.
@@ -279,7 +289,9 @@ fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
         return None;
     }
 
-    if let (FindingKind::Unlocked, Some(platform)) = (finding.kind, &finding.subject.platform) {
+    if let (FindingKind::Unlocked, Some(platform)) = (finding.kind, &finding.subject.platform)
+        && finding.hint.is_none()
+    {
         return Some(update_locks_hint(LockSuggestion::repair().platform(platform)));
     }
 

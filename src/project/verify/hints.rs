@@ -39,9 +39,15 @@ pub(super) fn add_repair_hints(
     let install = |text| install_hint(text, report, roots, platforms);
     let only_install = install("run ");
     let then_install = install("then run ");
+    let lacks_packages = report.remaining().any(|finding| finding.needs_install);
 
     for finding in &mut report.findings {
-        finding.hint = if finding.needs_lock() {
+        finding.hint = if finding.needs_lock()
+            && let Some(platform) = &finding.subject.platform
+        {
+            let hint = unlocked_platform_hint(platform);
+            Some(if lacks_packages { hint.and(then_install.clone()) } else { hint })
+        } else if finding.needs_lock() {
             Some(update_locks_hint(LockSuggestion::repair()).and(then_install.clone()))
         } else if finding.needs_install {
             Some(only_install.clone())
@@ -57,6 +63,14 @@ pub(super) fn add_repair_hints(
             *error = error.clone().map_hints(|hint| hint.and(then_install.clone()));
         }
     }
+}
+
+/// The hint for an installed package without a locked `h1:`. Only the registry can tell a hash that
+/// somebody has changed from that of another platform, and `lock` would keep both.
+fn unlocked_platform_hint(platform: &Platform) -> Hint {
+    hint!("look for a changed hash with ", Suggestion::VerifyPublished, "; if there is none, run ")
+        .command(LockSuggestion::repair().platform(platform))
+        .text(" and commit the result")
 }
 
 /// `text`, and the command that installs the locked packages in all root modules that lack some.

@@ -1,9 +1,9 @@
 //! `verify` for root modules: compares the lock file with the packages that are unpacked in
 //! `.terraform/providers`. For modules, see `modules`.
 //!
-//! It passes after a successful `install`, so it requires no more than `install` does. It trusts
-//! the lock file, and ignores what the tools never run: other versions and platforms, providers
-//! that are not locked and not required, and providers under development.
+//! It passes after a successful `install` that could complete the lock file. It trusts the lock
+//! file, and ignores what the tools never run: other versions and platforms, providers that are
+//! not locked and not required, and providers under development.
 //!
 //! A directory only has an `h1` hash (facts/providers 3.12, 4.2), so all files are read. If several
 //! root modules have the very same files, through links or hard links, they are read once.
@@ -394,15 +394,16 @@ fn check_executable(check: &DirToVerify) -> Option<Finding> {
     Some(finding.because("the files are correct, but the tools cannot start the plugin"))
 }
 
-/// Checks a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if
-/// the lock file only has a hash of the archive, so the archive decides.
+/// Reports a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if
+/// the lock file only has a hash of the archive, so the archive decides whether the files or the
+/// lock file are at fault.
 async fn compare_by_archive(
     downloader: &ProviderDownloader<'_>,
     request: &VerifyInstalledRequest<'_>,
     check: &DirToVerify,
     h1: &PackageHash,
     slot: &WorkerSlot,
-) -> Option<Finding> {
+) -> Vec<Finding> {
     let root = &request.roots[check.root_index];
     let downloader = root.downloader(downloader);
     let hasher = PackageHasher::new(root.source, &downloader, &request.temp_dir);
@@ -416,20 +417,17 @@ async fn compare_by_archive(
             if package.h1 == *h1
                 && package.hashes().any(|hash| check.lock.hashes.contains(hash)) =>
         {
-            tracing::warn!(
-                "the lock file only has a hash of the archive of {}, and the tools do not start it without that of its files; run `provender lock --platform {}`",
-                check.id,
-                check.id.platform
-            );
-            check_executable(check)
+            let unlocked = Finding { kind: FindingKind::Unlocked, ..mismatch }
+                .because("the files match a locked archive, but the tools need their `h1:` hash");
+            [unlocked].into_iter().chain(check_executable(check)).collect()
         }
-        Ok(_) => Some(mismatch),
+        Ok(_) => vec![mismatch],
         Err(failure) => {
             let kind = if locked.is_empty() { FindingKind::Incomparable } else { mismatch.kind };
             let cause = with_causes(&failure);
             let explanation =
                 format!("the files cannot be compared with the locked archive: {cause}");
-            Some(Finding { kind, ..mismatch }.because(explanation))
+            vec![Finding { kind, ..mismatch }.because(explanation)]
         }
     }
 }

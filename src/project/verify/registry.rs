@@ -215,7 +215,8 @@ fn record_published(
     locks: &PackageLocks<'_>,
     downloader: &ProviderDownloader<'_>,
 ) -> bool {
-    results.checked.insert(meta.id.clone(), CheckedDetails { verdict: None, size: meta.size });
+    let details = CheckedDetails { size: meta.size, ..CheckedDetails::default() };
+    results.checked.insert(meta.id.clone(), details);
     let Err(failure) = check_metadata(meta, downloader) else {
         return true;
     };

@@ -12,7 +12,7 @@ use provender_packages::context::{
     FetchRules, IgnoredSettings, MirrorLocation, RunContext, SourceChoice,
 };
 use provender_packages::provider::AcceptedLayouts;
-use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
+use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport, format_names};
 use provender_protocols::registry::ModuleRegistryClient;
 
 use crate::exec::verify_unit_source;
@@ -132,8 +132,14 @@ async fn check_published(
     context: &RunContext<'_>,
     lock_files: &[PathBuf],
 ) -> Result<VerifyReport, Diagnostic> {
-    let PublishedTargets { locks, roots, failures } =
+    let PublishedTargets { locks, roots, unlocked_roots, failures } =
         PublishedTargets::find(context, lock_files).await?;
+    if !unlocked_roots.is_empty() {
+        let names = format_names(unlocked_roots);
+        context
+            .note(&format!("note: skipped the remote modules of {names}: there is no module lock"));
+    }
+
     let reporter = context.reporter();
     let cache = context.writable_cache();
 

@@ -6,11 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
-use provender_configuration::{RootModule, STACK_LOCKS_DIR, ToolChoice};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_configuration::{RootModule, STACK_LOCKS_DIR, ToolChoice, UnresolvedCall};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{real_path, to_slash_string};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::context::RunContext;
+use provender_packages::module::start_walk;
 
 use crate::roots::{
     SearchMode, discover_root_modules, has_entry, locate_lock_files, requires_providers,
@@ -28,6 +29,8 @@ pub(super) struct PublishedTargets {
     pub(crate) locks: Vec<LockFileLocation>,
     /// The root modules that have a module lock.
     pub(crate) roots: Vec<RootToVerify>,
+    /// The names of the root modules that call remote modules, but have no module lock.
+    pub(crate) unlocked_roots: Vec<String>,
     /// The errors for lock files that cannot be compared.
     pub(crate) failures: Vec<Diagnostic>,
 }
@@ -58,14 +61,19 @@ impl PublishedTargets {
             named_lock_files(context, lock_files)
         };
         locks.retain(|lock| !(lock.path.ends_with(MODULE_LOCK_NAME) && lock.path.exists()));
-        roots.retain(|(_, root)| has_entry(&root.lock_files.modules.current));
+
+        let unlocked_roots = roots
+            .extract_if(.., |(_, root)| !has_entry(&root.lock_files.modules.current))
+            .filter(|(_, root)| has_remote_calls(root))
+            .map(|(name, root)| name.unwrap_or_else(|| root.dir.user_display().to_string()))
+            .collect();
 
         let mut failures = Vec::new();
         for (name, _) in roots.extract_if(.., |(_, root)| lacks_unit(root)) {
             failures.push(missing_unit_error(name.as_deref().unwrap_or(".")));
         }
 
-        Ok(Self { locks, roots, failures })
+        Ok(Self { locks, roots, unlocked_roots, failures })
     }
 }
 
@@ -84,6 +92,15 @@ async fn with_lock_files(
 ) -> Vec<RootToVerify> {
     locate_lock_files(context, roots.iter_mut().map(|(_, root)| root)).await;
     roots
+}
+
+/// Whether `root` or one of its local modules has a call that belongs in a module lock, or whose
+/// source is unknown. A lock file may also stand alone, without a configuration. Blocks.
+fn has_remote_calls(root: &RootModule) -> bool {
+    start_walk(root).is_ok_and(|mut walk| {
+        walk.advance().iter().any(UnresolvedCall::needs_lock_entry)
+            || walk.failures.iter().any(|failure| failure.problem.is_evaluation_error())
+    })
 }
 
 /// Whether `root` is only the directory in which a stack keeps the lock files of a unit.

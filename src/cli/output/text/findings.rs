@@ -118,9 +118,13 @@ fn verification_line(verification: &VerifyReport) -> String {
     if modules > 0 {
         parts.push(pluralize(modules, "module"));
     }
-    let skipped = module_count(&[summary], Action::Skipped);
-    if skipped > 0 {
-        parts.push(format!("skipped {}", pluralize(skipped, "module")));
+    for (skipped, noun) in [
+        (package_ids(&[summary], Action::Skipped).len(), "provider package"),
+        (module_count(&[summary], Action::Skipped), "module"),
+    ] {
+        if skipped > 0 {
+            parts.push(format!("skipped {}", pluralize(skipped, noun)));
+        }
     }
 
     let remaining = verification.specific_findings().filter(|finding| !finding.fixed).count();

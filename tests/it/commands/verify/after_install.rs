@@ -1,4 +1,4 @@
-//! `verify` passes after a successful `install`, unless a lock entry is stale.
+//! `verify` passes after a successful `install`, unless a lock entry is stale or incomplete.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -85,7 +85,9 @@ fn lock_file_from_another_platform_is_compared_through_the_archive() {
         fixture.root([("acme/net", "1.0.0")]);
         fixture.run(["lock", "--platform", "darwin_arm64"]).expect_code(0);
 
-        let outcome = install_and_verify(&fixture, arguments);
+        fixture.cx.run(["install", "--platform", LINUX].iter().chain(arguments)).expect_code(0);
+        let outcome =
+            fixture.run(["verify", "--platform", LINUX]).expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stderr.contains("`provender lock --platform linux_amd64`"), "{outcome}");
 
         fs::write(fixture.installed_in(".", "1.0.0", "extra"), "").unwrap();

@@ -142,9 +142,9 @@ const DAMAGES: [Damage; 20] = [
             fs::remove_dir_all(fixture.cx.cache()).unwrap();
             edit_lock(fixture, |text| without_lines(&text, |line| line.contains("h1:")));
         },
-        &[],
-        0,
-        AfterFix::Nothing,
+        &["unlocked 2.0.0 linux_amd64", "unlocked 1.0.0 linux_amd64"],
+        exit_code::DIFFERENCE,
+        AfterFix::All,
     ),
     (
         "lock file with nothing but an h1 hash that is another package's",
@@ -463,4 +463,26 @@ fn no_file_behind_a_link_is_made_executable() {
         outside.join(plugin.file_name().unwrap()).metadata().unwrap().permissions().mode() & 0o777,
         0o600
     );
+}
+
+#[test]
+fn changed_h1_is_unlocked_and_stays_while_other_problems_are_fixed() {
+    let fixture = installed();
+    edit_lock(&fixture, |text| {
+        let own = text.split('"').find(|part| part.starts_with("h1:")).unwrap();
+        text.replace(own, "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=")
+    });
+    fs::remove_dir_all(dir(&fixture, "net", "1.0.0")).unwrap();
+
+    let outcome = run_verify(&fixture, &[]).expect_code(exit_code::DIFFERENCE);
+    for command in ["verify --registry", "lock --platform linux_amd64", "install"] {
+        assert!(outcome.stderr.contains(&format!("`provender {command}")), "{outcome}");
+    }
+
+    let outcome = run_verify(&fixture, &["--fix", "--json"]).expect_code(exit_code::DIFFERENCE);
+    assert_eq!(
+        reported_problems(&outcome),
+        ["unlocked 2.0.0 linux_amd64", "missing 1.0.0 linux_amd64 fixed"]
+    );
+    run_verify(&fixture, &["--registry"]).expect_code(exit_code::VERIFICATION);
 }

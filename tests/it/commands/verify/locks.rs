@@ -193,8 +193,9 @@ fn both_forms_of_h1_are_distinguished() {
     edit_lock(&fixture, |text| text.replace(&directory, &zip));
 
     verify(&fixture, &["--mirror", "mirror"]).expect_code(0);
-    let outcome = fixture.cx.run(["verify", "--platform", LINUX]).expect_code(0);
-    assert!(outcome.stderr.contains("only has a hash of the archive"), "{outcome}");
+    let outcome =
+        fixture.cx.run(["verify", "--platform", LINUX]).expect_code(exit_code::DIFFERENCE);
+    assert!(outcome.stdout.contains("match a locked archive"), "{outcome}");
     verify(&fixture, &["--registry"]).expect_code(0);
 }
 
@@ -493,4 +494,18 @@ fn offline_makes_no_request() {
 
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert!(fixture.lock_file().unwrap().contains(NET));
+}
+
+#[test]
+fn package_without_a_hash_to_compare_is_skipped() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.cx.write(&format!("plain/{NET}/1.0.0/{LINUX}/terraform-provider-net"), "in-house");
+
+    for scope in [&[][..], &["--root", ".", "--platform", LINUX]] {
+        let outcome =
+            fixture.cx.run([&["mirror", "verify", "plain"], scope].concat()).expect_code(0);
+        let summary = "verified 0 provider packages, skipped 1 provider package, no problems\n";
+        assert_eq!(outcome.stdout, summary, "{outcome}");
+    }
 }

@@ -322,3 +322,23 @@ fn root_modules_without_providers_and_trees_are_verified() {
     let outcome = run_verify(&fixture, &["--chdir", "a"]).expect_code(0);
     assert!(outcome.stderr.contains("skipped modules"), "{outcome}");
 }
+
+#[test]
+fn registry_check_names_root_modules_without_a_module_lock() {
+    let fixture = registry_with_remote_module();
+    let local_call = "module \"inner\" {\n  source = \"./inner\"\n}\n";
+    fixture.cx.write("direct/main.tf", remote_module_call());
+    fixture.cx.write("indirect/main.tf", local_call);
+    fixture.cx.write("indirect/inner/main.tf", remote_module_call());
+    fixture.cx.write("local/main.tf", local_call);
+    fixture.cx.write("local/inner/main.tf", "");
+
+    let arguments = ["--registry", "--root", "direct", "--root", "indirect", "--root", "local"];
+    assert_snapshot!(run_verify(&fixture, &arguments), @"
+    code: 0
+    --- stdout
+    verified 0 provider packages, no problems
+    --- stderr
+    note: skipped the remote modules of `direct`, `indirect`: there is no module lock
+    ");
+}
