@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, shell_word,
+    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint,
 };
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
@@ -33,30 +33,21 @@ impl From<DiskError> for LockFileError {
 impl From<LockFileError> for Diagnostic {
     fn from(error: LockFileError) -> Self {
         match error {
-            LockFileError::Invalid { name, path, source } => {
-                // The parser knows only the file's name, but git needs its path.
-                let by_name =
-                    conflict_hint(&path.file_name().unwrap_or_default().to_string_lossy());
-                let path = path.user_display().to_string();
-
-                Self::from(source)
-                    .map_hints(|hint| if hint == by_name { conflict_hint(&path) } else { hint })
-                    .context(format!("cannot use the {name} `{path}`"))
-            }
+            LockFileError::Invalid { name, path, source } => Self::from(source)
+                .context(format!("cannot use the {name} `{}`", path.user_display())),
             LockFileError::Other(error) => error,
         }
     }
 }
 
-/// The hint for an unresolved merge conflict in the lock file at `path`.
-pub(super) fn conflict_hint(path: &str) -> Hint {
-    let command =
-        if path.ends_with(LOCK_FILE_NAME) { Suggestion::Install } else { Suggestion::lock() };
-    let path = shell_word(path);
-
-    hint!("keep one side, e.g. with `git checkout --ours {path}`, then run ")
-        .command(command)
-        .text(" to complete it")
+/// The hint for an unresolved merge conflict in a lock file. It names no side of git's, because a
+/// merge and a rebase swap them, and the wrong side undoes the upgrades of the main branch.
+pub(super) fn conflict_hint() -> Hint {
+    hint!(
+        "take the main branch's lock files, run ",
+        Suggestion::lock(),
+        ", and repeat your own upgrades"
+    )
 }
 
 /// The error for a lock file that has to exist.

@@ -24,7 +24,6 @@ use provender_foundation::hcl::{
 };
 use provender_foundation::version::{ModuleVersion, ModuleVersionError};
 
-use crate::lockfile::MODULE_LOCK_NAME;
 use crate::lockfile::file::conflict_hint;
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
 
@@ -34,7 +33,7 @@ impl ModuleLock {
     /// Fails if the text has invalid syntax or values, a merge conflict, or an unknown block or
     /// argument.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
-        read_hcl_file(text, conflict_hint(MODULE_LOCK_NAME), |body, problems| {
+        read_hcl_file(text, conflict_hint(), |body, problems| {
             let mut reader =
                 LockReader { lock: Self::default(), seen_keys: BTreeSet::new(), problems };
 

@@ -19,7 +19,6 @@ use provender_foundation::hcl::{
 };
 use provender_foundation::version::{Version, VersionConstraints};
 
-use crate::lockfile::LOCK_FILE_NAME;
 use crate::lockfile::file::conflict_hint;
 use crate::lockfile::providers::locks::{Locks, ProviderLock};
 
@@ -53,7 +52,7 @@ impl Locks {
         tool: Tool,
         non_canonical: NonCanonicalConstraints,
     ) -> Result<Self, HclFileError> {
-        read_hcl_file(text, conflict_hint(LOCK_FILE_NAME), |body, problems| {
+        read_hcl_file(text, conflict_hint(), |body, problems| {
             let mut reader = LockReader { tool, non_canonical, locks: Self::default(), problems };
 
             for attribute in &body.attributes {

@@ -147,7 +147,7 @@ fn json_has_the_error_of_each_root_module() {
 }
 
 #[test]
-fn hint_for_a_merge_conflict_has_the_path_of_the_lock_file() {
+fn merge_conflict_names_the_lock_file_and_the_main_branch() {
     for path in ["a/.terraform.lock.hcl", "a/.provender.lock.hcl"] {
         let fixture = Fixture::standard();
         fixture.root_in("a", [("acme/net", "")]);
@@ -155,7 +155,8 @@ fn hint_for_a_merge_conflict_has_the_path_of_the_lock_file() {
 
         let outcome = fixture.run(["lock", "-r"]).expect_code(exit_code::LOCAL);
 
-        assert!(outcome.stderr.contains(&format!("`git checkout --ours {path}`")), "{outcome}");
+        assert!(outcome.stderr.contains(path), "{outcome}");
+        assert!(outcome.stderr.contains("take the main branch's lock files"), "{outcome}");
     }
 }
 
