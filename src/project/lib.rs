@@ -35,7 +35,7 @@ pub use exec::{
     install_for_call,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
-pub use hash_owners::{HashOwners, LockCoverage, has_checksum_list};
+pub use hash_owners::{HashOwners, LockCoverage, has_checksums};
 pub use install::{
     InstallOptions, InstallReport, InstallRequest, LockUpdate, install, install_addresses,
     install_roots, preview_install,

@@ -24,8 +24,8 @@ pub(crate) struct LockArgs {
     /// Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file,
     /// or else the current one]
     ///
-    /// Other platforms stay locked. With `--upgrade`, they are locked for the new version, too.
-    /// Old packages may be downloaded to learn these platforms.
+    /// Other platforms stay locked. A new version also gets the platforms of the project file, or
+    /// else those of the old version, whose packages may be downloaded to learn them.
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     pub(crate) platform: Vec<String>,
 

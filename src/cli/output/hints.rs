@@ -55,7 +55,10 @@ impl RunArguments {
 
     fn command(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> String {
         let (subcommand, arguments) = spell(suggestion);
-        if !matches!(subcommand, "install" | "lock" | "tree" | "upgrade" | "verify") {
+        if !matches!(
+            subcommand,
+            "install" | "lock" | "providers lock" | "tree" | "upgrade" | "verify"
+        ) {
             return format!("`provender {subcommand} {}`", arguments.join(" "));
         }
 
@@ -67,6 +70,10 @@ impl RunArguments {
         words.extend(arguments);
         words.extend(self.platform_option(suggestion));
         words.extend_from_slice(&self.common);
+        if matches!(suggestion, Suggestion::LockFromMirror { .. }) {
+            // The command names the mirror with its own option.
+            words.retain(|word| !word.starts_with("--mirror "));
+        }
 
         let command = format!("`provender {}`", words.join(" "));
         if self.secret_options.is_empty() {
@@ -123,7 +130,7 @@ fn is_repair(suggestion: &Suggestion) -> bool {
 /// Whether the command may change the selected versions of a root module that has not failed.
 fn changes_valid_locks(suggestion: &Suggestion) -> bool {
     let Suggestion::Lock(lock) = suggestion else {
-        return matches!(suggestion, Suggestion::Upgrade(_));
+        return matches!(suggestion, Suggestion::Upgrade(_) | Suggestion::LockFromMirror { .. });
     };
     lock.prunes
         || !lock.upgrades.is_empty()
@@ -134,6 +141,12 @@ fn changes_valid_locks(suggestion: &Suggestion) -> bool {
 fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
     match suggestion {
         Suggestion::Lock(lock) => ("lock", lock_arguments(lock)),
+        Suggestion::LockFromMirror { provider, platform, mirror_option } => {
+            let (name, location) = mirror_option.split_once('=').unwrap_or_default();
+            let mirror = format!("{name}={}", shell_word(location));
+            let platform = format!("-platform={platform}");
+            ("providers lock", vec![mirror, platform, shell_word(provider)])
+        }
         Suggestion::Install | Suggestion::InstallMissing => ("install", vec![]),
         Suggestion::InstallModules => ("install", vec![flag("modules-only")]),
         Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),

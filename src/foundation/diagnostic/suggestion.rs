@@ -9,6 +9,13 @@ use std::collections::BTreeSet;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Suggestion {
     Lock(LockSuggestion),
+    /// Lock a mirror's package although it matches no locked hash. `mirror_option` is an option of
+    /// `providers lock`, such as `-fs-mirror=DIR`.
+    LockFromMirror {
+        provider: String,
+        platform: String,
+        mirror_option: String,
+    },
     Install,
     InstallModules,
     /// Install the packages that this run has found missing, for the platforms of the run.

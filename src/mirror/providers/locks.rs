@@ -13,7 +13,7 @@ use provender_foundation::version::Version;
 use provender_packages::provider::{
     CachedProviderFetcher, PackageMeta, ProviderRequirement, VersionChoice, WorkerSlot,
 };
-use provender_project::{HashOwners, LockCoverage, PackageHasher, has_checksum_list};
+use provender_project::{HashOwners, LockCoverage, PackageHasher, has_checksums};
 
 /// The hashes in lock files, by version. A package has to match each of these lists.
 #[derive(Default)]
@@ -119,11 +119,11 @@ impl<'a> HashesByVersion<'a> {
     ) -> bool {
         owners.read_checksums(source, locked).await;
 
-        let has_checksum = locked.iter().any(|hash| hash.scheme() == HashScheme::Zh);
+        let has_archive_hash = locked.iter().any(|hash| hash.scheme() == HashScheme::Zh);
         match owners.compare(&id.platform, hashes, locked) {
             LockCoverage::Locked | LockCoverage::PlatformNotLocked => return false,
-            LockCoverage::Mismatch if has_checksum => return true,
-            LockCoverage::Unknown if has_checksum_list(locked) => return true,
+            LockCoverage::Mismatch if has_archive_hash => return true,
+            LockCoverage::Unknown if has_checksums(locked) => return true,
             LockCoverage::Mismatch | LockCoverage::Unknown => {}
         }
 

@@ -33,6 +33,8 @@ use crate::report::Reporter;
 pub struct Clients {
     pub http: Client,
     pub source: Box<dyn PackageSource>,
+    /// How `providers lock` selects the mirror of `source`, e.g. `-fs-mirror=DIR`, if that is known.
+    pub mirror_option: Option<String>,
     /// Providers under development, which are not installed.
     pub dev_overrides: BTreeMap<ProviderAddr, DevOverride>,
     /// The tools' plugin cache, if configured.
@@ -85,6 +87,7 @@ impl RunContext<'_> {
 
         Ok(Clients {
             source: Box::new(PolicySource { source: providers, policy: Arc::clone(&policy) }),
+            mirror_option: sources.mirror_option(),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
             modules: ModuleResolver { policy, ..self.module_resolver(sources, modules) },

@@ -188,6 +188,32 @@ impl PackageSources {
         !methods.is_empty() && methods.iter().all(is_mirror)
     }
 
+    /// The option of `providers lock` that selects the mirror of these sources, for hints. `None`
+    /// unless exactly one mirror is configured.
+    pub(super) fn mirror_option(&self) -> Option<String> {
+        if let SourceKind::Mirror(location, _) = &self.kind {
+            let is_dir = matches!(location, MirrorLocation::Dir(_));
+            let name = if is_dir { "-fs-mirror" } else { "-net-mirror" };
+            return Some(format!("{name}={location}"));
+        }
+
+        let mut options =
+            self.installation()?.methods.iter().filter_map(|method| match &method.kind {
+                InstallationMethodKind::Direct => None,
+                InstallationMethodKind::FilesystemMirror { path } => {
+                    Some(format!("-fs-mirror={}", path.display()))
+                }
+                InstallationMethodKind::NetworkMirror { url, .. } => {
+                    Some(format!("-net-mirror={}", RedactedUrl::new(url)))
+                }
+                InstallationMethodKind::OciMirror { template } => {
+                    Some(format!("-oci-mirror={template}"))
+                }
+            });
+        let first = options.next();
+        if options.next().is_none() { first } else { None }
+    }
+
     /// Names the network mirror of the CLI configuration, if this command asks registries instead.
     fn unused_mirror_hint(&self) -> Option<String> {
         if self.kind != SourceKind::Registries {

@@ -258,6 +258,16 @@ impl<'e> RunContext<'e> {
         self.settings.platforms.as_ref().or(self.project.platforms())
     }
 
+    /// The platforms of the project files, whatever `--platform` says.
+    pub fn project_platforms(&self) -> Option<&BTreeSet<Platform>> {
+        self.project.platforms()
+    }
+
+    /// Whether the command line names the mirror to read, and not a variable or a file.
+    pub fn has_explicit_mirror(&self) -> bool {
+        self.settings.source.as_ref().is_some_and(|source| source.mirror().is_some())
+    }
+
     /// The named platforms, or else the current one.
     pub fn platforms(&self) -> BTreeSet<Platform> {
         self.named_platforms().cloned().unwrap_or_else(|| [Platform::current()].into())

@@ -23,7 +23,7 @@ pub use explain::{
     ExplainRequest, ExplainedHost, ExplainedMethod, SourceExplanation, explain, explain_host,
 };
 pub use fetch::cache_access::{tolerate_cache_error, warn_cache_unusable};
-pub use fetch::cached_fetcher::{CachedProviderFetcher, FetchedProviderPackage, LocatedPackage};
+pub use fetch::cached_fetcher::{CachedProviderFetcher, FetchedProviderPackage};
 pub use fetch::downloader::{
     PackageSizes, ProviderDownloader, SignaturePolicy, VerifiedDownload, claim_download_file,
     open_download_file,
@@ -49,6 +49,6 @@ pub use source::{
     AIR_GAP_HINT, AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums,
     FilesystemMirrorSource, HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy,
     OriginSource, PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain,
-    SourceError, SourceFilter, SourceTrust, StoredArchive, find_packages,
+    SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, find_packages,
 };
 pub(crate) use source::{OciMirrorSource, PolicySource, RoutingSource};

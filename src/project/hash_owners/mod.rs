@@ -157,7 +157,7 @@ impl HashOwners {
         }
 
         // Without checksums, a mirror can pass off the locked package as that of another platform.
-        let may_be_moved = !self.has_checksums && has_checksum_list(locked);
+        let may_be_moved = !self.has_checksums && has_checksums(locked);
         if unowned.is_empty() && !platforms.is_empty() && !may_be_moved {
             LockCoverage::PlatformNotLocked
         } else {
@@ -271,11 +271,10 @@ impl HashOwners {
     }
 }
 
-/// Whether the `zh:` hashes of a lock entry must come from the publisher's checksums, which cover
-/// every platform. Otherwise each may have come with the `h1:` hash of its package.
-pub fn has_checksum_list(locked: &[PackageHash]) -> bool {
-    let count = |scheme| locked.iter().filter(|hash| hash.scheme() == scheme).count();
-    count(HashScheme::Zh) > count(HashScheme::H1)
+/// Whether a lock entry is taken to have the publisher's checksums, which cover every platform. A
+/// single `zh:` hash does not show that, because `tofu init` writes one behind a network mirror.
+pub fn has_checksums(locked: &[PackageHash]) -> bool {
+    locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh).count() > 1
 }
 
 /// Whether `hash` can match a package: it is well-formed, and has a scheme that the tools know.

@@ -16,7 +16,8 @@ use provender_packages::provider::{
 use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
 use provender_protocols::http::SpecifiedBy;
 
-use crate::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::install::installer::{InstallJob, ProviderInstaller};
+use crate::roots::HashedPackage;
 
 /// The providers and platforms to install into `dir`.
 #[derive(Debug, Clone)]
@@ -132,6 +133,6 @@ async fn is_verified(
     Ok(cached.is_some())
 }
 
-fn installed_outcome(id: PackageId, package: InstalledProvider) -> PackageOutcome {
+fn installed_outcome(id: PackageId, package: HashedPackage) -> PackageOutcome {
     PackageOutcome::new(id, Action::Installed, Some(package.verdict), package.size)
 }

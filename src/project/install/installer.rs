@@ -8,16 +8,16 @@ use provender_foundation::address::PackageId;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::{CacheError, NeededContent};
-use provender_packages::provider::verify::{PublishedHashes, UnpackedPackage};
+use provender_packages::provider::verify::UnpackedPackage;
 use provender_packages::provider::{
-    CachedProviderFetcher, FetchedProviderPackage, LocatedPackage, LockedHashes, PackageError,
-    PackageLocation, PackageMeta, PluginCache, ProvidersDir, SourceTrust, StagedPackage,
-    UnpackMode, WorkerSlot, tolerate_cache_error,
+    CachedProviderFetcher, FetchedProviderPackage, LockedHashes, PackageError, PackageLocation,
+    PackageMeta, PluginCache, ProvidersDir, StagedPackage, Supplier, UnpackMode, WorkerSlot,
+    tolerate_cache_error,
 };
 use provender_packages::report::PackageStage;
-use provender_protocols::signature::Verdict;
 
 use crate::install::plugin_cache;
+use crate::roots::HashedPackage;
 
 /// Installs packages into one directory.
 pub(crate) struct ProviderInstaller<'a> {
@@ -25,18 +25,6 @@ pub(crate) struct ProviderInstaller<'a> {
     pub(crate) providers_dir: &'a ProvidersDir,
     /// Where the packages themselves are stored, if the user shares them between root modules.
     pub(crate) plugin_cache: Option<&'a PluginCache>,
-}
-
-/// An installed package.
-pub(crate) struct InstalledProvider {
-    pub(crate) verdict: Verdict,
-    /// The size of its archive, if there was one.
-    pub(crate) size: Option<u64>,
-    /// The known hashes of its archive.
-    pub(crate) archive_hashes: Vec<PackageHash>,
-    /// The hashes that were published with it.
-    pub(crate) published: PublishedHashes,
-    pub(crate) h1: PackageHash,
 }
 
 /// A package to install, with its metadata if that was needed.
@@ -74,18 +62,13 @@ impl ProviderInstaller<'_> {
         job: InstallJob,
         locked_hashes: LockedHashes<'_>,
         slot: &WorkerSlot,
-    ) -> Result<InstalledProvider, PackageError> {
+    ) -> Result<HashedPackage, PackageError> {
+        let fetcher = self.cached_fetcher;
         let meta = match job.meta {
             Some(meta) => meta,
-            None => match self
-                .cached_fetcher
-                .locate(&job.id, locked_hashes, NeededContent::Files)
-                .await?
-            {
-                LocatedPackage::Announced(meta) => *meta,
-                LocatedPackage::Cached(cached) => {
-                    return self.install_archive(*cached, locked_hashes).await;
-                }
+            None => match fetcher.lookup(&job.id, locked_hashes, NeededContent::Files).await? {
+                Some(cached) => return self.install_archive(cached, locked_hashes).await,
+                None => fetcher.source.package_meta(&job.id).await?,
             },
         };
         if let PackageLocation::Directory(dir) = meta.location.clone() {
@@ -93,30 +76,29 @@ impl ProviderInstaller<'_> {
         }
 
         let target = self.providers_dir.dir(&meta.id);
-        let plugin_cache = self.plugin_cache_for(meta.trust);
+        let plugin_cache = self.plugin_cache_for(meta.supplier());
         let unpack_mode =
             plugin_cache.map_or(UnpackMode::Files, |cache| cache.unpack_mode(&meta.id));
-        let fetched = self
-            .cached_fetcher
-            .fetch(&meta, &target, slot, unpack_mode, NeededContent::Files)
-            .await?;
+        let fetched =
+            fetcher.fetch(&meta, &target, slot, unpack_mode, NeededContent::Files).await?;
         self.install_archive(fetched, locked_hashes).await
     }
 
     /// The plugin cache, if the package source is trusted. A package that the repository has chosen
     /// must not enter a cache that other projects use.
-    fn plugin_cache_for(&self, trust: SourceTrust) -> Option<&PluginCache> {
-        if trust == SourceTrust::Trusted { self.plugin_cache } else { None }
+    fn plugin_cache_for(&self, supplier: Supplier) -> Option<&PluginCache> {
+        if supplier == Supplier::Checkout { None } else { self.plugin_cache }
     }
 
     async fn install_archive(
         &self,
         fetched: FetchedProviderPackage,
         locked_hashes: LockedHashes<'_>,
-    ) -> Result<InstalledProvider, PackageError> {
+    ) -> Result<HashedPackage, PackageError> {
         let downloader = self.cached_fetcher.downloader;
         let package = Arc::clone(&fetched.package);
         let published = fetched.published.clone();
+        let supplier = fetched.supplier;
         downloader.reporter.on_stage(package.id(), PackageStage::Unpacking);
 
         let check = |h1: &PackageHash| {
@@ -124,7 +106,7 @@ impl ProviderInstaller<'_> {
             locked_hashes.check(lock_match, &package.hashes(), h1)
         };
 
-        let linked = match self.plugin_cache_for(fetched.trust) {
+        let linked = match self.plugin_cache_for(supplier) {
             Some(cache) => {
                 plugin_cache::install(cache, self.providers_dir, &fetched, downloader, check)
                     .await?
@@ -146,10 +128,11 @@ impl ProviderInstaller<'_> {
         };
 
         let published = downloader.lockable_hashes(published);
-        Ok(InstalledProvider {
+        Ok(HashedPackage {
             verdict: package.verdict().clone(),
             size: Some(package.size()),
-            archive_hashes: package.hashes(),
+            archive: package.hashes(),
+            supplier,
             published,
             h1,
         })
@@ -161,8 +144,8 @@ impl ProviderInstaller<'_> {
         meta: PackageMeta,
         dir: PathBuf,
         locked_hashes: LockedHashes<'_>,
-    ) -> Result<InstalledProvider, PackageError> {
-        let published = meta.published_hashes();
+    ) -> Result<HashedPackage, PackageError> {
+        let supplier = meta.supplier();
         let id = meta.id;
         let providers_dir = self.providers_dir.clone();
         let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
@@ -179,13 +162,7 @@ impl ProviderInstaller<'_> {
         locked_hashes.check(lock_match, std::slice::from_ref(&h1), staged.h1())?;
 
         run_blocking(move || staged.install()).await?;
-        Ok(InstalledProvider {
-            verdict: Verdict::Unauthenticated,
-            size: None,
-            archive_hashes: Vec::new(),
-            published,
-            h1,
-        })
+        Ok(HashedPackage::unpacked(h1, supplier))
     }
 }
 
@@ -195,11 +172,11 @@ fn stage(
     providers_dir: &ProvidersDir,
     mut fetched: FetchedProviderPackage,
 ) -> Result<StagedPackage, CacheError> {
-    let FetchedProviderPackage { package, published, recorded, file, entry, .. } = &mut fetched;
+    let FetchedProviderPackage { package, published, file, entry, .. } = &mut fetched;
     let Some(entry) = entry else { return providers_dir.stage(package) };
 
     let had_file = file.is_some();
-    match entry.insert(package, recorded.as_ref().unwrap_or(published), file) {
+    match entry.insert(package, published, file) {
         Ok(cached) => providers_dir.stage_cached(package, cached, Arc::clone(entry)),
         Err(error) if error.is_about_disk() && had_file == file.is_some() => {
             let staged = providers_dir.stage(package)?;

@@ -22,7 +22,7 @@ use crate::lock::{
     hash_packages, needed_packages,
 };
 use crate::resolve::{LockDiff, RejectedVersions, VersionOverrides};
-use crate::roots::{ConfiguredRoot, DependencyScope, LockingState};
+use crate::roots::{ConfiguredRoot, DependencyScope, HashCommand, LockingState};
 
 /// Whether an installation updates lock files as the tool's `init` does, or as `provender lock`
 /// does.
@@ -127,7 +127,7 @@ impl<'a> OtherPlatforms<'a> {
         waiting.retain(|install| install.state.has_pending_packages());
 
         self.packages.retain(|_, states| !states.iter().all(|state| state.has_failed()));
-        hash_packages(self.packages, downloader, &self.options).await;
+        hash_packages(self.packages, HashCommand::Install, downloader, &self.options).await;
 
         for install in waiting {
             install.finish_if_complete().await;

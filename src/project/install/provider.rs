@@ -6,24 +6,21 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{LockSuggestion, UserDisplay, hint};
-use provender_foundation::hash::HashScheme;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{LinkMode, NeededContent};
-use provender_packages::provider::verify::PublishedHashes;
 use provender_packages::provider::{
     CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderDownloader,
-    WorkerSlot,
+    Supplier, WorkerSlot,
 };
 use provender_packages::report::{Action, PackageOutcome};
 
-use crate::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::install::installer::{InstallJob, ProviderInstaller};
 use crate::install::pending::{PendingInstall, difference};
 use crate::install::plan::{LocalAvailability, ProviderPlan};
 use crate::install::plugin_cache::{self, PluginCacheEntry};
 use crate::install::units::ProviderCacher;
-use crate::roots::{
-    detect_replaced_release, hashes_after_install, hashes_after_link, unattributed_hashes,
-};
+use crate::lock::attribute_cached_hashes;
+use crate::roots::{HashCommand, HashRules, HashedPackage, unattributed_hashes};
 
 /// The result for a package, and its new lock entry.
 pub(super) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
@@ -134,9 +131,9 @@ impl<'p> RequiredProvider<'p> {
             state.mark_needs_lock();
         }
 
-        let hashes = hashes_after_link(state.existing_hashes(self.id), entry.h1);
+        let package = HashedPackage::unpacked(entry.h1, Supplier::Cache);
         let outcome = PackageOutcome::new(self.id.clone(), Action::Installed, entry.verdict, None);
-        Ok((outcome, state.new_lock(self.id, hashes)))
+        Ok((outcome, self.updated_lock(&package).await))
     }
 
     /// Installs the package from the cache or by download, and replaces any installed copy. `meta`
@@ -205,39 +202,43 @@ impl<'p> RequiredProvider<'p> {
         (PackageOutcome::new(self.id.clone(), action, None, size), lock)
     }
 
-    async fn installed_result(&self, installed: InstalledProvider) -> PackageResult {
-        let id = self.id;
-        let state = &self.install.state;
-        let locked = state.existing_hashes(id);
-        let is_read_only = self.install.request.lock_mode == LockMode::Locked;
-        if is_read_only && !locked.contains(&installed.h1) {
+    async fn installed_result(&self, mut package: HashedPackage) -> PackageResult {
+        let rules = self.hash_rules();
+        if rules.command == HashCommand::InstallLocked && !rules.locked.contains(&package.h1) {
             self.note_missing_h1();
         }
+        if package.supplier == Supplier::Cache {
+            package = attribute_cached_hashes(self.cached_fetcher(), self.id, rules, package).await;
+        }
 
-        // Do not add checksums that contradict the locked ones, or replaced packages of other
-        // platforms would be accepted. A single `zh:` hash is no contradiction: it may be for a
-        // custom build, and `init` adds the checksums beside it.
-        let InstalledProvider { mut published, archive_hashes: mut own, h1, .. } = installed;
-        let has_checksums =
-            locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh).count() > 1;
-        if (has_checksums || is_read_only)
-            && published.checksums().iter().any(|hash| !locked.contains(hash))
-            && let Some(error) = detect_replaced_release(id, locked, &published)
-        {
+        let lock = self.updated_lock(&package).await;
+        let verdict = Some(package.verdict);
+        (PackageOutcome::new(self.id.clone(), Action::Installed, verdict, package.size), lock)
+    }
+
+    fn hash_rules(&self) -> HashRules<'_> {
+        let command = match self.install.request.lock_mode {
+            LockMode::Locked => HashCommand::InstallLocked,
+            LockMode::Keep | LockMode::Upgrade => HashCommand::Install,
+        };
+        self.install.state.hash_rules(command, self.id)
+    }
+
+    /// The lock entry after the installation of `package`. The package was compared with the entry
+    /// before its files were placed.
+    async fn updated_lock(&self, package: &HashedPackage) -> Arc<ProviderLock> {
+        let state = &self.install.state;
+        let rules = self.hash_rules();
+        let update = rules.apply(package);
+
+        if let Some(error) = update.replaced_release(self.id) {
             tracing::warn!("{error}");
-            published = PublishedHashes::default();
+        }
+        if !unattributed_hashes(rules, package, &update, self.downloader.cache).await.is_empty() {
+            state.record_unattributed(self.id);
         }
 
-        let new = hashes_after_install(state.tool(), &[], h1.clone(), &published, &own);
-        let hashes = hashes_after_install(state.tool(), locked, h1.clone(), &published, &own);
-        own.push(h1);
-        if !unattributed_hashes(locked, &own, new, self.downloader.cache).await.is_empty() {
-            state.record_unattributed(id);
-        }
-
-        let verdict = Some(installed.verdict);
-        let outcome = PackageOutcome::new(id.clone(), Action::Installed, verdict, installed.size);
-        (outcome, state.new_lock(id, hashes))
+        state.new_lock(self.id, update.added)
     }
 
     /// Names the command that lets later runs link the package. The reporter prints it only once.

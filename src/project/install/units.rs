@@ -12,7 +12,8 @@ use provender_packages::provider::{
     CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, WorkerSlot,
 };
 
-use crate::lock::{HashedPackage, PackageHasher};
+use crate::lock::PackageHasher;
+use crate::roots::HashedPackage;
 
 /// Adds the providers of a unit to the cache.
 pub(super) struct ProviderCacher<'c>(PackageHasher<'c>);

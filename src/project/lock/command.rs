@@ -13,8 +13,8 @@ use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
 use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries};
 use crate::roots::{
-    DependencyScope, RunSummary, SearchMode, SelectedRoots, explain_other_tool, reject_directories,
-    update_copies,
+    DependencyScope, HashCommand, RunSummary, SearchMode, SelectedRoots, explain_other_tool,
+    reject_directories, update_copies,
 };
 
 /// Which dependencies to lock.
@@ -138,6 +138,15 @@ pub async fn lock(
             }
             LockRules::Default | LockRules::Prune => RejectedVersions::Raise,
             LockRules::LikeTool { .. } => RejectedVersions::Refuse,
+        },
+        hash_command: match selection.rules {
+            _ if options.is_check => HashCommand::LockCheck,
+            LockRules::LikeTool { oci_mirror }
+                if oci_mirror.is_some() || context.has_explicit_mirror() =>
+            {
+                HashCommand::LockFromTrustedMirror
+            }
+            LockRules::Default | LockRules::Prune | LockRules::LikeTool { .. } => HashCommand::Lock,
         },
         options: LockOptions {
             requires_all_platforms: matches!(selection.rules, LockRules::LikeTool { .. }),

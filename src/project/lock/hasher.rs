@@ -8,16 +8,17 @@ use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::NeededContent;
-use provender_packages::provider::verify::{
-    ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage,
-};
+use provender_packages::provider::verify::{ContentHashes, PackageExpectation, UnpackedPackage};
 use provender_packages::provider::{
-    CachedProviderFetcher, FetchedProviderPackage, LocatedPackage, LockedHashes, PackageError,
-    PackageLocation, PackageMeta, PackageSource, ProviderDownloader, UnpackMode, WorkerSlot,
-    tolerate_cache_error,
+    CachedProviderFetcher, FetchedProviderPackage, LockedHashes, MirrorUse, PackageError,
+    PackageLocation, PackageMeta, PackageSource, ProviderDownloader, Supplier, UnpackMode,
+    WorkerSlot, tolerate_cache_error,
 };
 use provender_packages::report::PackageStage;
-use provender_protocols::signature::{GpgEnforcement, Verdict};
+use provender_protocols::signature::GpgEnforcement;
+
+use crate::hash_owners::{check_metadata, has_checksums};
+use crate::roots::{HashCommand, HashRules, HashedPackage};
 
 /// Gets the hashes of packages from the cache, from registry metadata or by download.
 #[derive(Clone, Copy)]
@@ -27,26 +28,6 @@ pub struct PackageHasher<'a> {
     pub(crate) temp_dir: &'a Path,
     /// Whether the cache must hold the package's files afterwards, or only its hashes.
     pub(crate) needed: NeededContent,
-}
-
-/// The hashes that may be locked for a package.
-pub(crate) struct HashedPackage {
-    pub(crate) verdict: Verdict,
-    /// The size of its archive, if known.
-    pub(crate) size: Option<u64>,
-    /// Hash of its directory.
-    pub(crate) h1: PackageHash,
-    /// The known hashes of its archive.
-    pub(crate) archive: Vec<PackageHash>,
-    /// The hashes that were published with it.
-    pub(crate) published: PublishedHashes,
-}
-
-impl HashedPackage {
-    /// The hashes of its archive and of its directory.
-    pub(crate) fn hashes(&self) -> impl Iterator<Item = &PackageHash> {
-        self.archive.iter().chain([&self.h1])
-    }
 }
 
 /// The result of looking for a package's hashes without downloading it.
@@ -68,26 +49,20 @@ impl<'a> PackageHasher<'a> {
         Self { cached_fetcher, temp_dir, needed: NeededContent::Hashes }
     }
 
-    /// Takes the hashes from the cache, if a `locked` hash matches the cached package. Otherwise
+    /// Takes the hashes from the cache, if a locked hash matches the cached package. Otherwise
     /// queries the source.
     pub(crate) async fn lookup(
         &self,
-        tool: Tool,
         id: &PackageId,
-        locked: &[PackageHash],
+        rules: HashRules<'_>,
     ) -> Result<HashLookup, PackageError> {
-        let meta = match self
-            .cached_fetcher
-            .locate(id, LockedHashes::Locked(locked), self.needed)
-            .await?
-        {
-            LocatedPackage::Announced(meta) => *meta,
-            LocatedPackage::Cached(cached) => {
-                return self.hash_archive(*cached).await.map(HashLookup::Known);
-            }
-        };
+        if let Some(cached) = self.lookup_cached(id, rules.locked).await? {
+            let hashed = attribute_cached_hashes(self.cached_fetcher, id, rules, cached).await;
+            return Ok(HashLookup::Known(hashed));
+        }
 
-        match self.trusted_registry_hashes(tool, &meta)? {
+        let meta = self.cached_fetcher.source.package_meta(id).await?;
+        match self.trusted_registry_hashes(rules.tool, &meta)? {
             Some(hashed) => self.check_min_age(&meta, hashed).map(HashLookup::Known),
             None => Ok(HashLookup::Unknown(meta)),
         }
@@ -127,13 +102,7 @@ impl<'a> PackageHasher<'a> {
             let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
             let package = package.map_err(PackageError::Unpacked)?;
 
-            return Ok(HashedPackage {
-                verdict: Verdict::Unauthenticated,
-                size: None,
-                h1: package.h1().clone(),
-                archive: Vec::new(),
-                published: meta.published_hashes(),
-            });
+            return Ok(HashedPackage::unpacked(package.h1().clone(), meta.supplier()));
         }
 
         // Packages that no cache stores are downloaded here. Other users must not read them.
@@ -203,6 +172,7 @@ impl<'a> PackageHasher<'a> {
             h1: h1.clone(),
             archive: vec![PackageHash::zh(registry.announced)],
             published: downloader.lockable_hashes(meta.published_hashes()),
+            supplier: meta.supplier(),
         }))
     }
 
@@ -216,6 +186,7 @@ impl<'a> PackageHasher<'a> {
 
         let published = fetched.published.clone();
         let package = Arc::clone(&fetched.package);
+        let supplier = fetched.supplier;
         let needed = self.needed;
         let contents = run_cpu_bound(move || inspect_and_cache(fetched, needed)).await?;
 
@@ -225,8 +196,59 @@ impl<'a> PackageHasher<'a> {
             h1: contents.h1_directory,
             archive: package.hashes(),
             published: downloader.lockable_hashes(published),
+            supplier,
         })
     }
+}
+
+/// Gives a package from the cache the supplier and the published hashes of this run's source, so
+/// that the lock entry becomes the same as without a cache.
+///
+/// The cache's record may be from another source. This asks the source only if the record suggests
+/// that its response could matter. If the request fails, the record's doubtful part is dropped.
+pub(crate) async fn attribute_cached_hashes(
+    CachedProviderFetcher { source, downloader }: CachedProviderFetcher<'_>,
+    id: &PackageId,
+    rules: HashRules<'_>,
+    cached: HashedPackage,
+) -> HashedPackage {
+    let mirror_use = source.mirror_use(&id.addr).await;
+    let (weakest, strongest) = match mirror_use {
+        MirrorUse::Never => (Supplier::Registry, Supplier::Registry),
+        MirrorUse::BesideRegistry => (Supplier::Mirror, Supplier::Registry),
+        MirrorUse::InsteadOfRegistry | MirrorUse::Always => (Supplier::Mirror, Supplier::Mirror),
+    };
+
+    let published = cached.published.signed_by_registry();
+    let certain = HashedPackage { published, supplier: weakest, ..cached.clone() };
+    let possible = HashedPackage { supplier: strongest, ..cached };
+
+    // A mirror's record does not show which checksums the registry would add.
+    let may_lack_checksums = mirror_use == MirrorUse::Never
+        && !possible.published.is_from_registry()
+        && !has_checksums(rules.locked);
+    let is_doubtful = may_lack_checksums || rules.apply(&certain) != rules.apply(&possible);
+    if !is_doubtful || rules.command == HashCommand::InstallLocked {
+        return certain;
+    }
+
+    let meta = source.package_meta(id).await.map_err(PackageError::from);
+    let meta = match meta.and_then(|meta| check_metadata(&meta, downloader).map(|()| meta)) {
+        Ok(meta) => meta,
+        Err(error) => {
+            tracing::info!("cannot get the published hashes of {id}: {error}");
+            return certain;
+        }
+    };
+
+    // The hashes that come with another archive say nothing about the cached one.
+    let announced = meta.announced_digest().map(PackageHash::zh);
+    if announced.is_some_and(|hash| !certain.archive.contains(&hash)) {
+        return certain;
+    }
+
+    let published = downloader.lockable_hashes(meta.published_hashes());
+    HashedPackage { published, supplier: meta.supplier(), ..certain }
 }
 
 /// The hashes of an archive's contents. The cache stores them with the archive, unless its disk

@@ -21,8 +21,8 @@ mod unpinned;
 mod write;
 
 pub use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
-pub(crate) use hasher::HashedPackage;
 pub use hasher::PackageHasher;
+pub(crate) use hasher::attribute_cached_hashes;
 pub(crate) use modules::{apply_module_changes, change_action};
 pub(crate) use plan::{LockPlan, apply_plans};
 pub(crate) use platforms::PlatformDetector;

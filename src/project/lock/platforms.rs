@@ -1,4 +1,4 @@
-//! Finds the platforms that a provider is locked for, so that an upgrade keeps them.
+//! Finds the platforms that a new version of a provider is locked for.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,9 +39,24 @@ impl<'a> PlatformDetector<'a> {
         }
     }
 
+    /// The platforms that a new version of `addr` gets besides the requested ones: those of the
+    /// project file, or else those of the `old` entry.
+    pub(crate) async fn for_new_version(
+        &self,
+        root: &ConfiguredRoot<'_>,
+        addr: &ProviderAddr,
+        old: Option<&ProviderLock>,
+    ) -> BTreeSet<Platform> {
+        match (root.project_platforms, old) {
+            (Some(platforms), _) => platforms.clone(),
+            (None, Some(old)) => self.find(root, addr, old).await,
+            (None, None) => BTreeSet::new(),
+        }
+    }
+
     /// The platforms whose `h1:` hashes are in `lock`, the entry of `root` for `addr`. A platform
     /// is left out if its hash is unknown and its package cannot be downloaded.
-    pub(crate) async fn find(
+    async fn find(
         &self,
         root: &ConfiguredRoot<'_>,
         addr: &ProviderAddr,

@@ -1,7 +1,9 @@
 //! Finds the hashes of the selected providers for all requested platforms, as the tools'
 //! `providers lock` does (facts/providers 5.13).
 //!
-//! Hashes are added but never removed. Unlike with the tools, an unpublished platform is a warning
+//! [`HashRules`](crate::roots::HashRules) decides what each package adds to an entry.
+//!
+//! Unlike with the tools, an unpublished platform is a warning
 //! if the version has another requested one. If a package is missing, the rest is written. After
 //! any other failure, the lock file does not change. All root modules share one limit on parallel
 //! work, and each package is hashed once.
@@ -9,7 +11,7 @@
 //! A package that matches no locked hash of its version is either for a new platform, or has
 //! replaced a locked one (promise 3). That is decided last, when most hashes are known.
 
-use std::cell::{RefCell, RefMut};
+use std::cell::{Cell, RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -17,10 +19,11 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
-use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint, with_causes,
+};
+use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
-use provender_packages::provider::verify::PublishedHashes;
 use provender_packages::provider::{
     MirrorUse, PackageError, PackageMeta, PreparedWork, ProviderDownloader, WorkerSlot,
     run_largest_first,
@@ -28,19 +31,21 @@ use provender_packages::provider::{
 use provender_packages::report::{
     Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
 };
-use provender_protocols::signature::Verdict;
 
 use crate::hash_owners::{HashOwners, LockCoverage};
-use crate::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
+use crate::lock::hasher::{HashLookup, PackageHasher};
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::PlatformDetector;
 use crate::lock::request::LockOptions;
 use crate::roots::{
-    LockingCommand, LockingState, SourceId, detect_replaced_release, hashes_after_install,
+    EntryUpdate, HashCommand, HashedPackage, LockingCommand, LockingState, PackageMatch, SourceId,
     replaced_error, unattributed_hashes,
 };
 
 const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
+
+/// A run says why it downloads more than this number of platforms for one version.
+const MAX_UNANNOUNCED_PLATFORMS: usize = 4;
 
 /// The packages from each source, with the root modules that need them.
 pub(crate) type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a LockingState<'a>>>;
@@ -49,6 +54,7 @@ pub(crate) type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a Loc
 /// checkout.
 pub(crate) async fn hash_providers<'a>(
     plans: &[&'a LockPlan<'a>],
+    command: HashCommand,
     downloader: &ProviderDownloader<'_>,
     options: &LockOptions,
     locked_platforms: &PlatformDetector<'_>,
@@ -62,16 +68,20 @@ pub(crate) async fn hash_providers<'a>(
 
     let packages = needed_packages(selected, None, options, locked_platforms).await;
     downloader.reporter.on_plan(packages.values().map(Vec::len).sum());
-    hash_packages(packages, downloader, options).await;
+    hash_packages(packages, command, downloader, options).await;
 }
 
 /// Records the hashes of `packages`, or their failures, in the root modules that need them.
 pub(crate) async fn hash_packages(
     packages: NeededPackages<'_>,
+    command: HashCommand,
     downloader: &ProviderDownloader<'_>,
     options: &LockOptions,
 ) {
     let run = LockRun {
+        command,
+        platform_counts: count_platforms(&packages),
+        has_announced_platforms: Cell::new(false),
         downloader,
         options,
         unpublished: RefCell::default(),
@@ -105,8 +115,9 @@ pub(crate) async fn needed_packages<'a>(
     options: &LockOptions,
     locked_platforms: &PlatformDetector<'_>,
 ) -> NeededPackages<'a> {
-    let lookups = stream::iter(&selected)
-        .map(|&(state, addr, version)| kept_platforms(state, addr, version, locked_platforms));
+    let lookups = stream::iter(&selected).map(|&(state, addr, version)| {
+        new_version_platforms(state, addr, version, locked_platforms)
+    });
     let kept: Vec<_> = lookups.buffered(options.jobs).collect().await;
 
     let mut packages = NeededPackages::new();
@@ -123,25 +134,44 @@ pub(crate) async fn needed_packages<'a>(
     packages
 }
 
-/// The platforms of the entry that `version` replaces, if it replaces one.
-async fn kept_platforms(
+/// The platforms that `version` gets besides the requested ones; none if it is locked already.
+async fn new_version_platforms(
     state: &LockingState<'_>,
     addr: &ProviderAddr,
     version: &Version,
     locked_platforms: &PlatformDetector<'_>,
 ) -> BTreeSet<Platform> {
     match state.resolved.locks().usable.providers.get(addr) {
-        Some(old) if old.version != *version => locked_platforms.find(state.root, addr, old).await,
-        Some(_) | None => BTreeSet::new(),
+        Some(old) if old.version == *version && !old.hashes.is_empty() => BTreeSet::new(),
+        old => locked_platforms.for_new_version(state.root, addr, old.map(Arc::as_ref)).await,
     }
+}
+
+/// The number of platforms that `packages` has for each release.
+fn count_platforms(packages: &NeededPackages<'_>) -> BTreeMap<ReleaseKey, usize> {
+    let mut counts = BTreeMap::new();
+    for (source_id, id) in packages.keys() {
+        *counts.entry(release_key(*source_id, id)).or_default() += 1;
+    }
+    counts
+}
+
+/// One version of a provider at one source.
+type ReleaseKey = (SourceId, ProviderAddr, Version);
+
+fn release_key(source_id: SourceId, id: &PackageId) -> ReleaseKey {
+    (source_id, id.addr.clone(), id.version.clone())
 }
 
 /// The state that all package tasks share.
 struct LockRun<'a, 'r> {
+    command: HashCommand,
+    platform_counts: BTreeMap<ReleaseKey, usize>,
+    has_announced_platforms: Cell<bool>,
     downloader: &'r ProviderDownloader<'r>,
     options: &'r LockOptions,
     unpublished: RefCell<BTreeMap<(SourceId, PackageId), UnpublishedPackage<'a>>>,
-    releases: RefCell<BTreeMap<(SourceId, ProviderAddr, Version), HashedRelease<'a>>>,
+    releases: RefCell<BTreeMap<ReleaseKey, HashedRelease<'a>>>,
 }
 
 /// The hashes that a run has found for one provider version, and the comparisons that are still
@@ -177,23 +207,60 @@ impl<'a> LockRun<'a, '_> {
         id: PackageId,
         states: Vec<&'a LockingState<'a>>,
     ) -> PreparedWork<UnhashedPackage<'a>, ()> {
-        let locked = states.iter().flat_map(|state| state.existing_hashes(&id));
-        let locked: Vec<PackageHash> = locked.cloned().collect();
         let first = states[0];
         let downloader = first.root.downloader(self.downloader);
         let hasher = PackageHasher::new(first.root.source, &downloader, &self.options.temp_dir);
 
-        let hashed = match hasher.lookup(first.tool(), &id, &locked).await {
-            Ok(HashLookup::Unknown(meta)) => {
+        // Look up the package for each distinct entry. A cached package that matches the entry of
+        // one root module says nothing about what the source would give another.
+        let mut by_entry = BTreeMap::<_, Vec<_>>::new();
+        for state in states {
+            by_entry.entry(state.existing_hashes(&id)).or_default().push(state);
+        }
+
+        let mut states = Vec::new();
+        let mut response = None;
+        for group in by_entry.into_values() {
+            response = match hasher.lookup(&id, group[0].hash_rules(self.command, &id)).await {
+                Ok(HashLookup::Known(hashed)) => {
+                    self.record(&group, &id, Ok(hashed)).await;
+                    continue;
+                }
+                Ok(HashLookup::Unknown(meta)) => Some(Ok(meta)),
+                Err(failure) => Some(Err(failure)),
+            };
+            states.extend(group);
+        }
+
+        match response {
+            Some(Ok(meta)) => {
+                self.announce_many_platforms(&states, &id);
                 let size = self.downloader.estimated_size(&meta);
                 return PreparedWork::Work { size, work: UnhashedPackage { id, states, meta } };
             }
-            Ok(HashLookup::Known(hashed)) => Ok(hashed),
-            Err(failure) => Err(failure),
-        };
-
-        self.record(&states, &id, hashed).await;
+            Some(Err(failure)) => self.record(&states, &id, Err(failure)).await,
+            None => {}
+        }
         PreparedWork::Done(())
+    }
+
+    /// Explains once in a run why it downloads many platforms that nobody has named. Renovate, for
+    /// example, locks all that a provider has.
+    fn announce_many_platforms(&self, states: &[&LockingState<'_>], id: &PackageId) {
+        let is_inherited = states.iter().any(|state| {
+            state.root.project_platforms.is_none() && !state.root.platforms.contains(&id.platform)
+        });
+        let installed = usize::from(self.command == HashCommand::Install);
+        let count = self.platform_counts[&release_key(states[0].root.source_id, id)] + installed;
+
+        if is_inherited
+            && count > MAX_UNANNOUNCED_PLATFORMS
+            && !self.has_announced_platforms.replace(true)
+        {
+            self.downloader.reporter.note(&format!(
+                "note: downloading {count} platforms to keep them locked; for fewer, set `platforms` in `provender.hcl`"
+            ));
+        }
     }
 
     async fn hash(&self, package: UnhashedPackage<'a>, slot: WorkerSlot) {
@@ -213,7 +280,7 @@ impl<'a> LockRun<'a, '_> {
     }
 
     fn release(&self, state: &LockingState<'_>, id: &PackageId) -> RefMut<'_, HashedRelease<'a>> {
-        let key = (state.root.source_id, id.addr.clone(), id.version.clone());
+        let key = release_key(state.root.source_id, id);
         let new = || HashedRelease {
             owners: HashOwners::new(&id.addr, &id.version, state.root.platforms.iter().cloned()),
             unmatched: Vec::new(),
@@ -236,21 +303,10 @@ impl<'a> LockRun<'a, '_> {
             Ok(hashed) => {
                 let hashed = Rc::new(hashed);
                 for &state in states {
-                    let locked = state.existing_hashes(id);
-                    if locked.is_empty() || hashed.hashes().any(|hash| locked.contains(hash)) {
-                        self.record_matching(state, id, &hashed).await;
-                    } else if mirror_use != MirrorUse::Never && lacks_signature(locked, &hashed) {
-                        // Only a source that the user names may add an unsigned package. An
-                        // installation method can point into the checkout, so a pull request could
-                        // get its own package locked (promise 3).
-                        state.record_failure(id, contradiction_error(state.options.verb(), id));
-                    } else {
-                        let package = (state, id.clone(), Rc::clone(&hashed));
-                        self.release(state, id).unmatched.push(package);
-                    }
+                    self.apply_rules(state, id, &hashed).await;
                 }
 
-                if mirror_use != MirrorUse::Never {
+                if matches!(mirror_use, MirrorUse::BesideRegistry | MirrorUse::InsteadOfRegistry) {
                     self.note_unlocked_platforms(states, id, &hashed);
                 }
             }
@@ -316,47 +372,54 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    /// Locks a package that matches a hash in its lock entry, or that has no locked hashes yet.
-    async fn record_matching(
+    /// Locks or refuses a package, or keeps it for a comparison with the other platforms.
+    async fn apply_rules(
         &self,
         state: &'a LockingState<'a>,
         id: &PackageId,
-        hashed: &HashedPackage,
+        hashed: &Rc<HashedPackage>,
     ) {
-        let Some(error) = detect_replaced_release(id, state.existing_hashes(id), &hashed.published)
-        else {
-            self.collect_unattributed(state, id, hashed).await;
-            return self.record_hashes(state, id, hashed, &hashed.published);
-        };
-
-        if self.options.is_check {
-            state.fail(error);
-        } else {
-            tracing::warn!("{error}");
+        let update = state.hash_rules(self.command, id).apply(hashed);
+        match update.replaced_release(id) {
+            Some(error) if self.options.is_check => state.fail(error),
+            Some(error) => tracing::warn!("{error}"),
+            None => {}
         }
 
-        // The new checksums would admit the replaced packages of other platforms.
-        self.record_hashes(state, id, hashed, &PublishedHashes::default());
+        match update.package {
+            PackageMatch::Accepted => {
+                self.collect_unattributed(state, id, hashed, &update).await;
+                self.record_hashes(state, id, hashed, update.added);
+            }
+            PackageMatch::Unmatched | PackageMatch::Believed => {
+                self.release(state, id).unmatched.push((state, id.clone(), Rc::clone(hashed)));
+            }
+            PackageMatch::NeedsLock => {
+                let lock = LockSuggestion::default().platform(&id.platform);
+                hint!("left out {id}, because the mirror's package matches no locked hash")
+                    .and(hint!("run ", lock, " to add it"))
+                    .warn();
+                record_skipped(state, id);
+            }
+            PackageMatch::Refused => state.record_failure(id, contradiction_error(state, id)),
+        }
     }
 
-    /// Remembers the locked hashes that match no known package, if `hashed` adds new checksums
+    /// Remembers the locked hashes that match no known package, if `update` adds new checksums
     /// beside them. Their packages may have been replaced.
     async fn collect_unattributed(
         &self,
         state: &'a LockingState<'a>,
         id: &PackageId,
         hashed: &HashedPackage,
+        update: &EntryUpdate,
     ) {
         if self.options.write_mode == WriteMode::DryRun {
             return;
         }
 
-        let HashedPackage { h1, archive, published, .. } = hashed;
-        let own: Vec<_> = hashed.hashes().cloned().collect();
-        let new = hashes_after_install(state.tool(), &[], h1.clone(), published, archive);
-
-        let unattributed =
-            unattributed_hashes(state.existing_hashes(id), &own, new, self.downloader.cache).await;
+        let rules = state.hash_rules(self.command, id);
+        let unattributed = unattributed_hashes(rules, hashed, update, self.downloader.cache).await;
         if !unattributed.is_empty() {
             self.release(state, id).unattributed.push((state, id.clone(), unattributed));
         }
@@ -398,37 +461,41 @@ impl<'a> LockRun<'a, '_> {
 
             let hashes: Vec<_> = hashed.hashes().cloned().collect();
             let locked = state.existing_hashes(&id);
-            let coverage = owners.search_and_compare(
-                hasher.cached_fetcher,
-                &id.platform,
-                &hashes,
-                locked,
-                hash,
-            );
-
-            match check_coverage(coverage.await, owners, &id) {
-                Ok(()) => self.record_hashes(state, &id, &hashed, &hashed.published),
-                Err(error) => {
-                    state.record_failure(&id, package_error(state.options.verb(), &id, error));
-                }
+            let coverage = owners
+                .search_and_compare(hasher.cached_fetcher, &id.platform, &hashes, locked, hash)
+                .await;
+            if let Err(error) = check_coverage(coverage, owners, &id) {
+                state.record_failure(&id, package_error(state.options.verb(), &id, error));
+                continue;
             }
+
+            let update = state.hash_rules(self.command, &id).apply(&hashed);
+            if update.package == PackageMatch::Believed
+                && self.options.write_mode == WriteMode::Write
+            {
+                // A suggested command would repeat `--mirror`, and so ask the same mirror again.
+                tracing::warn!(
+                    "believed the mirror for {id}, which matches no locked hash; if you can reach its registry, check the lock file with `verify --registry`"
+                );
+            } else if coverage == LockCoverage::Unknown {
+                let reason = owners.describe_unknown();
+                hint!("could not compare {id} with the locked hashes, because {reason}")
+                    .and(hint!("run ", Suggestion::VerifyPublished, " before you commit its hash"))
+                    .warn();
+            }
+            self.record_hashes(state, &id, &hashed, update.added);
         }
     }
 
-    /// Locks the hashes of a package, and the `published` ones. The outcome says whether any is
-    /// new.
+    /// Locks the `added` hashes of a package. The outcome says whether there are any.
     fn record_hashes(
         &self,
         state: &LockingState<'_>,
         id: &PackageId,
         hashed: &HashedPackage,
-        published: &PublishedHashes,
+        added: Vec<PackageHash>,
     ) {
-        let HashedPackage { h1, archive, .. } = hashed;
-        let new = hashes_after_install(state.tool(), &[], h1.clone(), published, archive);
-        let previous = state.existing_hashes(id);
-        let action = match (new.iter().all(|hash| previous.contains(hash)), self.options.write_mode)
-        {
+        let action = match (added.is_empty(), self.options.write_mode) {
             (true, _) => Action::Kept,
             (false, WriteMode::Write) => Action::Locked,
             (false, WriteMode::DryRun) => Action::WouldLock,
@@ -436,7 +503,7 @@ impl<'a> LockRun<'a, '_> {
 
         // A check accepts stale constraints, because `init` does not update them. A line that the
         // tools reject still differs from its canonical form.
-        let mut lock = state.new_lock(id, new);
+        let mut lock = state.new_lock(id, added);
         if self.options.is_check
             && let Some(existing) = state.existing_lock(id)
         {
@@ -462,6 +529,11 @@ fn record_error(state: &LockingState<'_>, id: &PackageId, error: &Diagnostic) {
     } else if state.root.platforms.contains(&id.platform) {
         state.record_missing(id, error.clone());
     } else {
+        // The platform was not requested in this run. If it is the old version's, the warning
+        // about lost platforms follows.
+        if state.root.project_platforms.is_some() {
+            tracing::warn!("{}", with_causes(error));
+        }
         record_skipped(state, id);
     }
 }
@@ -471,39 +543,34 @@ fn record_skipped(state: &LockingState<'_>, id: &PackageId) {
 }
 
 /// Fails if a package has replaced a locked one, or if the source has failed before that was known.
-/// Warns if the source cannot show it.
 fn check_coverage(
     coverage: LockCoverage,
     owners: &HashOwners,
     id: &PackageId,
 ) -> Result<(), Diagnostic> {
     match (coverage, owners.source_failure()) {
-        (LockCoverage::Locked | LockCoverage::PlatformNotLocked, _) => Ok(()),
+        (LockCoverage::Locked | LockCoverage::PlatformNotLocked, _)
+        | (LockCoverage::Unknown, None) => Ok(()),
         (LockCoverage::Mismatch | LockCoverage::Unknown, Some(error)) => {
             Err(error.clone().context("cannot find out whether it has replaced a locked package"))
         }
         (LockCoverage::Mismatch, None) => {
             Err(replaced_error(id, "the lock file has the hashes of another build"))
         }
-        (LockCoverage::Unknown, None) => {
-            let reason = owners.describe_unknown();
-            hint!("could not compare {id} with the locked hashes, because {reason}")
-                .and(hint!("run ", Suggestion::VerifyPublished, " before you commit its hash"))
-                .warn();
-            Ok(())
-        }
     }
 }
 
-fn contradiction_error(verb: &str, id: &PackageId) -> Diagnostic {
-    let message = "the mirror's package is unsigned, and not one of the archives in the lock file";
-    let hint = "pass `--no-mirror`, or `--mirror MIRROR` if you trust the mirror";
-    package_error(verb, id, ErrorKind::Verification.error(message).hint(hint))
-}
+/// The error for a mirror's package that the locked checksums exclude (promise 3).
+fn contradiction_error(state: &LockingState<'_>, id: &PackageId) -> Diagnostic {
+    let command = Suggestion::LockFromMirror {
+        provider: id.addr.to_string(),
+        platform: id.platform.to_string(),
+        mirror_option: state.root.mirror_option.unwrap_or("-fs-mirror=DIR").to_owned(),
+    };
 
-/// Whether a package is unsigned, although its entry has the hashes of archives, as from a signed
-/// document.
-fn lacks_signature(locked: &[PackageHash], hashed: &HashedPackage) -> bool {
-    let has_archive_hashes = locked.iter().any(|hash| hash.scheme() == HashScheme::Zh);
-    has_archive_hashes && !matches!(hashed.verdict, Verdict::Signed { .. })
+    let error = ErrorKind::Verification
+        .error("the mirror's package is not one of the archives in the lock file")
+        .hint("to ask the registry, pass `--no-mirror`")
+        .hint(hint!("if you trust the mirror, run ", command));
+    package_error(state.options.verb(), id, error)
 }

@@ -10,7 +10,7 @@ use provender_packages::report::WriteMode;
 use crate::resolve::{
     ModuleSelector, RejectedVersions, UnlockedDependencies, UnusedEntries, VersionOverrides,
 };
-use crate::roots::{ConfiguredRoot, DependencyScope};
+use crate::roots::{ConfiguredRoot, DependencyScope, HashCommand};
 
 /// The root modules to lock, and which of their dependencies.
 #[derive(Debug)]
@@ -26,6 +26,7 @@ pub(crate) struct LockRequest<'s> {
     pub(crate) is_upgrade: bool,
     pub(crate) unused_entries: UnusedEntries,
     pub(crate) rejected_versions: RejectedVersions,
+    pub(crate) hash_command: HashCommand,
     pub(crate) options: LockOptions,
 }
 

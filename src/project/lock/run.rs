@@ -42,7 +42,14 @@ pub(super) async fn lock_roots(
 
     let readable: Vec<_> = plans.iter().flatten().collect();
     let locked_platforms = PlatformDetector::new(downloader, &request.options);
-    hash_providers(&readable, downloader, &request.options, &locked_platforms).await;
+    hash_providers(
+        &readable,
+        request.hash_command,
+        downloader,
+        &request.options,
+        &locked_platforms,
+    )
+    .await;
 
     apply_plans(&readable, request.options.write_mode).await;
     if request.options.is_check {

@@ -29,12 +29,17 @@ pub struct ConfiguredRoot<'s> {
     pub name: Option<String>,
     /// The root module on disk. Its tool decides how the lock file is read and written.
     pub module: RootModule,
-    /// The platforms to lock; at least one.
+    /// The requested platforms: those of `--platform`, else of the project file, else this
+    /// machine's.
     pub platforms: BTreeSet<Platform>,
+    /// The project file's `platforms`, which every new version is locked for.
+    pub project_platforms: Option<&'s BTreeSet<Platform>>,
     /// Equal for root modules that can share responses and packages.
     pub source_id: SourceId,
     /// Lists the versions of providers, and locates their packages.
     pub source: &'s dyn PackageSource,
+    /// How `providers lock` selects the mirror of `source`, for hints.
+    pub mirror_option: Option<&'s str>,
     /// Selects and locates the packages of its module calls.
     pub module_resolver: &'s ModuleResolver,
     /// Providers under development. They are not installed, and their locks stay.
@@ -54,8 +59,10 @@ impl<'s> ConfiguredRoot<'s> {
             name: None,
             module,
             platforms: BTreeSet::from([Platform::current()]),
+            project_platforms: None,
             source_id: SourceId::default(),
             source: &*clients.source,
+            mirror_option: clients.mirror_option.as_deref(),
             module_resolver: &clients.modules,
             dev_overrides: &clients.dev_overrides,
             plugin_cache: clients.plugin_cache.as_ref(),

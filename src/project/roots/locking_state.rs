@@ -23,6 +23,7 @@ use provender_packages::report::{
 use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::lock_file::read_locks_leniently;
+use crate::roots::lock_hashes::{HashCommand, HashRules};
 
 /// The commands that track their root modules in a [`LockingState`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -156,8 +157,13 @@ impl<'r> LockingState<'r> {
         self.existing_lock(id).map_or(&[], |lock| &lock.hashes)
     }
 
-    /// The new lock of a package with these hashes.
-    pub(crate) fn new_lock(&self, id: &PackageId, hashes: Vec<PackageHash>) -> Arc<ProviderLock> {
+    /// The rules by which `command` changes the entry of package `id`.
+    pub(crate) fn hash_rules(&self, command: HashCommand, id: &PackageId) -> HashRules<'_> {
+        HashRules { tool: self.tool(), command, locked: self.existing_hashes(id) }
+    }
+
+    /// The new lock of a package: the existing hashes of its version, and the `added` ones.
+    pub(crate) fn new_lock(&self, id: &PackageId, added: Vec<PackageHash>) -> Arc<ProviderLock> {
         let selected = || self.resolved.constraints().get(&id.addr);
         let constraints = match self.existing_lock(id) {
             _ if self.root.module.kind == RootModuleKind::Stack => None,
@@ -168,6 +174,8 @@ impl<'r> LockingState<'r> {
         };
 
         let constraints = constraints.cloned().unwrap_or_default();
+        let hashes: BTreeSet<_> = self.existing_hashes(id).iter().cloned().chain(added).collect();
+        let hashes = hashes.into_iter().collect();
         Arc::new(ProviderLock { version: id.version.clone(), constraints, hashes })
     }
 
@@ -454,9 +462,17 @@ fn warn_about_unattributed_hashes(states: &[&LockingState<'_>]) {
 
 /// Warns once if any lock file lacks platforms that it had.
 fn warn_about_lost_platforms(states: &[&LockingState<'_>]) {
-    if states.iter().any(|state| state.results.borrow().has_lost_platforms) {
-        hint!("hashes for other platforms were removed with the old versions")
-            .and(hint!("run ", LockSuggestion::default().platform(&"OS_ARCH"), " to add them"))
-            .warn();
-    }
+    let Some(state) = states.iter().find(|state| state.results.borrow().has_lost_platforms) else {
+        return;
+    };
+
+    let remedy = if state.root.project_platforms.is_some() {
+        hint!(
+            "new versions get the `platforms` of `provender.hcl`, so add any that you need there, and run ",
+            Suggestion::lock()
+        )
+    } else {
+        hint!("run ", LockSuggestion::default().platform(&"OS_ARCH"), " to add them")
+    };
+    hint!("hashes for other platforms were removed with the old versions").and(remedy).warn();
 }

@@ -36,7 +36,7 @@ pub(crate) use lock_file::{
     write_if_changed,
 };
 pub(crate) use lock_hashes::{
-    detect_replaced_release, hashes_after_install, hashes_after_link, replaced_error,
+    EntryUpdate, HashCommand, HashRules, HashedPackage, PackageMatch, replaced_error,
     unattributed_hashes,
 };
 pub use lock_location::locate_lock_files;

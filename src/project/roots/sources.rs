@@ -22,7 +22,14 @@ pub(crate) struct SourcePool {
     /// One set of clients for each [`SourceId`], which is the index. Never empty.
     clients: Vec<Clients>,
     /// The sources and platforms of each root module.
-    roots: Vec<(SourceId, BTreeSet<Platform>)>,
+    roots: Vec<RootSettings>,
+}
+
+/// The fields of a [`ConfiguredRoot`] that depend on its directory.
+struct RootSettings {
+    source_id: SourceId,
+    platforms: BTreeSet<Platform>,
+    project_platforms: Option<BTreeSet<Platform>>,
 }
 
 /// Everything in which the clients of two root modules can differ.
@@ -76,7 +83,11 @@ impl SourcePool {
                 sources.clients.push(context.clients(fetch_rules)?);
             }
 
-            sources.roots.push((SourceId(index), context.platforms()));
+            sources.roots.push(RootSettings {
+                source_id: SourceId(index),
+                platforms: context.platforms(),
+                project_platforms: context.project_platforms().cloned(),
+            });
         }
 
         if sources.clients.is_empty() {
@@ -93,13 +104,12 @@ impl SourcePool {
         roots: impl IntoIterator<Item = (Option<String>, RootModule)>,
     ) -> Vec<ConfiguredRoot<'_>> {
         let configured =
-            roots.into_iter().zip(&self.roots).map(|((name, module), (id, platforms))| {
-                ConfiguredRoot {
-                    name,
-                    source_id: *id,
-                    platforms: platforms.clone(),
-                    ..ConfiguredRoot::new(&self.clients[id.0], module)
-                }
+            roots.into_iter().zip(&self.roots).map(|((name, module), settings)| ConfiguredRoot {
+                name,
+                source_id: settings.source_id,
+                platforms: settings.platforms.clone(),
+                project_platforms: settings.project_platforms.as_ref(),
+                ..ConfiguredRoot::new(&self.clients[settings.source_id.0], module)
             });
         configured.collect()
     }

@@ -14,8 +14,8 @@ use crate::candidates::{UpgradeGoals, UpgradePlanner, UpgradeRequest};
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
 use crate::resolve::{ModuleFiles, UnusedEntries};
 use crate::roots::{
-    LockingCommand, LockingSettings, RunSummary, SearchMode, SelectedRoots, find_other_roots,
-    update_copies, warn_about_written_locks,
+    HashCommand, LockingCommand, LockingSettings, RunSummary, SearchMode, SelectedRoots,
+    find_other_roots, update_copies, warn_about_written_locks,
 };
 use crate::upgrade::changes::VersionChanges;
 use crate::upgrade::report::UpgradeReport;
@@ -181,7 +181,14 @@ async fn prepare_locks<'r>(
 
     if !has_failed && options.write_mode == WriteMode::Write {
         let plans: Vec<_> = locks.values().collect();
-        hash_providers(&plans, downloader, options, &planner.locked_platforms).await;
+        hash_providers(
+            &plans,
+            HashCommand::Upgrade,
+            downloader,
+            options,
+            &planner.locked_platforms,
+        )
+        .await;
     }
 
     for (index, lock) in &locks {

@@ -30,9 +30,9 @@ use provender_packages::report::{
     WarningMode, outdated_lock_error, package_span, update_locks_hint,
 };
 
-use crate::lock::{HashedPackage, PackageHasher};
+use crate::lock::PackageHasher;
 use crate::resolve::{ProviderChange, lock_again};
-use crate::roots::{ConfiguredRoot, root_requirements};
+use crate::roots::{ConfiguredRoot, HashedPackage, root_requirements};
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
 };

@@ -11,7 +11,8 @@ use provender_packages::provider::{PackageError, PackageMeta, ProviderDownloader
 use provender_packages::report::{Action, Finding, FindingKind, FindingSubject, PackageOutcome};
 
 use crate::hash_owners::{HashOwner, HashOwners};
-use crate::lock::{HashedPackage, PackageHasher};
+use crate::lock::PackageHasher;
+use crate::roots::HashedPackage;
 use crate::verify::lock_file::{ParsedLockFile, format_hashes};
 use crate::verify::lock_file_set::PackageLocks;
 

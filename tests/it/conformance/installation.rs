@@ -132,6 +132,8 @@ pub(super) async fn install_root(
         dev_overrides: &overridden,
         plugin_cache,
         platforms: [platform.parse().expect("a platform")].into(),
+        project_platforms: None,
+        mirror_option: None,
         source_id: provender_project::SourceId::default(),
         http: downloader.http,
         expired_keys: downloader.expired_keys,

@@ -19,7 +19,12 @@ const DELIBERATE: &[(&str, &str, &str)] = &[
     ("versions.json", r#""1.0.0-a.01""#, NOT_SEMVER),
     ("versions.json", r#""1.0.0-beta..1""#, NOT_SEMVER),
     ("versions.json", "1.0.0-01 1.0.0-1", NOT_SEMVER),
+    ("mirror-paths.json", "lock zh only, unpacked", "a mirror's package must match the entry"),
+    ("mirror-paths.json", "lock unknown only, unpacked", ONLY_ADDED),
+    ("network-mirror.json", "lock h1 this + unknown", ONLY_ADDED),
+    ("network-mirror.json", "lock unknown only", ONLY_ADDED),
 ];
+const ONLY_ADDED: &str = "while the version stays, hashes are only added";
 const NOT_SEMVER: &str =
     "semantic versioning forbids this prerelease, and no known release has one";
 const NOT_WRITTEN: &str = "no real CLI configuration has heredocs, or octal or hexadecimal forms";

@@ -25,11 +25,10 @@ fn assert_edits_agree(is_installed: bool) {
     let foreign_h1 = roots.registry.h1("acme/net", "1.2.0", FOREIGN_PLATFORMS[0]);
     let zh = roots.registry.zh("acme/net", "1.2.0", &current);
     let foreign_zh = roots.registry.zh("acme/net", "1.2.0", FOREIGN_PLATFORMS[0]);
-    let unknown = "h9:abc";
     let nonsense = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
     let zeros = format!("zh:{}", "0".repeat(64));
 
-    let lists: [(&str, Vec<&str>); 12] = [
+    let lists: [(&str, Vec<&str>); 10] = [
         ("unsorted", vec![&zh, &h1]),
         ("twice", vec![&h1, &h1]),
         ("only h1", vec![&h1]),
@@ -37,10 +36,8 @@ fn assert_edits_agree(is_installed: bool) {
         ("several platforms", vec![&h1, &foreign_h1, &zh]),
         ("foreign zh", vec![&foreign_zh, &h1]),
         ("wrong ones too", vec![nonsense, &h1, &zeros]),
-        ("unknown scheme too", vec![&h1, unknown]),
-        ("unknown scheme alone", vec![unknown]),
         ("right zh and wrong h1", vec![nonsense, &zh]),
-        ("escapes", vec![&h1, "h9:$${x}"]),
+        ("escapes", vec![&h1, "zh:$${x}"]),
         ("upper-case zh too", vec![&h1, "zh:ABCDEF"]),
     ];
 

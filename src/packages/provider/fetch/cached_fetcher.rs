@@ -6,9 +6,8 @@ use std::sync::Arc;
 use provender_foundation::address::PackageId;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, TempFile};
-use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
-use provender_protocols::signature::GpgEnforcement;
 
 use crate::cache::{CacheEntry, CacheError, NeededContent, PackageCache};
 use crate::provider::error::PackageError;
@@ -19,13 +18,13 @@ use crate::provider::fetch::downloader::{
 use crate::provider::fetch::scheduler::WorkerSlot;
 use crate::provider::fetch::streaming_unpack::UnpackMode;
 use crate::provider::locked_hashes::LockedHashes;
-use crate::provider::source::{PackageLocation, PackageMeta, PackageSource, SourceTrust};
+use crate::provider::source::{PackageLocation, PackageMeta, PackageSource, SourceTrust, Supplier};
 use crate::provider::verify::{PublishedHashes, TrustSource, VerifiedPackage};
 
 /// Gets verified packages of one source, from the package cache if possible.
 ///
-/// Commands build a fetcher from their `Clients`. [`Self::locate`] finds a locked package in the
-/// cache or asks the source for its metadata, and [`Self::fetch`] obtains the package. Each result
+/// Commands build a fetcher from their `Clients`. [`Self::lookup`] finds a locked package in the
+/// cache, and [`Self::fetch`] obtains the package that the source has announced. Each result
 /// holds a `VerifiedPackage`. If the cache's disk fails, the fetcher continues without the cache.
 #[derive(Clone, Copy)]
 pub struct CachedProviderFetcher<'a> {
@@ -36,25 +35,13 @@ pub struct CachedProviderFetcher<'a> {
 /// A verified package and the location of its bytes.
 pub struct FetchedProviderPackage {
     pub package: Arc<VerifiedPackage>,
-    /// The hashes from the source that may be written to the lock file with this package.
+    /// The hashes that the `supplier` has for the package and its release.
     pub published: PublishedHashes,
-    /// The hashes in the cache's record, if the source was not asked. They may be from another
-    /// source.
-    pub recorded: Option<PublishedHashes>,
+    pub supplier: Supplier,
     /// The download; `None` if the archive was already cached. Removed unless the cache takes it.
     pub file: Option<TempFile>,
     /// The package's locked cache entry; `None` if the cache is not used.
     pub entry: Option<Arc<CacheEntry>>,
-    pub trust: SourceTrust,
-}
-
-/// Where a package is to be taken from.
-pub enum LocatedPackage {
-    /// The package is in the cache, and matches a locked hash.
-    Cached(Box<FetchedProviderPackage>),
-    /// The source has returned the package's metadata. Pass this to
-    /// [`CachedProviderFetcher::fetch`].
-    Announced(Box<PackageMeta>),
 }
 
 impl FetchedProviderPackage {
@@ -66,10 +53,9 @@ impl FetchedProviderPackage {
         Self {
             package: Arc::new(download.package),
             published: meta.published_hashes(),
-            recorded: None,
+            supplier: meta.supplier(),
             file: Some(download.file),
             entry,
-            trust: meta.trust,
         }
     }
 
@@ -79,8 +65,7 @@ impl FetchedProviderPackage {
     /// Fails if the archive is not a valid package, or the entry cannot be written.
     pub fn keep_archive(mut self, needed: NeededContent) -> Result<(), CacheError> {
         let Some(entry) = &self.entry else { return Ok(()) };
-        let published = self.recorded.as_ref().unwrap_or(&self.published);
-        entry.insert_archive(&self.package, published, &mut self.file, needed)
+        entry.insert_archive(&self.package, &self.published, &mut self.file, needed)
     }
 }
 
@@ -167,64 +152,15 @@ impl CachedProviderFetcher<'_> {
             {
                 return Ok(Some(FetchedProviderPackage {
                     package: Arc::new(package),
-                    published: published.clone().for_any_source(locked),
-                    recorded: Some(published),
+                    published,
+                    supplier: Supplier::Cache,
                     file: None,
                     entry: Some(entry),
-                    trust: SourceTrust::Trusted,
                 }));
             }
         }
 
         Ok(None)
-    }
-
-    /// Like [`Self::lookup`], but asks the source if the cache lacks the package.
-    ///
-    /// It also asks if the lock entry may gain hashes that cannot be taken from the cache, so that
-    /// the lock file is the same as without a cache. The cached package is used if that request
-    /// fails.
-    ///
-    /// Fails if the package is not cached and the source cannot describe it.
-    pub async fn locate(
-        &self,
-        id: &PackageId,
-        locked_hashes: LockedHashes<'_>,
-        needed: NeededContent,
-    ) -> Result<LocatedPackage, PackageError> {
-        let Some(cached) = self.lookup(id, locked_hashes, needed).await? else {
-            return Ok(LocatedPackage::Announced(Box::new(self.source.package_meta(id).await?)));
-        };
-
-        if self.may_gain_hashes(&cached, locked_hashes) {
-            match self.source.package_meta(id).await {
-                Ok(meta) if meta.announced_digest() == Some(cached.package.digest()) => {
-                    return Ok(LocatedPackage::Announced(Box::new(meta)));
-                }
-                Ok(_) => {}
-                Err(error) => tracing::info!("cannot get the published hashes of {id}: {error}"),
-            }
-        }
-
-        Ok(LocatedPackage::Cached(Box::new(cached)))
-    }
-
-    /// Whether asking the source could add a hash to the lock file: the cache has recorded a hash
-    /// that is not locked, and that no registry signature covers.
-    fn may_gain_hashes(
-        &self,
-        cached: &FetchedProviderPackage,
-        locked_hashes: LockedHashes<'_>,
-    ) -> bool {
-        let LockedHashes::Locked(locked) = locked_hashes else { return false };
-        let Some(recorded) = &cached.recorded else { return false };
-
-        let is_missing =
-            |hash: &PackageHash| !locked.contains(hash) && !cached.published.signed.contains(hash);
-        match self.downloader.enforcement {
-            GpgEnforcement::Lenient => recorded.for_release().any(is_missing),
-            GpgEnforcement::Strict => recorded.signed.iter().any(is_missing),
-        }
     }
 
     fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {
@@ -309,10 +245,9 @@ impl CachedProviderFetcher<'_> {
                 return Ok(Some(FetchedProviderPackage {
                     package: Arc::new(package),
                     published,
-                    recorded: None,
+                    supplier: meta.supplier(),
                     file: None,
                     entry,
-                    trust: meta.trust,
                 }));
             }
         }

@@ -13,7 +13,7 @@ use provender_settings::BlockedRelease;
 
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
-use crate::provider::source::package_source::PackageSource;
+use crate::provider::source::package_source::{MirrorUse, PackageSource};
 use crate::provider::verify::TrustSource;
 
 /// Wraps a source, and replaces `localterraform.com` with the backend's host in each query. Lock
@@ -73,6 +73,10 @@ impl PackageSource for AliasSource {
         version: &Version,
     ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
         self.source.denial_reason(&self.real_addr(addr), version).await
+    }
+
+    async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
+        self.source.mirror_use(addr).await
     }
 
     fn accepts_cached_verdict(

@@ -33,7 +33,7 @@ pub use offline::OfflineSource;
 pub use origin::{OriginPolicy, OriginSource};
 pub use package_meta::{
     DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
-    StoredArchive,
+    StoredArchive, Supplier,
 };
 pub use package_source::{MirrorUse, PackageSource};
 pub(crate) use policy_source::PolicySource;

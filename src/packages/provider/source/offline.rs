@@ -13,7 +13,7 @@ use crate::cache::CacheLimitation;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::origin::origin_accepts_cached_verdict;
 use crate::provider::source::package_meta::PackageMeta;
-use crate::provider::source::package_source::PackageSource;
+use crate::provider::source::package_source::{MirrorUse, PackageSource};
 use crate::provider::verify::TrustSource;
 
 /// Fails every query with [`SourceError::Offline`].
@@ -69,6 +69,13 @@ impl PackageSource for OfflineSource {
 
     async fn package_meta(&self, _id: &PackageId) -> Result<PackageMeta, SourceError> {
         Err(self.error("it is not in the package cache"))
+    }
+
+    async fn mirror_use(&self, _addr: &ProviderAddr) -> MirrorUse {
+        match self.replaces {
+            ReplacedSource::Origin { .. } => MirrorUse::Never,
+            ReplacedSource::NetworkMirror => MirrorUse::Always,
+        }
     }
 
     fn accepts_cached_verdict(

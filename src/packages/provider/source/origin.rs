@@ -27,7 +27,7 @@ use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
     DownloadUrl, ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
 };
-use crate::provider::source::package_source::PackageSource;
+use crate::provider::source::package_source::{MirrorUse, PackageSource};
 use crate::provider::source::release_checksums::ReleaseChecksums;
 use crate::provider::verify::TrustSource;
 
@@ -246,6 +246,10 @@ impl PackageSource for OriginSource {
     ) -> Result<Option<Timestamp>, SourceError> {
         let key = (addr.clone(), version.clone());
         Ok(*self.dates.get_or_try_init(key, || self.fetch_release_date(addr, version)).await?)
+    }
+
+    async fn mirror_use(&self, _addr: &ProviderAddr) -> MirrorUse {
+        MirrorUse::Never
     }
 
     fn accepts_cached_verdict(

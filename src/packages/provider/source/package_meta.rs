@@ -76,6 +76,20 @@ pub enum SourceTrust {
     Checkout,
 }
 
+/// Who has supplied a package and its published hashes in this run. That decides what the package
+/// may add to a lock entry (promise 3).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Supplier {
+    /// The provider's registry, or the server that a `host` block puts in its place.
+    Registry,
+    /// Any kind of mirror, even if it has signed checksums: the key comes from the mirror, too.
+    Mirror,
+    /// A filesystem mirror in the checkout, which a pull request can change.
+    Checkout,
+    /// A cache. The source was not asked, and the published hashes may be those of another source.
+    Cache,
+}
+
 /// The location and the expected checksums of a package.
 #[derive(Debug, Clone)]
 pub struct PackageMeta {
@@ -218,6 +232,15 @@ impl PackageMeta {
     /// Whether this is the response of a registry, and not the copy in a mirror's catalog.
     pub fn is_from_registry(&self) -> bool {
         self.shasums().is_some() && matches!(self.location, PackageLocation::Url(_))
+    }
+
+    /// The kind of source that has sent this metadata.
+    pub fn supplier(&self) -> Supplier {
+        match self.trust {
+            SourceTrust::Checkout => Supplier::Checkout,
+            SourceTrust::Trusted if self.is_from_registry() => Supplier::Registry,
+            SourceTrust::Trusted => Supplier::Mirror,
+        }
     }
 
     fn is_from_opentofu_registry(&self) -> bool {

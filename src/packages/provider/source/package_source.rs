@@ -17,15 +17,17 @@ use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::verify::TrustSource;
 
-/// Whether the installation methods take a provider from a mirror.
+/// Whether a provider comes from a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MirrorUse {
     /// No mirror serves the provider.
     Never,
-    /// Both a mirror and the origin registry serve the provider.
+    /// The installation methods have both a mirror and the origin registry for the provider.
     BesideRegistry,
-    /// Only mirrors serve the provider.
+    /// The installation methods have only mirrors for the provider.
     InsteadOfRegistry,
+    /// The source is a single mirror, as with `--mirror`.
+    Always,
 }
 
 /// A registry or mirror that lists the versions of providers and describes their packages.
@@ -86,10 +88,9 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         trust_source: &TrustSource,
     ) -> bool;
 
-    /// Whether the installation methods take `addr` from a mirror. A source that is not built from
-    /// installation methods returns `Never`.
+    /// Whether `addr` comes from a mirror. Sends no request.
     async fn mirror_use(&self, _addr: &ProviderAddr) -> MirrorUse {
-        MirrorUse::Never
+        MirrorUse::Always
     }
 
     /// The rules for which releases may be selected; by default, all.

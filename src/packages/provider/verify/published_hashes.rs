@@ -74,23 +74,17 @@ impl PublishedHashes {
         hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).collect()
     }
 
-    /// The hashes that may be locked for the release as a whole.
-    pub fn for_release(&self) -> impl Iterator<Item = &PackageHash> {
-        self.signed.iter().chain(&self.trusted)
+    /// Whether a registry has published these hashes, and not a mirror.
+    pub fn is_from_registry(&self) -> bool {
+        matches!(self.trust_source, TrustSource::Registry | TrustSource::Key(_))
     }
 
-    /// Reduces cached hashes to those that may be locked whichever source a project uses. Only
-    /// hashes that a registry's key has signed may add to `locked`. Unsigned ones may not, because
-    /// a `host` block can make any server the registry.
+    /// The part of a cache's record that holds for every project: the checksums that a registry's
+    /// key has signed. Unsigned hashes do not, because a `host` block can make any server the
+    /// registry.
     #[must_use]
-    pub(crate) fn for_any_source(mut self, locked: &[PackageHash]) -> Self {
-        self.trusted.retain(|hash| locked.contains(hash));
-
-        match self.trust_source {
-            TrustSource::Mirror | TrustSource::MirrorChecksums | TrustSource::MirrorKey(_) => {
-                Self { signed: Vec::new(), trusted: Vec::new(), ..self }
-            }
-            TrustSource::Registry | TrustSource::Key(_) => self,
-        }
+    pub fn signed_by_registry(&self) -> Self {
+        let TrustSource::Key(_) = self.trust_source else { return Self::default() };
+        Self { listed: Vec::new(), trusted: Vec::new(), ..self.clone() }
     }
 }

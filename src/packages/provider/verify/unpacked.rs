@@ -58,12 +58,13 @@ impl UnpackedPackage {
     }
 
     /// Compares the directory with the hashes that a lock file holds for this version. `zh:` hashes
-    /// are hashes of archives. They are ignored.
+    /// are hashes of archives, and never match. The tools accept any directory for an entry that has
+    /// only those, but a mirror could then replace the locked package (promise 3).
     pub fn matches_any(&self, locked: &[PackageHash]) -> LockMatch {
         if locked.contains(&self.h1) {
             return LockMatch::Matches;
         }
-        if locked.iter().any(|hash| hash.scheme() == HashScheme::H1) {
+        if locked.iter().any(|hash| hash.scheme() != HashScheme::Other) {
             return LockMatch::Mismatch { got: vec![self.h1.clone()] };
         }
         LockMatch::NothingToCompare
@@ -127,7 +128,8 @@ mod tests {
 
         for (locked, expected) in [
             (vec![], LockMatch::NothingToCompare),
-            (vec![hash("zh:00"), hash("h7:x")], LockMatch::NothingToCompare),
+            (vec![hash("h7:x")], LockMatch::NothingToCompare),
+            (vec![hash("zh:00")], LockMatch::Mismatch { got: vec![h1.clone()] }),
             (vec![hash("h1:x"), hash("zh:00")], differs),
             (vec![hash("h1:x"), h1], LockMatch::Matches),
         ] {

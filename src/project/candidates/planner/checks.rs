@@ -70,7 +70,13 @@ impl UpgradeVetter<'_> {
             !old.is_empty() && old.iter().all(|platform| release.platforms().contains(platform));
 
         if !keeps_all && let Some(lock) = plan.provider_locks.get(addr) {
-            platforms.extend(Box::pin(self.locked_platforms.find(plan.root, addr, lock)).await);
+            let mut kept =
+                Box::pin(self.locked_platforms.for_new_version(plan.root, addr, Some(lock))).await;
+            // A platform of the project file that the old version lacks is no obstacle.
+            if plan.root.project_platforms.is_some() {
+                kept.retain(|platform| old.contains(platform));
+            }
+            platforms.extend(kept);
         }
 
         missing_platform(plan.root, addr, release, &platforms).await

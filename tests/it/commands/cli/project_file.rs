@@ -130,11 +130,16 @@ fn tool_from_the_project_file_does_not_count_as_explicit() {
 }
 
 #[test]
-fn platform_option_overrides_the_project_file() {
+fn platform_option_overrides_the_project_file_only_for_existing_entries() {
     let fixture = fixture("platforms = [\"linux_amd64\", \"darwin_arm64\"]\n");
     fixture.root([("acme/net", "1.0.0")]);
     let hashes = |fixture: &Fixture| fixture.lock_file().unwrap().matches("\"h1:").count();
 
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    assert_eq!(hashes(&fixture), 2);
+
+    let line = format!("    \"{}\",\n", fixture.registry.h1("acme/net", "1.0.0", "darwin_arm64"));
+    fixture.cx.write(".terraform.lock.hcl", fixture.lock_file().unwrap().replace(&line, ""));
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     assert_eq!(hashes(&fixture), 1);
     fixture.run(["lock"]).expect_code(0);

@@ -102,9 +102,10 @@ fn one_entry_that_lacks_a_platform_is_left_to_lock() {
     fixture.root([("acme/net", "")]);
     assert!(!fixture.install([]).expect_code(0).stderr.contains(NOTE));
 
-    // `init` also locks only one platform.
+    // `init` locks only one platform.
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
-    fixture.run(["lock", "--platform", "linux_amd64"]).expect_code(0);
+    let lock = fixture.lock_file().unwrap() + &fixture.lock_block("acme/dns", "1.0.0", "");
+    fixture.cx.write(".terraform.lock.hcl", lock);
 
     assert!(fixture.install([]).expect_code(0).stderr.contains(NOTE));
 }

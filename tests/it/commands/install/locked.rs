@@ -67,7 +67,7 @@ fn hashes_of_unknown_schemes_are_enforced_only_under_locked() {
         .install(["--locked"])
         .expect_failure(exit_code::DIFFERENCE, "the lock file allows none");
     fixture.install([]).expect_code(0);
-    assert!(!fixture.lock_file().unwrap().contains("h9:abc"));
+    assert!(fixture.lock_file().unwrap().contains("h9:abc"));
 }
 
 #[test]

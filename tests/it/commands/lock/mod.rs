@@ -1,6 +1,7 @@
 //! `lock`, and the lock files of providers and modules.
 
 mod branches;
+mod hash_rules;
 mod ignored;
 mod line_endings;
 mod minimal;

@@ -107,8 +107,7 @@ fn mirror_that_lacks_the_locked_platform_adds_the_hash_with_a_warning() {
 
     let outcome = fixture.run(["lock", "--mirror", "mirror", "--platform", MACOS]).expect_code(0);
 
-    assert!(outcome.stderr.contains("warning: could not compare"), "{outcome}");
-    assert!(outcome.stderr.contains("the source lacks `linux_amd64`"), "{outcome}");
+    assert!(outcome.stderr.contains("warning: believed the mirror"), "{outcome}");
     assert!(fixture.cx.read(LOCK_FILE).contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)));
 }
 

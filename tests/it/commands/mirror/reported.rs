@@ -149,6 +149,42 @@ fn report_that_contradicts_the_package_is_left_out() {
 }
 
 #[test]
+fn copy_changes_reported_hashes_only_with_replace() {
+    // The mirror stores the package for Linux, so it never passes on another `h1:` for that.
+    for (platform, is_replaced) in [(MACOS, true), ("plan9_arm", true), (LINUX, false)] {
+        let fixture = mirrored(net_for_two_platforms());
+        let honest = locked(&fixture, "honest", "lock --mirror ../mirror");
+        fixture.run(["mirror", "copy", "--from", "mirror", "--to", "forged"]).expect_code(0);
+        edit_reported(&fixture, "forged", |reported| {
+            reported[platform] = reported.get(platform).unwrap_or(&reported[MACOS]).clone();
+            reported[platform]["hashes"][1] = json!(FORGED);
+        });
+
+        fixture.run(["mirror", "copy", "--from", "forged", "--to", "mirror"]).expect_code(0);
+        assert_eq!(locked(&fixture, "kept", "lock --no-cache --mirror ../mirror"), honest);
+
+        fixture
+            .run(["mirror", "copy", "--from", "forged", "--to", "mirror", "--replace"])
+            .expect_code(0);
+        let replaced = locked(&fixture, "replaced", "lock --no-cache --mirror ../mirror");
+        assert_eq!(replaced.contains(FORGED), is_replaced, "{platform}");
+    }
+}
+
+#[test]
+fn copy_keeps_the_h1_of_a_stored_package() {
+    let fixture = mirrored(net_for_two_platforms());
+    let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);
+    let catalog = |mirror: &str| format!("{mirror}/catalogs/providers/{TOFU_NET}.json");
+    fixture.run(["mirror", "copy", "--from", "mirror", "--to", "forged"]).expect_code(0);
+    fixture.cx.write(&catalog("forged"), fixture.cx.read(&catalog("forged")).replace(&h1, FORGED));
+
+    fixture.run(["mirror", "copy", "--from", "forged", "--to", "mirror"]).expect_code(0);
+
+    assert!(!fixture.cx.read(&catalog("mirror")).contains(FORGED));
+}
+
+#[test]
 fn copy_adds_reported_hashes_and_never_removes_them() {
     let fixture = mirrored(net_for_two_platforms());
     let copy =
@@ -166,7 +202,6 @@ fn copy_adds_reported_hashes_and_never_removes_them() {
 fn cache_does_not_bring_reported_hashes_to_another_source() {
     for net in [net_for_two_platforms(), net_for_two_platforms().signing(Signing::NoKeys)] {
         let mut fixture = mirrored(net);
-        let direct = locked(&fixture, "direct", "lock --no-cache");
         let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);
         fixture.run(["mirror", "copy", "--from", "mirror", "--to", "forged"]).expect_code(0);
         edit_reported(&fixture, "forged", |reported| reported[MACOS]["hashes"][1] = json!(FORGED));
@@ -185,7 +220,13 @@ fn cache_does_not_bring_reported_hashes_to_another_source() {
             for verb in ["lock", "install"] {
                 let dir = format!("{name}-{verb}");
                 write_entry(&fixture, &dir, &h1);
-                assert_eq!(locked(&fixture, &dir, &format!("{verb} --mirror ../mirror")), direct);
+                let warm = locked(&fixture, &dir, &format!("{verb} --mirror ../mirror"));
+
+                let dir = format!("{name}-{verb}-cold");
+                write_entry(&fixture, &dir, &h1);
+                let cold = locked(&fixture, &dir, &format!("{verb} --mirror ../mirror --no-cache"));
+                assert_eq!(warm, cold);
+                assert_eq!(warm.matches("h1:").count(), 1);
             }
         }
     }

@@ -504,7 +504,10 @@ fn unsigned_archive_that_does_not_match_the_lock_file_is_reported() {
     fixture.cx.write(&path, archive::zip(&[program]));
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
 
-    let outcome = fixture.run(lock).expect_code(0);
+    fixture.run(lock).expect_failure(exit_code::VERIFICATION, "not one of the archives");
+
+    let trusting = ["providers", "lock", "-platform", LINUX, "-fs-mirror=unsigned"];
+    let outcome = fixture.run(trusting).expect_code(0);
     assert!(outcome.stderr.contains(warning), "{outcome}");
 }
 

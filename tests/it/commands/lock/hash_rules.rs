@@ -1,0 +1,165 @@
+//! The rules for the hashes of a lock entry, with mirrors, caches and several root modules.
+
+use std::fs;
+
+use provender_test_support::fixtures::basic::{Fixture, run_line, run_lock, uninstall};
+use provender_test_support::fixtures::names::{HOST, LINUX, MACOS};
+use provender_test_support::registry::paths;
+use provender_test_support::{ProviderSpec, exit_code};
+
+const LOCK: &str = ".terraform.lock.hcl";
+const WINDOWS: &str = "windows_amd64";
+const MANY: [&str; 5] = [LINUX, MACOS, WINDOWS, "linux_arm64", "freebsd_amd64"];
+
+/// A root module that requires `acme/net` 1.0.0. That version and 2.0.0 have these platforms.
+fn root_with_platforms<const N: usize>(platforms: [&str; N]) -> Fixture {
+    let net = ProviderSpec::new("acme/net").platforms(platforms).version("1.0.0").version("2.0.0");
+    let fixture = Fixture::with_providers([net]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture
+}
+
+fn fill_mirror(fixture: &Fixture) {
+    let line =
+        format!("mirror {HOST}/acme/net --all-versions --platform all --no-cache --to mirror");
+    run_line(fixture, &line).expect_code(0);
+}
+
+/// Deletes the lines of the lock file that contain `text`, and returns the rest.
+fn remove_hashes(fixture: &Fixture, text: &str) -> String {
+    let lock = fixture.cx.read(LOCK);
+    let kept: String = lock.split_inclusive('\n').filter(|line| !line.contains(text)).collect();
+    fixture.cx.write(LOCK, &kept);
+    kept
+}
+
+/// A locked root module, and a mirror whose signed checksums have one more package, for Windows.
+fn with_wider_mirror() -> Fixture {
+    let fixture = root_with_platforms([LINUX, MACOS, WINDOWS]);
+    fill_mirror(&fixture);
+    run_lock(&fixture, &[]).expect_code(0);
+    remove_hashes(&fixture, &fixture.registry.zh("acme/net", "1.0.0", WINDOWS));
+    fixture
+}
+
+#[test]
+fn only_a_registry_adds_checksums_to_an_existing_entry() {
+    let fixture = with_wider_mirror();
+    let before = fixture.cx.read(LOCK);
+
+    for command in ["install", "lock", "lock --check", "lock --upgrade"] {
+        for cache in ["", " --no-cache"] {
+            let line = format!("{command} --mirror mirror --platform {LINUX}{cache}");
+            run_line(&fixture, &line).expect_code(0);
+
+            assert_eq!(fixture.cx.read(LOCK), before, "{line}");
+            if command == "install" {
+                uninstall(&fixture);
+            }
+        }
+    }
+
+    run_lock(&fixture, &["--check"]).expect_code(exit_code::DIFFERENCE);
+    fixture.install([]).expect_code(0);
+    assert_eq!(fixture.cx.read(LOCK).matches("zh:").count(), 3);
+}
+
+#[test]
+fn package_outside_the_locked_checksums_needs_an_explicitly_trusted_mirror() {
+    let mut fixture = with_wider_mirror();
+    fixture.cx.env("PROVENDER_MIRROR", "mirror");
+    let before = fixture.cx.read(LOCK);
+    let hinted = format!("providers lock -fs-mirror=mirror -platform={WINDOWS} {HOST}/acme/net");
+
+    for command in ["lock", "lock --mirror mirror", "providers lock"] {
+        run_line(&fixture, &format!("{command} --platform {WINDOWS}"))
+            .expect_failure(exit_code::VERIFICATION, &format!("`provender {hinted}`"));
+        assert_eq!(fixture.cx.read(LOCK), before, "{command}");
+    }
+
+    run_line(&fixture, &hinted).expect_code(0);
+    assert!(fixture.cx.read(LOCK).contains(&fixture.registry.h1("acme/net", "1.0.0", WINDOWS)));
+}
+
+#[test]
+fn lock_warns_when_it_believes_a_mirror() {
+    let fixture = with_wider_mirror();
+    let before = remove_hashes(&fixture, "zh:");
+    let options = format!("--mirror mirror --platform {MACOS}");
+
+    run_line(&fixture, &format!("install {options}")).expect_code(exit_code::VERIFICATION);
+    let outcome = run_line(&fixture, &format!("lock {options}")).expect_code(0);
+
+    assert!(outcome.stderr.contains("warning: believed the mirror"), "{outcome}");
+    assert_ne!(fixture.cx.read(LOCK), before);
+    assert_eq!(remove_hashes(&fixture, &fixture.registry.h1("acme/net", "1.0.0", MACOS)), before);
+}
+
+#[test]
+fn unpacked_package_does_not_match_an_entry_with_only_checksums() {
+    let mut fixture = root_with_platforms([LINUX, MACOS]);
+    run_lock(&fixture, &["--no-cache"]).expect_code(0);
+    let before = remove_hashes(&fixture, "h1:");
+    fixture
+        .cx
+        .write(&format!("mirror/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net"), "other");
+    fixture.methods(&fixture.filesystem_mirror(""));
+
+    fixture.install([]).expect_failure(exit_code::VERIFICATION, "but the lock file allows");
+
+    assert_eq!(fixture.cx.read(LOCK), before);
+}
+
+#[test]
+fn new_entry_does_not_depend_on_other_root_modules() {
+    let fixture = root_with_platforms([LINUX, MACOS]);
+    fill_mirror(&fixture);
+    run_lock(&fixture, &["--mirror", "mirror"]).expect_code(0);
+    fixture.root_in("other", [("acme/net", "1.0.0")]);
+
+    run_lock(&fixture, &["--mirror", "mirror", "--root", ".", "--root", "other"]).expect_code(0);
+
+    assert_eq!(fixture.cx.read(&format!("other/{LOCK}")), fixture.cx.read(LOCK));
+}
+
+/// A root module that is locked for many platforms and now requires 2.0.0, with an empty cache.
+fn edited_after_locking_many() -> Fixture {
+    let fixture = root_with_platforms(MANY);
+    run_lock(&fixture, &["--platform", &MANY.join(",")]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.cache()).unwrap();
+    fixture.root([("acme/net", "2.0.0")]);
+    fixture.registry.clear_requests();
+    fixture
+}
+
+#[test]
+fn project_platforms_replace_those_of_the_old_version() {
+    for command in ["install", "lock"] {
+        let fixture = edited_after_locking_many();
+        fixture.cx.write("provender.hcl", format!("platforms = [\"{MACOS}\"]\n"));
+
+        let outcome = run_line(&fixture, &format!("{command} --platform {LINUX}")).expect_code(0);
+
+        assert!(outcome.stderr.contains("the `platforms` of `provender.hcl`"), "{outcome}");
+        let downloaded = |version| -> Vec<_> {
+            let requests = |platform| {
+                fixture.registry.requests_for(&paths::archive("acme/net", version, platform))
+            };
+            MANY.into_iter().filter(|platform| !requests(platform).is_empty()).collect()
+        };
+        assert!(downloaded("1.0.0").is_empty(), "{command}");
+        assert_eq!(downloaded("2.0.0"), [LINUX, MACOS], "{command}");
+    }
+}
+
+#[test]
+fn download_of_many_inherited_platforms_is_announced_once() {
+    for command in ["install", "lock"] {
+        let fixture = edited_after_locking_many();
+
+        let outcome = run_line(&fixture, &format!("{command} --platform {LINUX}")).expect_code(0);
+
+        assert_eq!(outcome.stderr.matches("5 platforms").count(), 1, "{outcome}");
+        assert_eq!(fixture.cx.read(LOCK).matches("h1:").count(), 5);
+    }
+}
