@@ -109,25 +109,24 @@ pub fn read_hcl_file<T: Send>(
 
     let result = with_large_stack(|| {
         let body = hcl::scan(text)
-            .map_err(|error| single_error(syntax_error(text, &error, conflict_hint)))?;
+            .map_err(|error| single_error((error.offset, syntax_message(error.message))))?;
 
         let mut decoder = new_decoder();
         let result = read(&body, &mut decoder);
         if decoder.problems.is_empty() { Ok(result) } else { Err(decoder.into_error()) }
     });
 
-    result.unwrap_or_else(|error| {
+    let result = result.unwrap_or_else(|error| {
         let message = syntax_message(&format!("cannot start a thread to read it: {error}"));
         Err(single_error((0, message)))
-    })
-}
+    });
 
-/// The offset and text of a syntax error. Reports a merge conflict as such.
-fn syntax_error(text: &str, error: &SyntaxError, conflict_hint: Hint) -> (usize, HclMessage) {
-    let Some(offset) = find_conflict_marker(text) else {
-        return (error.offset, syntax_message(error.message));
-    };
-    (offset, HclMessage::from("the file has an unresolved merge conflict").with_hint(conflict_hint))
+    // A merge conflict explains any problem. Inside a list, only `read` fails on its markers.
+    result.map_err(|error| {
+        let Some(offset) = find_conflict_marker(text) else { return error };
+        let message = HclMessage::from("the file has an unresolved merge conflict");
+        single_error((offset, message.with_hint(conflict_hint)))
+    })
 }
 
 /// The offset of the first line with a marker from a failed `git` merge.

@@ -38,6 +38,14 @@ fn all_problems_are_reported_with_their_positions() {
 }
 
 #[test]
+fn merge_conflict_among_the_hashes_is_reported() {
+    let text = "provider \"a.b/c/d\" {\n  version = \"1.0.0\"\n  hashes = [\n<<<<<<< HEAD\n    \"h1:a\",\n=======\n    \"h1:b\",\n>>>>>>> other\n  ]\n}\n";
+    let error = parse_error(text);
+
+    assert_eq!(error.to_string(), "line 4, column 1: the file has an unresolved merge conflict");
+}
+
+#[test]
 fn merge_conflicts_are_reported() {
     let text = "provider \"a.b/c/d\" {\n<<<<<<< HEAD\n  version = \"1.0.0\"\n=======\n  version = \"1.0.1\"\n>>>>>>> other\n}\n";
     let error = parse_error(text);
