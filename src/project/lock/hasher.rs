@@ -204,8 +204,8 @@ impl<'a> PackageHasher<'a> {
 /// Gives a package from the cache the supplier and the published hashes of this run's source, so
 /// that the lock entry becomes the same as without a cache.
 ///
-/// The cache's record may be from another source. This asks the source only if the record suggests
-/// that its response could matter. If the request fails, the record's doubtful part is dropped.
+/// The cache's record may be from another source. This asks the source only if the record shows that
+/// its response could matter. If the request fails, only the certain part of the record counts.
 pub(crate) async fn attribute_cached_hashes(
     CachedProviderFetcher { source, downloader }: CachedProviderFetcher<'_>,
     id: &PackageId,
@@ -213,20 +213,24 @@ pub(crate) async fn attribute_cached_hashes(
     cached: HashedPackage,
 ) -> HashedPackage {
     let mirror_use = source.mirror_use(&id.addr).await;
-    let (weakest, strongest) = match mirror_use {
-        MirrorUse::Never => (Supplier::Registry, Supplier::Registry),
-        MirrorUse::BesideRegistry => (Supplier::Mirror, Supplier::Registry),
-        MirrorUse::InsteadOfRegistry | MirrorUse::Always => (Supplier::Mirror, Supplier::Mirror),
+    let supplier = match mirror_use {
+        MirrorUse::Never | MirrorUse::BesideRegistry => Supplier::Registry,
+        MirrorUse::InsteadOfRegistry | MirrorUse::Always => Supplier::Mirror,
     };
 
     let published = cached.published.signed_by_registry();
-    let certain = HashedPackage { published, supplier: weakest, ..cached.clone() };
-    let possible = HashedPackage { supplier: strongest, ..cached };
+    let mut certain = HashedPackage { published, ..cached.clone() };
+    let possible = HashedPackage { supplier, ..cached };
+
+    // A registry's signed checksums complete an entry without a request, but never extend the
+    // checksums that it has. Another project's `host` block may have chosen that registry.
+    let needs_checksums = mirror_use == MirrorUse::Never && !has_checksums(rules.locked);
+    if needs_checksums {
+        certain.supplier = Supplier::Registry;
+    }
 
     // A mirror's record does not show which checksums the registry would add.
-    let may_lack_checksums = mirror_use == MirrorUse::Never
-        && !possible.published.is_from_registry()
-        && !has_checksums(rules.locked);
+    let may_lack_checksums = needs_checksums && !possible.published.is_from_registry();
     let is_doubtful = may_lack_checksums || rules.apply(&certain) != rules.apply(&possible);
     if !is_doubtful || rules.command == HashCommand::InstallLocked {
         return certain;
@@ -237,6 +241,11 @@ pub(crate) async fn attribute_cached_hashes(
         Ok(meta) => meta,
         Err(error) => {
             tracing::info!("cannot get the published hashes of {id}: {error}");
+            if mirror_use == MirrorUse::Never {
+                downloader
+                    .reporter
+                    .note("note: the lock file may lack hashes that only the registry can add");
+            }
             return certain;
         }
     };

@@ -79,9 +79,8 @@ impl PublishedHashes {
         matches!(self.trust_source, TrustSource::Registry | TrustSource::Key(_))
     }
 
-    /// The part of a cache's record that holds for every project: the checksums that a registry's
-    /// key has signed. Unsigned hashes do not, because a `host` block can make any server the
-    /// registry.
+    /// Only the checksums that a registry's key has signed. In a cache's record, they show a
+    /// replaced release without a request.
     #[must_use]
     pub fn signed_by_registry(&self) -> Self {
         let TrustSource::Key(_) = self.trust_source else { return Self::default() };

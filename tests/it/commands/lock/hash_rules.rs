@@ -111,6 +111,23 @@ fn unpacked_package_does_not_match_an_entry_with_only_checksums() {
 }
 
 #[test]
+fn cache_adds_no_checksums_of_another_projects_registry() {
+    let mut other = root_with_platforms([LINUX, MACOS, WINDOWS]);
+    let fixture = root_with_platforms([LINUX, MACOS]);
+    run_lock(&fixture, &["--no-cache"]).expect_code(0);
+    let before = fixture.cx.read(LOCK);
+    other.cx.env("PROVENDER_CACHE_DIR", fixture.cx.cache());
+    other.install([]).expect_code(0);
+
+    fixture.install([]).expect_code(0);
+    run_lock(&fixture, &["--offline"]).expect_code(0);
+    run_lock(&fixture, &["--check"]).expect_code(0);
+
+    assert_eq!(fixture.cx.read(LOCK), before);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+}
+
+#[test]
 fn new_entry_does_not_depend_on_other_root_modules() {
     let fixture = root_with_platforms([LINUX, MACOS]);
     fill_mirror(&fixture);
