@@ -20,7 +20,7 @@ use crate::http::{
     Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy,
     allow_host_hint, host_and_port, is_permanent_status, is_same_origin, may_be_expired,
 };
-use crate::registry::blocked::reject_firewall_response;
+use crate::registry::blocked::{reject_firewall_response, reject_public_refusal};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::{ProviderRegistryError, protocol_violation};
 
@@ -110,7 +110,8 @@ impl ApiClient {
             ..DocumentRequest::new(request_url.clone(), api_request.max_size)
         };
         let response = self.get(request, specified_by, &api_request.description).await?;
-        reject_firewall_response(api_request.host, &response)?;
+        self.reject_blocked(api_request.host, &response)
+            .map_err(|error| error.with_hints(self.alternative.clone()))?;
 
         Ok(ApiResponse {
             request_url,
@@ -120,6 +121,13 @@ impl ApiClient {
             credentials: Arc::clone(&self.discovery.credentials),
             allows_token: self.http.access_rules().allows_token(&api_request.host.url("/")),
         })
+    }
+
+    fn reject_blocked(&self, host: &Hostname, response: &Response) -> Result<(), Diagnostic> {
+        if !self.discovery.has_override(host) {
+            reject_public_refusal(host, response)?;
+        }
+        reject_firewall_response(host, response)
     }
 
     /// Fetches a document outside the registry's API, such as SHA256SUMS. No token is sent.

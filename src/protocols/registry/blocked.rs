@@ -1,7 +1,7 @@
-//! Errors for a blocked registry, which responds to every request with 404. Such a 404 does not
-//! mean that a package is missing.
+//! Errors for a blocked registry, which responds to every request with 403 or 404. These do not
+//! mean that a login or a package is missing.
 
-use provender_foundation::address::Hostname;
+use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope};
 
 use crate::http::Response;
@@ -22,6 +22,27 @@ pub(super) fn reject_firewall_response(
         .error(format!("`{host}` blocks your network or region (status 404)"))
         .hint("set `HTTPS_PROXY` to a proxy that can reach it, or use a mirror")
         .with_scope(ErrorScope::Host))
+}
+
+/// Fails for a 403 from a public registry, which has no login. The response must not come from the
+/// server of a `host` block, which may have one.
+pub(super) fn reject_public_refusal(
+    host: &Hostname,
+    response: &Response,
+) -> Result<(), Diagnostic> {
+    if response.status != 403 || !is_public_registry(host) {
+        return Ok(());
+    }
+
+    Err(ErrorKind::Remote
+        .error(format!("`{host}` is blocked for your network or region (status 403)"))
+        .hint(response.details.web_page_hint())
+        .with_request_failure(response.details.request_failure())
+        .with_scope(ErrorScope::Host))
+}
+
+pub(super) fn is_public_registry(host: &Hostname) -> bool {
+    Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
 }
 
 /// The error for a known registry that lacks even its discovery document.

@@ -20,7 +20,9 @@ use crate::credentials::{Credentials, CredentialsSource};
 use crate::http::{
     Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy, allow_host_hint,
 };
-use crate::registry::blocked::{blocked_error, reject_firewall_response};
+use crate::registry::blocked::{
+    blocked_error, is_public_registry, reject_firewall_response, reject_public_refusal,
+};
 use crate::registry::discovery::host_block_json::service_to_json;
 use crate::registry::discovery::media_type::parse_media_type;
 use crate::registry::discovery::services::{LOGIN_SERVICE, ServiceId, Services, bad_discovery};
@@ -201,11 +203,11 @@ fn parse_response(
     let url = RedactedUrl::new(&response.final_url);
 
     reject_firewall_response(host, response)?;
-    let is_public = Tool::ALL.iter().any(|tool| tool.default_host() == host.for_comparison());
+    reject_public_refusal(host, response)?;
 
     match response.status {
         200 => {}
-        404 if is_public => return Err(blocked_error(host)),
+        404 if is_public_registry(host) => return Err(blocked_error(host)),
         404 => return Ok(Services::new(host.clone(), base, BTreeMap::new())),
         status => {
             let message = format!(

@@ -9,6 +9,7 @@ use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::module::call;
+use provender_test_support::proxy::start_proxy;
 use provender_test_support::registry::paths;
 use provender_test_support::{ProviderSpec, Reply, TestRegistry, exit_code};
 
@@ -151,6 +152,31 @@ fn unreachable_registry_names_the_option_for_the_network_mirror() {
 
     let outcome = fixture.mirror(["--root", "."]).expect_code(exit_code::REMOTE);
     assert!(outcome.stderr.contains(&format!("pass `--from {url}`")), "{outcome}");
+}
+
+#[test]
+fn forbidden_from_a_public_registry_means_that_it_is_blocked() {
+    let versions = paths::versions("acme/net");
+    for (host, path) in [
+        ("registry.terraform.io", "/.well-known/terraform.json"),
+        ("registry.opentofu.org", versions.as_str()),
+    ] {
+        let mut fixture = Fixture::from_builder(TestRegistry::builder().name(host));
+        fixture.registry.route(path, Reply::status(403));
+        fixture.methods("network_mirror {\n  url = \"https://mirror.example.test/\"\n}");
+        fixture.cx.env("HTTPS_PROXY", start_proxy(fixture.registry.port()));
+        fixture.cx.env("NO_PROXY", "localhost");
+        let address = format!("{host}/acme/net");
+
+        let outcome = fixture.mirror([&address]).expect_failure(exit_code::REMOTE, "is blocked");
+        assert!(outcome.stderr.contains("`--from https://mirror.example.test/`"), "{outcome}");
+        assert!(!outcome.stderr.contains("login"), "{outcome}");
+
+        // The server of a `host` block may have a login.
+        fixture.registry.route(&versions, Reply::status(403));
+        fixture.cx.config(&fixture.registry.host_block(host));
+        fixture.mirror([&address]).expect_code(exit_code::AUTHENTICATION);
+    }
 }
 
 #[test]
