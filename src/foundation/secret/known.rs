@@ -15,6 +15,9 @@ use crate::secret::value::{Secret, redact_ranges};
 static KNOWN_SECRETS: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
 static PATH_TOKENS: RwLock<BTreeSet<PathToken>> = RwLock::new(BTreeSet::new());
 
+/// In the download URLs of HCP Terraform and Terraform Enterprise, the next segment is the secret.
+const OBJECT_PATH: &str = "/v1/object/";
+
 impl Secret {
     /// Masks this secret in all later output if `data` contains it. A short secret could be part
     /// of any text by chance, and is left alone.
@@ -50,11 +53,23 @@ pub fn redact_known_secrets(text: &str) -> String {
 /// text from a server, which has no local paths that could be masked by mistake.
 fn redact_server_text(text: &str) -> String {
     let mut ranges = known_ranges(text);
+    ranges.extend(object_secret_ranges(text));
     for token in PATH_TOKENS.read().iter().filter(|token| token.is_random()) {
         ranges.extend(Secret::new(&token.text).find_ranges(text));
     }
 
     redact_ranges(text, ranges)
+}
+
+/// The path segments that follow [`OBJECT_PATH`], on any host.
+pub(super) fn object_secret_ranges(text: &str) -> Vec<Range<usize>> {
+    let ends_segment = |c: char| c.is_whitespace() || "/?#`'\"<>".contains(c);
+    let segments = text.match_indices(OBJECT_PATH).map(|(at, _)| {
+        let start = at + OBJECT_PATH.len();
+        start..text[start..].find(ends_segment).map_or(text.len(), |length| start + length)
+    });
+
+    segments.filter(|segment| !segment.is_empty()).collect()
 }
 
 fn known_ranges(text: &str) -> Vec<Range<usize>> {

@@ -8,7 +8,8 @@ use std::fmt;
 
 use url::form_urlencoded;
 
-use crate::secret::known::redact_known_secrets;
+use crate::secret::known::{object_secret_ranges, redact_known_secrets};
+use crate::secret::value::redact_ranges;
 
 /// Query keys whose values are not secret. Module locks have these values, so adding a key here
 /// makes existing lock entries with that key out of date.
@@ -336,14 +337,16 @@ fn is_ssh_user(scheme: &str, userinfo: &str) -> bool {
     scheme.ends_with("ssh://") && name_start(userinfo) == 0
 }
 
-/// Masks the values in queries and fragments, and leaves out the `dropped_keys`.
+/// Masks the secrets in the path, and the values in queries and fragments. Leaves out the
+/// `dropped_keys`.
 fn redact_query(address: &str, dropped_keys: &[&str]) -> String {
     let (path, mut rest) = address.split_at(address.find(PAIR_STARTS).unwrap_or(address.len()));
+    let path = redact_ranges(path, object_secret_ranges(path));
     let mut redacted = match path.split_once(';') {
         Some((path, pair)) if is_pair(pair) => {
             format!("{path};{}", redact_pair(pair, &PUBLIC_QUERY_KEYS))
         }
-        Some(_) | None => path.to_owned(),
+        Some(_) | None => path,
     };
 
     let mut separator = if address.starts_with('&') { '&' } else { '?' };

@@ -25,7 +25,7 @@ impl ModuleSourceId {
         &self.0
     }
 
-    /// Whether a query value is masked, so that sources with different packages may have this id.
+    /// Whether a value is masked, so that sources with different packages may have this id.
     pub fn has_unknown_values(&self) -> bool {
         self.0.contains("***")
     }
@@ -46,7 +46,7 @@ impl ModuleSource {
         })
     }
 
-    /// Whether the [id](Self::id) of this source leaves out credentials or masks a query value.
+    /// Whether the [id](Self::id) of this source leaves out credentials or masks a value.
     pub fn has_hidden_parts(&self) -> bool {
         self.id().0 != self.to_string()
     }

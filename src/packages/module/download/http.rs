@@ -272,6 +272,8 @@ impl HttpModuleDownloader {
         let name = url.path().rsplit('/').next().unwrap_or_default();
         let no_checksum = || {
             let file = redact_and_truncate(checksum_file);
+            let path = redact_url(url.path()).to_string();
+            let name = path.rsplit('/').next().unwrap_or_default();
             ErrorKind::Remote.error(format!("`{file}` has no checksum for `{name}`"))
         };
 
