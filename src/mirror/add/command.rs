@@ -6,7 +6,7 @@ use std::slice;
 use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::version::Prereleases;
-use provender_packages::context::RunContext;
+use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::provider::{RequirementKind, VersionLimit};
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
@@ -14,7 +14,7 @@ use provender_settings::{
     BlockedRelease, PROJECT_FILE_NAME, ReleaseName, display_path_in_repository,
 };
 
-use crate::add::destination::{PackageSelection, ProviderWriter, reads_registries};
+use crate::add::destination::{PackageSelection, ProviderWriter};
 use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
 use crate::add::update::MirrorUpdate;
 use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
@@ -22,14 +22,14 @@ use crate::policy::PolicyApplier;
 use crate::providers::mirrored_platforms;
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
-    TargetGroups, suggest_direct,
+    TargetGroups, suggest_direct, trust_named_hosts,
 };
 use crate::{
     Destination, LockFileRule, Mirror, MirrorContext, MirrorTargets, OmissionReason,
     OmittedPackages, PackageName, UpdateMode, UpdateReport,
 };
 
-pub(crate) const COPY_HINT: &str =
+const COPY_HINT: &str =
     "to copy a whole mirror, run `provender mirror copy --from SOURCE --to DEST`";
 
 /// The arguments of `provender mirror`: which packages to add to which mirror. The package source
@@ -109,7 +109,8 @@ fn no_targets_error(context: &RunContext<'_>) -> Diagnostic {
         "pass an address such as `hashicorp/aws`, `--root DIR`, `--recursive` or `--lock FILE`, or list packages in `{PROJECT_FILE_NAME}`"
     ));
 
-    if reads_registries(context) { error } else { error.hint_first(COPY_HINT) }
+    let can_copy = context.settings.source_mirror().is_some_and(MirrorLocation::has_file_access);
+    if can_copy { error.hint_first(COPY_HINT) } else { error }
 }
 
 impl AddRequest<'_> {
@@ -170,33 +171,37 @@ impl AddRequest<'_> {
         update: &mut MirrorUpdate,
     ) -> Result<(), Diagnostic> {
         let context = &group.context;
-        let options = self.requirement_options(context);
+        let options = self.requirement_options();
         let writer = ProviderWriter::new(context, self.destination, mirror)?;
 
-        let source = from.map_or(NameSource::Registries(&writer.clients), NameSource::SourceMirror);
+        let module_rules = self.destination.module_fetch_rules();
+        let module_clients = from.map(|_| context.clients(module_rules)).transpose()?;
+        let module_clients = module_clients.as_ref().unwrap_or(&writer.clients);
+
+        let source = match from {
+            Some(providers) => NameSource::SourceMirror { providers, modules: module_clients },
+            None => NameSource::Registries(module_clients),
+        };
         let named = NamedPackages::new(group, options, source).await?;
         let reporter = context.reporter();
 
         // Modules come first, because they require further providers.
         let module_options = self.module_options(context);
-        let origins = &writer.clients.modules;
+        let origins = &module_clients.modules;
         let offered = OfferedVersions::ListedOrPruned;
         let run = ModuleMirrorRun::new(origins, mirror, offered, &*reporter, &module_options);
         let mut requirements =
             Box::pin(MirrorRequirements::find(group, named.clone(), options, run)).await;
 
         update.omitted.merge(omitted_packages(&requirements, &named, options));
-        if !reads_registries(context) && !self.targets.providers_only {
-            update
-                .omitted
-                .hint(OmissionReason::Filtered, format!("`--from` takes no modules; {COPY_HINT}"));
-        }
-
         record_matches(&named, update);
         update.omitted.merge(std::mem::take(&mut requirements.modules.skipped));
-        update.summary.merge(take_module_results(&mut requirements, options));
+        let hints = context.settings.source_mirror().map(module_hints).unwrap_or_default();
+        update.summary.merge(take_module_results(&mut requirements, options, &hints));
         update.selected.add_modules(&requirements.modules.entries);
 
+        // With `--from`, providers have their own HTTP client, which does not know these hosts yet.
+        trust_named_hosts(&writer.clients.modules, &requirements.providers, &[]);
         let mut providers =
             Box::pin(writer.add(&requirements.providers, selection, &*reporter)).await;
         update.summary.failures.extend(providers.summary.unusable_module_errors());
@@ -206,7 +211,7 @@ impl AddRequest<'_> {
         update.add_providers(providers);
 
         if self.destination.mode == UpdateMode::Apply
-            && let Some(registry) = &writer.clients.modules.registry
+            && let Some(registry) = &origins.registry
         {
             let hosts = registry.discovery().hosts_with_other_services();
             update.summary.failures.extend(mirror.record_other_services(&hosts).await.err());
@@ -215,13 +220,13 @@ impl AddRequest<'_> {
         Ok(())
     }
 
-    fn requirement_options(&self, context: &RunContext<'_>) -> RequirementOptions {
+    fn requirement_options(&self) -> RequirementOptions {
         RequirementOptions {
             verb: "mirror",
             limit: self.limit,
             prereleases: self.prereleases,
             lock_files: self.lock_files,
-            providers_only: self.targets.providers_only || !reads_registries(context),
+            providers_only: self.targets.providers_only,
         }
     }
 
@@ -304,15 +309,28 @@ fn omitted_packages(
     omitted
 }
 
+/// The hints for a module that cannot be fetched while providers come `from` another mirror.
+pub(crate) fn module_hints(from: &MirrorLocation) -> Vec<&'static str> {
+    let mut hints =
+        vec!["`--from` supplies only providers; to leave out modules, pass `--providers-only`"];
+    hints.extend(from.has_file_access().then_some(COPY_HINT));
+    hints
+}
+
 /// Moves the outcomes and errors of modules from `requirements` into a summary, and adds an error
-/// for each unresolved requirement.
+/// for each unresolved requirement. The errors of modules get `hints`.
 fn take_module_results(
     requirements: &mut MirrorRequirements<'_>,
     options: RequirementOptions,
+    hints: &[&str],
 ) -> Summary {
+    let with_hints = |error: Diagnostic| error.with_hints(hints.iter().copied());
+
     let mut summary = Summary::default();
     summary.failures.extend(requirements.unresolved_errors(options));
-    summary.failures.extend(requirements.modules.unselected.drain(..).map(|(_, error)| error));
+    summary
+        .failures
+        .extend(requirements.modules.unselected.drain(..).map(|(_, error)| with_hints(error)));
     summary.failures.append(&mut requirements.modules.failures);
     summary.modules.append(&mut requirements.modules.outcomes);
 
@@ -323,6 +341,10 @@ fn take_module_results(
             let outcome = ModuleOutcome::for_call(call, version.as_ref(), Action::Failed);
             summary.modules.push(outcome.failed(root.error(options.verb, error.clone())));
         }
+    }
+
+    for outcome in &mut summary.modules {
+        outcome.error = outcome.error.take().map(with_hints);
     }
 
     summary

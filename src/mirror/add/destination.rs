@@ -5,7 +5,9 @@ use std::path::Path;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
-use provender_packages::context::{Clients, FetchRules, IgnoredSettings, MirrorAccess, RunContext};
+use provender_packages::context::{
+    Clients, FetchRules, IgnoredSettings, MirrorAccess, RunContext, SourceChoice,
+};
 use provender_packages::provider::{
     PlatformChoice, ProviderDownloader, ProviderRequirement, SignaturePolicy, add_signers,
 };
@@ -99,6 +101,11 @@ impl Destination<'_> {
         }
     }
 
+    /// The rules for modules, to which `--from` does not apply.
+    pub(crate) fn module_fetch_rules(&self) -> FetchRules<'static> {
+        FetchRules { sources: SourceChoice::Registries, ..self.fetch_rules() }
+    }
+
     pub(crate) fn trust(&self, context: &RunContext<'_>) -> Result<TrustPolicy, Diagnostic> {
         let files = context.signer_files(self.keys_file);
 
@@ -176,7 +183,7 @@ impl<'a> ProviderWriter<'a> {
     }
 }
 
-/// Whether packages come from their origins, and not from the mirror of `--from`.
+/// Whether providers come from their origins, and not from the mirror of `--from`.
 pub(crate) fn reads_registries(context: &RunContext<'_>) -> bool {
     context.settings.source_mirror().is_none()
 }

@@ -12,14 +12,18 @@ use provender_packages::report::pluralize;
 use provender_protocols::registry::{ListingClient, ListingError, ListingRequest};
 
 use crate::CatalogId;
+use crate::add::command::module_hints;
 use crate::requirements::StoredNames;
 
 /// Where a command finds the matches of patterns.
 #[derive(Clone, Copy)]
 pub(crate) enum NameSource<'a> {
     Registries(&'a Clients),
-    /// The mirror of `--from`.
-    SourceMirror(&'a StoredNames<'a>),
+    /// The mirror of `--from` for providers, and the registries for modules.
+    SourceMirror {
+        providers: &'a StoredNames<'a>,
+        modules: &'a Clients,
+    },
     /// The mirror that is verified or pruned.
     OwnMirror(&'a StoredNames<'a>),
 }
@@ -48,8 +52,16 @@ impl NameSource<'_> {
             Self::Registries(clients) => {
                 PatternMatches::from_registry(context, clients, pattern).await
             }
-            Self::SourceMirror(names) => {
-                let matches = PatternMatches::from_mirror(names, pattern).await;
+            Self::SourceMirror { providers, modules } => {
+                let Some(provider_pattern) = pattern.providers() else {
+                    return PatternMatches::from_registry(context, modules, pattern).await;
+                };
+
+                let mut matches = PatternMatches::from_mirror(providers, &provider_pattern).await;
+                if let Err(error) = Box::pin(matches.list_modules(modules, pattern)).await {
+                    let hints = context.settings.source_mirror().into_iter().flat_map(module_hints);
+                    matches.errors.push(error.with_hints(hints));
+                }
                 matches.finish(context, pattern, "`provender mirror list` shows what a mirror has")
             }
             Self::OwnMirror(names) => PatternMatches::from_mirror(names, pattern).await,
@@ -114,6 +126,24 @@ impl PatternMatches {
             .map(|addr| stored.get(&pattern.respell_module(addr)).unwrap_or(addr).clone())
             .collect();
         Self { modules, ..matches }
+    }
+
+    /// Adds the modules that `pattern` matches in its registry, if the host offers modules.
+    async fn list_modules(
+        &mut self,
+        clients: &Clients,
+        pattern: &PackagePattern,
+    ) -> Result<(), Diagnostic> {
+        let Some(modules) = pattern.modules() else { return Ok(()) };
+        clients.modules.trust_hosts([pattern.host()]);
+
+        match self.list_kind(listing_client(clients, pattern)?, &modules).await {
+            Ok(()) | Err(ListingError::NotOffered(_)) => {}
+            Err(ListingError::Failed(error)) => return Err(listing_error(pattern, error)),
+        }
+
+        self.modules = self.modules.iter().map(|addr| pattern.respell_module(addr)).collect();
+        Ok(())
     }
 
     /// Lists each kind of package that `pattern` can match.

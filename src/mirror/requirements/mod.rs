@@ -159,7 +159,7 @@ impl<'g> MirrorRequirements<'g> {
 /// Lets modules refer to the public registries, and to the registries that the user has named.
 /// Trusting other hosts would let a third-party module pull private packages into the mirror
 /// (promise 6).
-fn trust_named_hosts(
+pub(crate) fn trust_named_hosts(
     resolver: &ModuleResolver,
     providers: &[ProviderRequirement],
     modules: &[ModuleMirrorRequirement],

@@ -16,7 +16,6 @@ use provender_packages::provider::{ProviderRequirement, RequirementKind, Version
 use provender_protocols::http::SpecifiedBy;
 use provender_settings::{LoadedProjectFile, display_path_in_repository};
 
-use crate::add::command::COPY_HINT;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::modules::ModuleMirrorRequirement;
 use crate::requirements::{
@@ -65,8 +64,7 @@ struct VersionSelector<'a> {
 impl NamedPackages {
     /// Expands all patterns with `names`.
     ///
-    /// Fails if an argument is neither an address nor a pattern, or is a module that the run cannot
-    /// get.
+    /// Fails if an argument is neither an address nor a pattern.
     pub(crate) async fn new(
         group: &TargetGroup<'_>,
         options: RequirementOptions,
@@ -100,7 +98,6 @@ impl NamedPackageCollector<'_> {
                 return Err(ErrorKind::Usage.error(message).hint(hint));
             } else if ModuleRequest::looks_like_module(text) {
                 let request = self.context.parse_module(text)?;
-                self.require_registry(&request.addr.for_display(self.context.tool))?;
                 self.named.modules.push(ModuleMirrorRequirement::new(request, selection.limit));
             } else {
                 self.named.providers.push(selection.provider(self.context.parse_provider(text)?));
@@ -118,26 +115,17 @@ impl NamedPackageCollector<'_> {
         let mut request = PatternRequest::parse(text, self.context.tool)?;
 
         match (request.pattern.providers(), request.pattern.modules()) {
-            (None, _) => self.require_registry(text)?,
             (Some(providers), Some(modules)) if self.options.providers_only => {
                 self.named.filtered.push(modules.to_string());
                 request.pattern = providers;
             }
-            (Some(_), _) if self.options.providers_only => {}
-            (Some(_), _) => warn_if_only_providers(text, &request.pattern),
+            (Some(_), _) if !self.options.providers_only => {
+                warn_if_only_providers(text, &request.pattern)
+            }
+            (_, _) => {}
         }
 
         Ok(request)
-    }
-
-    fn require_registry(&self, module: &str) -> Result<(), Diagnostic> {
-        if !matches!(self.names, NameSource::SourceMirror(_)) {
-            return Ok(());
-        }
-
-        Err(ErrorKind::Usage
-            .error(format!("`--from` can select only providers, and `{module}` is a module"))
-            .hint(format!("remove `--from` to get modules from their registries; {COPY_HINT}")))
     }
 
     /// Adds the packages that a project file names. One block selects the versions of each package:

@@ -61,7 +61,8 @@ pub(super) struct AddArgs {
     /// Take provider packages from this mirror instead of their registries: a directory, a bucket
     /// such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror
     ///
-    /// To take everything that a mirror has, also its modules, use `mirror copy`.
+    /// Modules still come from their own sources, unless you pass `--providers-only`. To take
+    /// everything that a mirror has, also its modules, use `mirror copy`.
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
     #[arg(hide_short_help = true)]
     from: Option<String>,

@@ -72,12 +72,10 @@ fn modules_that_options_leave_out_are_named() {
     fixture.cx.write("main.tf", call("app", &app_address()));
     fixture.mirror(["--root", "."]).expect_code(0);
 
-    for option in ["--providers-only", "--from=mirror"] {
-        let outcome =
-            fixture.run(["mirror", "--to", "part", "--platform", LINUX, "--json", option]);
-        let row = json!({ "address": app_address(), "version": "1.0.0", "reason": "filtered" });
-        assert_eq!(outcome.expect_code(0).result()["omitted"][0], row);
-    }
+    let outcome =
+        fixture.run(["mirror", "--to", "part", "--platform", LINUX, "--json", "--providers-only"]);
+    let row = json!({ "address": app_address(), "version": "1.0.0", "reason": "filtered" });
+    assert_eq!(outcome.expect_code(0).result()["omitted"][0], row);
 }
 
 #[test]

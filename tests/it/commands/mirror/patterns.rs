@@ -352,8 +352,7 @@ fn from_matches_the_providers_of_the_source_mirror() {
     run(&fixture, "mirror HOST/** --to source").expect_code(0);
     fixture.registry.clear_requests();
 
-    let outcome = run(&fixture, "mirror HOST/acme/** --from source --to mirror").expect_code(0);
-    assert_says(&outcome, "takes no modules");
+    run(&fixture, "mirror HOST/acme/** --from source --to mirror --providers-only").expect_code(0);
     assert_eq!(listed(&fixture), "acme/dns@2 acme/net@2");
 
     // The mirrors of other programs have no catalogs.
@@ -363,9 +362,21 @@ fn from_matches_the_providers_of_the_source_mirror() {
 
     run(&fixture, "mirror HOST/none/* --from source --to mirror")
         .expect_failure(exit_code::NOT_FOUND, "matches no provider");
-    run(&fixture, "mirror HOST/*/*/* --from source --to mirror")
-        .expect_failure(exit_code::USAGE, "can select only providers");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+#[test]
+fn from_matches_modules_in_their_registry() {
+    let fixture = registry();
+    run(&fixture, "mirror HOST/acme/net --to source").expect_code(0);
+
+    run(&fixture, "mirror HOST/acme/** --from source --to mirror --offline")
+        .expect_failure(exit_code::USAGE, "`--providers-only`");
+    assert_eq!(listed(&fixture), "acme/net@2");
+
+    run(&fixture, "mirror HOST/** --from source --to mirror").expect_code(0);
+    assert_eq!(listed(&fixture).split(' ').count(), 1 + MODULES.len());
+    run(&fixture, "mirror HOST/*/*/* --from source --to mirror --check").expect_code(0);
 }
 
 #[test]
