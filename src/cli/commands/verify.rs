@@ -30,6 +30,8 @@ pub(crate) struct VerifyArgs {
     /// modules. Trusts nothing in the checkout, and downloads packages to compute their hashes.
     /// Module sources use `TF_VAR_*` only with `--allow-env`. With `--mirror`, that mirror replaces
     /// the registries and sources. A mirror in `PROVENDER_MIRROR` or the project file is ignored.
+    /// If the mirror is also your `network_mirror`, modules that it does not know are compared with
+    /// their own sources.
     #[arg(long)]
     pub(crate) registry: bool,
 

@@ -167,7 +167,7 @@ impl MirrorModuleReader {
 
     /// Reads a repository's catalog. A pull-through server is always asked to pull first, since it
     /// decides when a branch is too old.
-    async fn read_repository(
+    pub(crate) async fn read_repository(
         &self,
         id: &CatalogId,
         source: &GitSource,

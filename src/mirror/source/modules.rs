@@ -13,16 +13,17 @@ use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    MirroredRelease, ModuleDownloadError, ModuleDownloader, ModuleMirror,
+    CatalogSource, MirroredRelease, ModuleDownloadError, ModuleDownloader, ModuleMirror,
 };
 use provender_packages::provider::AIR_GAP_HINT;
-use provender_protocols::git::{GitSource, LockedCommit, Refs};
+use provender_protocols::git::{GitSource, LockedCommit, Refs, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
 
 use crate::backend::PullTarget;
 use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ModulePackage};
+use crate::git::source_id;
 use crate::layout::PackageFile;
-use crate::modules::{MirrorModuleReader, stored_package, unpack_package};
+use crate::modules::{MirrorModuleReader, archive_id, stored_package, unpack_package};
 use crate::source::reader::MirrorReader;
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
@@ -112,6 +113,29 @@ impl MirrorModules {
 
 #[async_trait]
 impl ModuleMirror for MirrorModules {
+    async fn has_catalog(
+        &self,
+        source: CatalogSource<'_>,
+        downloader: &ModuleDownloader,
+    ) -> Result<bool, Diagnostic> {
+        match source {
+            CatalogSource::Registry(addr) => {
+                let id = CatalogId::Module(addr.clone());
+                let pullable = self.reader.pullable_versions(&id, AvailableModuleVersions::parse);
+                Ok(!self.reader.catalog(&id).await?.is_empty() || pullable.await?.is_some())
+            }
+            CatalogSource::Repository(source) => {
+                let (id, _) = source_id(source)?;
+                let catalog = self.sources(downloader).await?.read_repository(&id, source).await?;
+                Ok(!catalog.is_empty())
+            }
+            CatalogSource::Archive(url) => {
+                let id = archive_id(url).ok_or_else(source_errors::bad_url)?;
+                Ok(!self.reader.catalog(&id).await?.is_empty())
+            }
+        }
+    }
+
     async fn versions(
         &self,
         addr: &ModuleAddr,

@@ -22,7 +22,9 @@ use crate::context::options::not_a_directory;
 use crate::context::overrides::{DevOverride, dev_overrides};
 use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::run_context::RunContext;
-use crate::module::{ModuleDownloader, ModuleMirror, ModuleResolver, ModuleVersionCache};
+use crate::module::{
+    ModuleDownloader, ModuleMirror, ModuleResolver, ModuleVersionCache, UncatalogedModules,
+};
 use crate::provider::{
     PackageSizes, PackageSource, PluginCache, PolicySource, ProviderDownloader, ReleasePolicy,
     SignaturePolicy, UnlockedEntryPolicy,
@@ -85,12 +87,22 @@ impl RunContext<'_> {
             policy = Arc::new(ReleasePolicy::new(policy.rules.without_age_limits()));
         }
 
+        let uncataloged = if sources.is_users_network_mirror(&self.settings.working_dir) {
+            rules.uncataloged_modules
+        } else {
+            UncatalogedModules::Fail
+        };
+
         Ok(Clients {
             source: Box::new(PolicySource { source: providers, policy: Arc::clone(&policy) }),
             mirror_option: sources.mirror_option(),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
-            modules: ModuleResolver { policy, ..self.module_resolver(sources, modules) },
+            modules: ModuleResolver {
+                uncataloged,
+                policy,
+                ..self.module_resolver(sources, modules)
+            },
             listing: self.is_online().then(|| sources.listing()),
             http: if omits_netrc { sources.http.without_netrc() } else { sources.http.clone() },
             package_retry: RetryPolicy::for_packages(&self.settings.retry),
@@ -139,6 +151,7 @@ impl RunContext<'_> {
         ModuleResolver {
             mirror,
             direct: sources.direct.clone(),
+            uncataloged: UncatalogedModules::Fail,
             is_behind_mirror: sources.is_behind_mirror(),
             cache_limitation: sources.cache_limitation,
             registry: sources.module_registry(),

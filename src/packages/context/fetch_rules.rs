@@ -12,6 +12,7 @@ use provender_settings::TofuSetting;
 
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::settings::SourceOption;
+use crate::module::UncatalogedModules;
 use crate::provider::AcceptedLayouts;
 
 /// The ways in which commands differ when they fetch packages.
@@ -29,6 +30,9 @@ pub struct FetchRules<'a> {
     pub ignored_settings: IgnoredSettings,
     /// Whether packages that match `direct` in the project file bypass the mirror.
     pub obeys_direct: bool,
+    /// Applies if the mirror is also the user's `network_mirror`, which may have only providers.
+    /// With any other mirror, a module without a catalog fails.
+    pub uncataloged_modules: UncatalogedModules,
     /// Whether a trusted package cache can replace the sources in an offline run.
     pub works_from_cache: bool,
     /// Whether the command may start although the directory of its mirror does not exist.
@@ -110,6 +114,7 @@ impl<'a> FetchRules<'a> {
         download_purpose: DownloadPurpose::LocalUse,
         ignored_settings: IgnoredSettings::None,
         obeys_direct: true,
+        uncataloged_modules: UncatalogedModules::Fail,
         works_from_cache: true,
         allows_missing_mirror: false,
     };
@@ -129,6 +134,7 @@ impl<'a> FetchRules<'a> {
         download_purpose: DownloadPurpose::Mirror,
         ignored_settings: IgnoredSettings::None,
         obeys_direct: false,
+        uncataloged_modules: UncatalogedModules::Fail,
         works_from_cache: false,
         allows_missing_mirror: false,
     };
@@ -150,6 +156,7 @@ impl<'a> FetchRules<'a> {
             download_purpose: DownloadPurpose::LocalUse,
             ignored_settings: IgnoredSettings::MinAge,
             obeys_direct: false,
+            uncataloged_modules: UncatalogedModules::Fail,
             works_from_cache: false,
             allows_missing_mirror: false,
         }

@@ -181,11 +181,29 @@ impl PackageSources {
         self.config.provider_installations.first()
     }
 
-    /// Whether the CLI configuration names mirrors and no registry.
+    /// Whether the CLI configuration names mirrors and no registry. False for a command that fills
+    /// a mirror, since it ignores these settings.
     pub(crate) fn is_behind_mirror(&self) -> bool {
         let methods = self.installation().map_or(&[][..], |block| &block.methods);
         let is_mirror = |method: &InstallationMethod| method.kind != InstallationMethodKind::Direct;
-        !methods.is_empty() && methods.iter().all(is_mirror)
+        let is_local_use = self.http.access_rules().purpose() == DownloadPurpose::LocalUse;
+
+        is_local_use && !methods.is_empty() && methods.iter().all(is_mirror)
+    }
+
+    /// Whether the mirror of these sources is also a `network_mirror` of the CLI configuration. A
+    /// file in the checkout does not count, because a pull request could change it (promise 3).
+    pub(super) fn is_users_network_mirror(&self, working_dir: &Path) -> bool {
+        let SourceKind::Mirror(MirrorLocation::Http(mirror), _) = &self.kind else { return false };
+
+        self.installation().into_iter().flat_map(|block| &block.methods).any(|method| {
+            let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind else {
+                return false;
+            };
+
+            url.as_str().trim_end_matches('/') == mirror.as_str().trim_end_matches('/')
+                && !self.checkout.contains(&working_dir.join(&method.location.file))
+        })
     }
 
     /// The option of `providers lock` that selects the mirror of these sources, for hints. `None`

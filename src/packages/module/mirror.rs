@@ -25,16 +25,42 @@ pub struct MirroredRelease {
     pub sha256: Sha256Digest,
 }
 
+/// A module source, which has one catalog in a mirror for all its versions.
+#[derive(Debug, Clone, Copy)]
+pub enum CatalogSource<'a> {
+    Registry(&'a ModuleAddr),
+    Repository(&'a GitSource),
+    /// The URL of any other source.
+    Archive(&'a str),
+}
+
+/// What a resolver does with a module for which its mirror has no catalog.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UncatalogedModules {
+    Fail,
+    FetchFromOrigin,
+}
+
 /// A version in a mirror, with the reason if it is not offered.
 type OfferedVersion = (ModuleVersion, Option<Diagnostic>);
 
 /// A mirror that has the packages of all remote module sources.
 ///
 /// The `provender-mirror` crate implements this trait. A `ModuleResolver` with a mirror asks it in
-/// place of registries, git servers and web servers. Only local sources and those in the `direct`
-/// setting bypass it.
+/// place of registries, git servers and web servers. Local sources and those in the `direct`
+/// setting bypass it; see also [`UncatalogedModules`].
 #[async_trait]
 pub trait ModuleMirror: fmt::Debug + Send + Sync {
+    /// Whether the mirror has a catalog for `source`, or pulls it through. A catalog counts even if
+    /// it denies all versions.
+    ///
+    /// Fails if the mirror cannot be read.
+    async fn has_catalog(
+        &self,
+        source: CatalogSource<'_>,
+        downloader: &ModuleDownloader,
+    ) -> Result<bool, Diagnostic>;
+
     /// The versions of a registry module.
     ///
     /// Fails if the mirror cannot be read or does not have the module.

@@ -11,6 +11,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{
     FetchRules, IgnoredSettings, MirrorLocation, RunContext, SourceChoice,
 };
+use provender_packages::module::UncatalogedModules;
 use provender_packages::provider::AcceptedLayouts;
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport, format_names};
 use provender_protocols::registry::ModuleRegistryClient;
@@ -30,6 +31,7 @@ use crate::verify::targets::{PublishedTargets, RootToVerify, named_roots};
 const UNTRUSTED_CHECKOUT: FetchRules<'static> = FetchRules {
     sources: SourceChoice::ExplicitMirrorOrRegistries(AcceptedLayouts::Any),
     ignored_settings: IgnoredSettings::FromCheckout,
+    uncataloged_modules: UncatalogedModules::FetchFromOrigin,
     works_from_cache: false,
     ..FetchRules::RESOLVE
 };
@@ -204,7 +206,7 @@ async fn check_published(
         context.direct_sources(UNTRUSTED_CHECKOUT) != context.policy().rules.direct;
     if ignores_direct && mirror.is_some() && !report.errors().is_empty() {
         context.note(
-            "note: `--registry` ignores `direct` in the checkout; pass `--config FILE` with a copy outside of it",
+            "note: `--registry` ignores `direct` in the checkout and in any git repository; pass `--config FILE` with a copy outside of them",
         );
     }
 

@@ -10,7 +10,7 @@ use url::Url;
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{
-    Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, SourceAuthor, Tool,
+    Getter, Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, SourceAuthor, Tool,
     short_repository,
 };
 use provender_foundation::archive::ModuleLimits;
@@ -33,7 +33,7 @@ use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::lock::mismatch::relock_command;
-use crate::module::mirror::ModuleMirror;
+use crate::module::mirror::{CatalogSource, ModuleMirror, UncatalogedModules};
 use crate::module::resolve::releases::OfflineVersions;
 use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
 use crate::report::{attribute_to_host, module_fact};
@@ -42,7 +42,7 @@ use crate::report::{attribute_to_host, module_fact};
 ///
 /// `RunContext::module_resolver` creates a resolver for one tool. It lists the versions of each
 /// module once, and never selects a version that `policy` denies. If `mirror` is set, a module that
-/// the mirror lacks is an error: there is no fallback to its origin.
+/// the mirror lacks is an error, unless `uncataloged` allows its origin.
 #[derive(Debug)]
 pub struct ModuleResolver {
     /// The client for module registries; `None` under `--offline`.
@@ -53,6 +53,7 @@ pub struct ModuleResolver {
     pub mirror: Option<Arc<dyn ModuleMirror>>,
     /// The modules that bypass `mirror`.
     pub direct: DirectSources,
+    pub uncataloged: UncatalogedModules,
     /// Which releases may be chosen.
     pub policy: Arc<ReleasePolicy>,
     /// Whether all providers come from mirrors, as on an air-gapped machine.
@@ -97,6 +98,7 @@ impl ModuleResolver {
             },
             mirror: None,
             direct: DirectSources::default(),
+            uncataloged: UncatalogedModules::Fail,
             policy: Arc::default(),
             is_behind_mirror: false,
             cache_limitation: None,
@@ -130,6 +132,37 @@ impl ModuleResolver {
             || GitSource::from_module(module).is_ok_and(|source| source.is_local());
         let is_direct = self.direct.has_source(module.module.package());
         if is_local || is_direct { None } else { self.mirror.as_deref() }
+    }
+
+    /// Like [`Self::registry_mirror`], but `None` if the module falls back to its registry.
+    async fn supplying_mirror(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<Option<&dyn ModuleMirror>, Diagnostic> {
+        let Some(mirror) = self.registry_mirror(addr) else { return Ok(None) };
+        let falls_back = self.falls_back(CatalogSource::Registry(addr)).await?;
+        Ok((!falls_back).then_some(mirror))
+    }
+
+    /// Whether `source` comes from its origin because the mirror has no catalog for it.
+    ///
+    /// Fails if the mirror cannot be read, since it might deny the module.
+    pub(crate) async fn falls_back(&self, source: CatalogSource<'_>) -> Result<bool, Diagnostic> {
+        match (&self.mirror, self.uncataloged) {
+            (Some(mirror), UncatalogedModules::FetchFromOrigin) => {
+                Ok(!mirror.has_catalog(source, &self.downloader).await?)
+            }
+            (None, _) | (_, UncatalogedModules::Fail) => Ok(false),
+        }
+    }
+
+    /// Like [`Self::falls_back`], for a repository or an archive.
+    async fn remote_falls_back(&self, module: &SpecifiedModule) -> Result<bool, Diagnostic> {
+        if module.module.getter() == Getter::Git {
+            self.falls_back(CatalogSource::Repository(&GitSource::from_module(module)?)).await
+        } else {
+            self.falls_back(CatalogSource::Archive(module.module.url())).await
+        }
     }
 
     /// Finds the package of a call, and how the call names the module's directory in it. Selects
@@ -291,7 +324,7 @@ impl ModuleResolver {
             return Err(ModuleDownloadError::Offline.into());
         }
 
-        if let Some(mirror) = self.registry_mirror(addr) {
+        if let Some(mirror) = self.supplying_mirror(addr).await? {
             let versions = mirror.versions(addr).await?.into_iter();
             let unlisted: BTreeMap<_, _> =
                 versions.filter_map(|(version, reason)| Some((version, reason?))).collect();
@@ -315,7 +348,7 @@ impl ModuleResolver {
         offline: OfflineVersions<'_>,
     ) -> Result<Arc<Vec<ModuleVersion>>, ModuleInstallError> {
         let load = async || {
-            let mut versions = match (self.registry_mirror(addr), &self.registry) {
+            let mut versions = match (self.supplying_mirror(addr).await?, &self.registry) {
                 (Some(mirror), _) => {
                     let versions = mirror.versions(addr).await?.into_iter();
                     versions
@@ -355,7 +388,7 @@ impl ModuleResolver {
         &self,
         addr: &ModuleAddr,
     ) -> Result<BTreeMap<ModuleVersion, String>, Diagnostic> {
-        match (self.registry_mirror(addr), &self.registry) {
+        match (self.supplying_mirror(addr).await?, &self.registry) {
             (Some(mirror), _) => mirror.deprecations(addr).await,
             (None, Some(registry)) => {
                 Ok(registry.available_versions(addr).await?.deprecations.clone())
@@ -423,7 +456,7 @@ impl ModuleResolver {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<Option<Timestamp>, Diagnostic> {
-        match (self.registry_mirror(addr), &self.registry) {
+        match (self.supplying_mirror(addr).await?, &self.registry) {
             (Some(mirror), _) => mirror.release_date(addr, version).await,
             (None, Some(registry)) => registry.published_at(addr, version).await,
             (None, None) => Ok(None),
@@ -439,7 +472,7 @@ impl ModuleResolver {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
-        if let Some(mirror) = self.registry_mirror(addr) {
+        if let Some(mirror) = self.supplying_mirror(addr).await? {
             let (release, dir) = mirror.locate(addr, version).await?;
             return Ok((ModulePackageSource::Mirrored(release), dir));
         }
@@ -498,7 +531,7 @@ impl ModuleResolver {
     ) -> Result<FetchedRelease, ModuleDownloadError> {
         let result = Box::pin(self.fetch_located(origin, locked, dir)).await;
         let (Err(ModuleDownloadError::UrlRefused(error)), Some(registry), None) =
-            (&result, &self.registry, self.registry_mirror(addr))
+            (&result, &self.registry, self.supplying_mirror(addr).await?)
         else {
             return Ok(FetchedRelease { module: result?, renewed: None });
         };
@@ -523,6 +556,7 @@ impl ModuleResolver {
     ) -> Result<ModuleDownload, ModuleDownloadError> {
         if let ModulePackageSource::Source(module) = origin
             && let Some(mirror) = self.mirror_for(module)
+            && !self.remote_falls_back(module).await?
         {
             let identity = mirror.fetch_source(module, locked, &self.downloader, dir).await?;
             return Ok(ModuleDownload::Files(identity));

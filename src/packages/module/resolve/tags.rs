@@ -12,6 +12,7 @@ use provender_foundation::version::VersionTag;
 use provender_protocols::git::{GitSource, Refs};
 use provender_protocols::http::SpecifiedBy;
 
+use crate::module::mirror::CatalogSource;
 use crate::module::resolve::resolver::ModuleResolver;
 
 /// The git source of a module call.
@@ -91,7 +92,7 @@ pub struct RefsCache(SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>);
 
 impl RefsCache {
     /// The branches and tags of a module's repository, from the resolver's mirror if it has one and
-    /// the repository is neither local nor in `direct`.
+    /// the repository does not bypass it.
     ///
     /// Fails if a rule denies the source, or git or the mirror cannot list the refs. Later calls
     /// return the same error.
@@ -102,7 +103,9 @@ impl RefsCache {
     ) -> Result<Arc<Refs>, Diagnostic> {
         resolver.policy.rules.check_source(&source.url)?;
 
-        let bypasses_mirror = source.is_local() || resolver.direct.has_source(&source.url);
+        let bypasses_mirror = source.is_local()
+            || resolver.direct.has_source(&source.url)
+            || resolver.falls_back(CatalogSource::Repository(source)).await?;
         let mirror = if bypasses_mirror { None } else { resolver.mirror.as_ref() };
         let key = RefsKey {
             url: source.url_with_user(),

@@ -17,4 +17,7 @@ mod minimum_age;
 #[cfg(unix)]
 mod modules;
 #[cfg(unix)]
+mod network_mirror;
+mod object_urls;
+#[cfg(unix)]
 mod public_hosts;
