@@ -4,10 +4,12 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, split_subdir};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot};
 
 use crate::eval::EvalError;
+use crate::lockfile::{LockFileText, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::scan::{ScanError, is_configuration_file, is_stack};
 use crate::terragrunt::{
@@ -54,6 +56,16 @@ impl RootModule {
 
         let mut unit = Unit::read(&self.dir, &self.repository, self.tool, environment)?;
 
+        // A mirror serves public modules under its own name. A `tfr:///` source that is routed to
+        // it has to keep its public address, or its lock entry would no longer match (promise 4).
+        if let UnitSource::Package { source: ModuleSource::Registry(module), .. } = &unit.source
+            && environment.mirror_host.as_ref() == Some(module.addr.hostname())
+            && self.locked_unit_source().as_ref() != Some(&module.addr)
+        {
+            let environment = environment.without_registry_host();
+            unit = Unit::read(&self.dir, &self.repository, self.tool, &environment)?;
+        }
+
         // Generated files are only scanned in the root module's own directory, so configuration
         // that is generated elsewhere stays unresolved.
         let nested = unit.generated.iter().filter(|file| file.path.contains('/'));
@@ -64,6 +76,16 @@ impl RootModule {
         }));
 
         Ok(Some(unit))
+    }
+
+    /// The registry module that the module lock has as the unit's source. An unusable lock file has
+    /// none; the commands report it when they read it. Blocks.
+    fn locked_unit_source(&self) -> Option<ModuleAddr> {
+        let file = LockFileText::read(&self.lock_files.modules.current, Some(&self.repository));
+        let lock = ModuleLock::parse(&file.ok()??.text).ok()?;
+        let locked = lock.calls.get(&CallKey::unit_source())?;
+
+        ModuleAddr::parse(&split_subdir(locked.source.as_str()).package, self.tool).ok()
     }
 
     /// The source and download settings of this Terragrunt unit, as far as they can be evaluated.

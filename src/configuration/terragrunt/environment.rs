@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use url::Url;
+
+use provender_foundation::address::Hostname;
 use provender_settings::{Environment, environment};
 
 use crate::eval::{EvalError, ValueRestriction};
@@ -14,6 +17,8 @@ pub struct UnitEnvironment {
     allowed: BTreeMap<String, Option<String>>,
     /// The host of `tfr:///` sources, instead of the tool's registry.
     pub(super) registry_host: Option<String>,
+    /// The same host, if it is that of the mirror.
+    pub(crate) mirror_host: Option<Hostname>,
     /// Where Terragrunt makes working copies, instead of `.terragrunt-cache`.
     pub(crate) download_dir: Option<PathBuf>,
 }
@@ -30,8 +35,28 @@ impl UnitEnvironment {
         Self {
             allowed: allowed.collect(),
             registry_host: registry_host.map(str::to_owned),
+            mirror_host: None,
             download_dir: download_dir.map(PathBuf::from),
         }
+    }
+
+    /// Records whether the host of `tfr:///` sources has the name and port of the mirror at `url`.
+    pub fn add_mirror(&mut self, url: &Url) {
+        let Some(Ok(host)) = self.registry_host.as_deref().map(str::parse::<Hostname>) else {
+            return;
+        };
+
+        let registry = host.url("/");
+        if registry.host() == url.host()
+            && registry.port_or_known_default() == url.port_or_known_default()
+        {
+            self.mirror_host = Some(host);
+        }
+    }
+
+    /// A copy in which `tfr:///` sources have the tool's default host.
+    pub(crate) fn without_registry_host(&self) -> Self {
+        Self { registry_host: None, mirror_host: None, ..self.clone() }
     }
 
     /// The names from `--allow-env`.

@@ -6,7 +6,9 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use provender_configuration::{DiscoveredRootModule, RootModule, ToolChoice, ToolChoiceOrigin};
+use provender_configuration::{
+    DiscoveredRootModule, RootModule, ToolChoice, ToolChoiceOrigin, UnitEnvironment,
+};
 use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay};
 use provender_foundation::fs::TempDir;
@@ -16,6 +18,7 @@ use provender_settings::{CliConfig, Environment, ProjectSettings, environment, h
 
 use crate::context::cache::RunCache;
 use crate::context::console::Console;
+use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::{RunOptions, not_a_directory};
 use crate::context::package_sources::MirrorSourceFactory;
 use crate::context::remote_access::RemoteAccess;
@@ -165,7 +168,7 @@ impl<'e> RunContext<'e> {
         Ok(Self { project, ..self.with_tool(tool) })
     }
 
-    /// A copy of the context for `mirror` and `mirror verify`. Teams share a mirror, so a project
+    /// A copy of the context for `mirror` and its subcommands. Teams share a mirror, so a project
     /// file may change the status of stored versions only if the user has named that file. Other
     /// project files only select versions.
     #[must_use]
@@ -214,7 +217,22 @@ impl<'e> RunContext<'e> {
             .with_variables(self.settings.variables.clone())
             .with_test_dir(self.settings.test_dir.as_deref())
             .with_allowed_env(self.settings.unit_environment.allowed_names())
-            .with_detected_kind(&self.settings.unit_environment)
+            .with_detected_kind(&self.unit_environment())
+    }
+
+    /// The environment of Terragrunt units, which knows the URLs of the named and configured
+    /// mirrors. A malformed location fails later, in the commands that use it.
+    fn unit_environment(&self) -> UnitEnvironment {
+        let configured = self.settings.configured_mirror(&self.project).ok().flatten();
+        let configured = configured.map(|mirror| mirror.location);
+
+        let mut environment = self.settings.unit_environment.clone();
+        for location in configured.iter().chain(self.settings.source_mirror()) {
+            if let MirrorLocation::Http(url) = location {
+                environment.add_mirror(url);
+            }
+        }
+        environment
     }
 
     /// The directories of the package cache and the plugin caches that are inside the checkout.

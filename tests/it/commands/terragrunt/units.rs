@@ -3,7 +3,9 @@
 use std::fs;
 
 use insta::assert_snapshot;
+use provender_test_support::archive::archive_file;
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::publish_module_files;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
@@ -11,6 +13,7 @@ use provender_test_support::fixtures::remote_module::{
 };
 use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::module::call;
+use provender_test_support::serve::MirrorServer;
 use provender_test_support::{Outcome, Reply, exit_code, tree};
 
 const LOCK: &str = "unit/.terraform.lock.hcl";
@@ -371,4 +374,33 @@ fn directory_of_only_snippets_is_not_a_root_module() {
     unit       unit      has a Terragrunt file
     3 root modules
     ");
+}
+
+#[test]
+fn source_that_is_routed_to_the_mirror_keeps_its_locked_host() {
+    let public = "registry.opentofu.org";
+    let mut fixture = Fixture::standard();
+    publish_module_files(&fixture, "acme/vpc/aws", &["1.0.0"], &[archive_file("main.tf", "")]);
+    let url = fixture.registry.url("/v1/modules/");
+    fixture
+        .cx
+        .config(&format!("host \"{public}\" {{ services = {{ \"modules.v1\" = \"{url}\" }} }}"));
+    fixture.cx.env("PROVENDER_TOOL", "tofu");
+    write_unit(&fixture, "tfr:///acme/vpc/aws?version=1.0.0", "");
+    run(&fixture, &["lock"]).expect_code(0);
+    fixture.mirror(["--root", "unit"]).expect_code(0);
+
+    let server = MirrorServer::start_with_tls(&fixture.cx, "mirror");
+    let host = server.address();
+    fixture.cx.env("PROVENDER_MIRROR", format!("https://{host}/"));
+    fixture.cx.env("TG_TF_DEFAULT_REGISTRY_HOST", "other.example.test");
+    run(&fixture, &["lock"]).expect_failure(exit_code::NOT_FOUND, "other.example.test/acme");
+
+    fixture.cx.env("TG_TF_DEFAULT_REGISTRY_HOST", host);
+    run(&fixture, &["lock", "--check"]).expect_code(0);
+
+    let own = fixture.cx.read(UNIT_MODULE_LOCK).replace(public, host);
+    fixture.cx.write(UNIT_MODULE_LOCK, own);
+    run(&fixture, &["lock", "--upgrade"])
+        .expect_failure(exit_code::NOT_FOUND, ":[PORT]/acme/vpc/aws");
 }
