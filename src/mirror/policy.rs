@@ -1,10 +1,11 @@
 //! Applies the rules of a project file to the providers and modules in a mirror.
 //!
 //! The result is a [`Status`] in the catalog, so runs without the project file write the same index
-//! files. A denied version stays denied until a rule allows it. `mirror` records only the blocks of
-//! a file that the user has named; transfers record those of any project file.
+//! files. A denied version stays denied until a rule allows it. A mirror records only the blocks of
+//! a file that the user has named.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 use std::sync::Arc;
 
 use futures_util::TryStreamExt;
@@ -121,7 +122,36 @@ impl PolicyApplier {
         }
 
         Box::pin(self.deny_unindexed()).await?;
+        Box::pin(self.deny_exact_versions()).await?;
         Ok(true)
+    }
+
+    /// Creates a catalog entry for each version that a block denies by its exact name, and that the
+    /// mirror lacks. A copy of the mirror may still have it, and transfers carry only entries.
+    async fn deny_exact_versions(&mut self) -> Result<(), Diagnostic> {
+        let policy = Arc::clone(&self.policy);
+
+        for denied in policy.rules.exact_denials() {
+            let (id, entry) = skipped_entry(&denied);
+            let mut snapshot = self.mirror.read(&id).await?;
+            if snapshot.catalog.get(&entry.id()).is_some() {
+                continue;
+            }
+
+            // The new index files must keep the versions that another program has listed.
+            if self.mode == WriteMode::Write {
+                self.mirror.adopt(&mut snapshot).await?;
+            }
+
+            let deny = |catalog: &mut Catalog| {
+                let mut outcomes = apply_rules(catalog, &policy.rules);
+                outcomes.extend(record_skipped(catalog, slice::from_ref(&entry), Timestamp::now()));
+                outcomes
+            };
+            self.change(&mut snapshot, deny).await?;
+        }
+
+        Ok(())
     }
 
     /// Creates a catalog entry for each denied version that exists only as unindexed files, so that
@@ -284,15 +314,21 @@ pub(crate) async fn warn_about_typos(
 
     let mut known = KnownProviders::new();
     for id in mirror.backend().catalog_ids().await? {
-        if let CatalogId::Provider(addr) = id {
-            known.insert(addr, None);
+        let CatalogId::Provider(addr) = &id else { continue };
+
+        // The denial of a misspelled address creates a catalog, which must not hide the typo.
+        let is_named =
+            |rule: &Rule| rule.versions().is_some() && rule.releases.names_provider(addr);
+        if !rules.blocks().any(is_named) || !mirror.read(&id).await?.catalog.has_only_denials() {
+            known.insert(addr.clone(), None);
         }
     }
 
     for (addr, versions) in offered {
         // Include the stored versions, because the registry may have withdrawn some.
         let catalog = mirror.read(&CatalogId::Provider(addr.clone())).await?.catalog;
-        let stored = catalog.releases().map(|release| release.version.clone());
+        let stored = catalog.releases().filter(|release| !release.packages.is_empty());
+        let stored = stored.map(|release| release.version.clone());
         known.insert(addr.clone(), Some(stored.chain(versions.iter().cloned()).collect()));
     }
 
@@ -371,6 +407,10 @@ pub(crate) fn is_too_new(
 
 /// Gives each entry the status that its rule asks for. Returns the changes.
 pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<PolicyOutcome> {
+    if !rules.can_change_mirror() {
+        return Vec::new();
+    }
+
     let change = |entry: &Entry| {
         let rule = find_rule(catalog, &entry.id(), rules)?;
         let status = match (rule.action, &entry.status) {

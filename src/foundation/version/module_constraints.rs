@@ -70,6 +70,12 @@ impl ModuleConstraints {
         self.terms.iter().any(|term| term.operator == Operator::Equal)
     }
 
+    /// The only version that is allowed, if a term names one with `=`.
+    pub fn exact_version(&self) -> Option<&ModuleVersion> {
+        let term = self.terms.iter().find(|term| term.operator == Operator::Equal)?;
+        self.allows(&term.version).then_some(&term.version)
+    }
+
     /// Whether any release with three numbers could satisfy `all`.
     pub fn have_common_version(all: &[Self]) -> bool {
         // The lowest such release is 0.0.0, the version in a term, or the next patch version.

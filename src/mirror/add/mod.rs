@@ -6,5 +6,5 @@
 pub(super) mod command;
 pub(super) mod destination;
 mod omissions;
-mod unrecorded;
+pub(super) mod unrecorded;
 pub(super) mod update;

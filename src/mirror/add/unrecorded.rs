@@ -1,4 +1,4 @@
-//! Finds the `deny` and `allow` blocks that a mirror contradicts, because `mirror` records only the
+//! Finds the `deny` and `allow` blocks that a mirror contradicts, because it records only the
 //! rules of a project file that the user has named.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,7 +26,7 @@ struct UnrecordedRules<'a> {
 /// follow, and gives the command that records them.
 ///
 /// Fails if the mirror cannot be read.
-pub(super) async fn warn_about_unrecorded_rules(
+pub(crate) async fn warn_about_unrecorded_rules(
     context: &RunContext<'_>,
     groups: &[TargetGroup<'_>],
     mirror: &Mirror,

@@ -316,6 +316,12 @@ impl Catalog {
         self.entries.is_empty()
     }
 
+    /// Whether all entries, if there are any, are denials without packages. Such a catalog does not
+    /// show that its address exists, because a `deny` block can name any address.
+    pub fn has_only_denials(&self) -> bool {
+        self.entries().all(|entry| entry.status.is_denied() && entry.files(&self.id).is_empty())
+    }
+
     /// Looks up an entry of any status; `None` if it is unknown or evicted.
     pub fn get(&self, id: &EntryId) -> Option<&Entry> {
         self.entries.get(id).map(Arc::as_ref)

@@ -43,7 +43,8 @@ impl Status {
         *self == Self::Listed
     }
 
-    pub(crate) fn is_denied(&self) -> bool {
+    /// Whether a `deny` block or a transfer has hidden the entry from all clients.
+    pub fn is_denied(&self) -> bool {
         matches!(self, Self::Denied { .. })
     }
 

@@ -193,7 +193,7 @@ impl CatalogBatch {
             record_requests(catalog, requests);
             // Requested versions were checked against the rules, but archives that were only found
             // in the mirror were not.
-            if !unrequested.is_empty() && source.policy().rules.can_change_mirror() {
+            if !unrequested.is_empty() {
                 apply_rules(catalog, &source.policy().rules);
             }
             for id in adopted {

@@ -64,7 +64,7 @@ pub async fn delete(
 
     let mirror = existing_mirror(context, &location).await?;
     let inventory = mirror.existing_inventory().await?;
-    let rules = &context.policy().rules;
+    let rules = &context.for_mirroring().policy().rules;
 
     let mut targets = Vec::new();
     let mut entries = Vec::new();
@@ -148,7 +148,7 @@ fn not_deletable(release: &str, location: &MirrorLocation) -> Diagnostic {
     ErrorKind::NotFound
         .error(format!("`{release}` is not published or denied in `{location}`"))
         .hint(hint!("list the versions with ", Suggestion::ListMirror(location.to_string())))
-        .hint("to delete a mirrored package, first add a `deny` block to the project file")
+        .hint("to delete a mirrored package, add a `deny` block to a project file, and name it with `--config`")
 }
 
 /// Unlists an entry, deletes its files, and only then drops its packages from the catalog. In

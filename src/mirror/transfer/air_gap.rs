@@ -16,6 +16,7 @@ use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::pluralize;
 
+use crate::add::unrecorded::warn_about_unrecorded_rules;
 use crate::adopt::SourceMirror;
 use crate::policy::PolicyApplier;
 use crate::transfer::export::{Export, write_export};
@@ -168,7 +169,7 @@ pub async fn import(
         unsigned: request.unsigned,
         filter: &CopyFilter::default(),
         signatures: SignaturePolicy::SourceDefault,
-        rules: &context.policy().rules,
+        rules: &context.for_mirroring().policy().rules,
         reporter: &*reporter,
         overwrite: request.overwrite,
         mode,
@@ -184,10 +185,13 @@ pub async fn import(
     }
 
     if update.summary.error_kind().is_none() {
-        let policy = PolicyApplier::start(&mirror, context.policy(), mode).await?;
+        let policy = PolicyApplier::start(&mirror, context.for_mirroring().policy(), mode).await?;
         update.changes_status |= policy.changes_status();
         policy.finish(&mut update.summary).await;
     }
+
+    let warned = Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await;
+    update.summary.failures.extend(warned.err());
 
     Ok(update.into_report(&mirror, request.mode).await)
 }

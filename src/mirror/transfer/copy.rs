@@ -3,6 +3,7 @@
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{MirrorLocation, RunContext};
 
+use crate::add::unrecorded::warn_about_unrecorded_rules;
 use crate::adopt::SourceMirror;
 use crate::policy::PolicyApplier;
 use crate::transfer::filter::CopyFilter;
@@ -39,7 +40,7 @@ pub async fn copy(
     let source = existing_mirror(context, source).await?;
     let source = SourceMirror::open(source, filter.clone(), context).await?;
 
-    let policy = PolicyApplier::start(&mirror, context.policy(), mode).await?;
+    let policy = PolicyApplier::start(&mirror, context.for_mirroring().policy(), mode).await?;
     let reporter = context.reporter();
     let importer = Importer {
         mirror: &mirror,
@@ -47,7 +48,7 @@ pub async fn copy(
         unsigned: destination.new_keys,
         filter: &filter,
         signatures: destination.signatures,
-        rules: &context.policy().rules,
+        rules: &context.for_mirroring().policy().rules,
         reporter: &*reporter,
         overwrite: destination.overwrite,
         mode,
@@ -57,6 +58,10 @@ pub async fn copy(
 
     update.changes_status |= policy.changes_status();
     policy.finish(&mut update.summary).await;
+
+    let warned = Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await;
+    update.summary.failures.extend(warned.err());
+
     Ok(update.into_report(&mirror, destination.mode).await)
 }
 

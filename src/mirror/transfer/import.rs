@@ -37,7 +37,7 @@ use crate::{
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
 
-const UNSIGNED_HINT: &str = "to get its signature, run `provender mirror ADDRESS@VERSION` for the other mirror; or take it as it is with `--accept-new-keys`, or leave it out with a `deny` block";
+const UNSIGNED_HINT: &str = "to get its signature, run `provender mirror ADDRESS@VERSION` for the other mirror; or take it as it is with `--accept-new-keys`, or leave it out with a `deny` block and `--config`";
 
 /// Adds the entries of other mirrors to `mirror`.
 pub(crate) struct Importer<'a> {
@@ -47,7 +47,7 @@ pub(crate) struct Importer<'a> {
     pub(crate) unsigned: NewKeyPolicy,
     pub(crate) filter: &'a CopyFilter,
     pub(crate) signatures: SignaturePolicy,
-    /// The `deny` and `allow` blocks of the project file.
+    /// The `deny` and `allow` blocks. They count only if the user has named their file.
     pub(crate) rules: &'a ReleaseRules,
     pub(crate) reporter: &'a dyn Reporter,
     pub(crate) overwrite: Overwrite,
@@ -242,7 +242,7 @@ impl Importer<'_> {
         let CatalogId::Provider(addr) = &stored.id else { return };
 
         let mut known = self.trust.for_adding_to(stored).allowed_signers(addr);
-        let is_first_contact = known.is_empty() && stored.is_empty();
+        let is_first_contact = known.is_empty() && stored.has_only_denials();
         if is_first_contact || self.trust.new_keys == NewKeyPolicy::Refuse {
             return;
         }

@@ -74,12 +74,50 @@ pub(crate) async fn get(
         Service::Modules => [Tool::Tofu, Tool::Terraform],
     };
 
-    match get_from(state, route.on_host(first.default_host()), urls, request).await {
-        Err(error) if error.is_unknown_path() => {}
-        reply => return reply,
+    if !only_repeats_denials(state, route, [first, second]).await? {
+        match get_from(state, route.on_host(first.default_host()), urls, request).await {
+            Err(error) if error.is_unknown_path() => {}
+            reply => return reply,
+        }
     }
 
     get_from(state, route.on_host(second.default_host()), urls, request).await
+}
+
+/// Whether the first registry has nothing for `route` but denials that the second has, too. A `deny`
+/// block without a host is recorded for both, which must not hide the second one's other versions.
+async fn only_repeats_denials(
+    state: &ServerState,
+    route: &UnqualifiedRoute,
+    tools: [Tool; 2],
+) -> Result<bool, RequestError> {
+    let [Some(first), Some(second)] = tools.map(|tool| catalog_id(route, tool.default_host()))
+    else {
+        return Ok(false);
+    };
+    if let (Some(pull), Some((host, _))) = (&state.pull_through, catalog_namespace(&first))
+        && pull.upstreams.has_registry(&host)
+    {
+        return Ok(false);
+    }
+
+    let first = state.catalog_or_empty(&first).await?;
+    if first.is_empty() || !first.has_only_denials() {
+        return Ok(false);
+    }
+
+    let second = state.catalog_or_empty(&second).await?;
+    Ok(first
+        .entries()
+        .all(|entry| second.get(&entry.id()).is_some_and(|other| other.status.is_denied())))
+}
+
+fn catalog_id(route: &UnqualifiedRoute, host: &str) -> Option<CatalogId> {
+    match route.on_host(host) {
+        Some(Route::Provider(addr, _)) => Some(CatalogId::Provider(addr)),
+        Some(Route::Module(addr, _)) => Some(CatalogId::Module(addr)),
+        _ => None,
+    }
 }
 
 async fn get_from(
@@ -119,11 +157,7 @@ async fn is_own(
     }
 
     // The list of namespaces may be some seconds old, so look for the package itself first.
-    let id = match route.on_host(host.for_comparison()) {
-        Some(Route::Provider(addr, _)) => CatalogId::Provider(addr),
-        Some(Route::Module(addr, _)) => CatalogId::Module(addr),
-        _ => return Ok(false),
-    };
+    let Some(id) = catalog_id(route, host.for_comparison()) else { return Ok(false) };
     if !state.catalog_or_empty(&id).await?.is_empty() {
         return Ok(true);
     }

@@ -171,7 +171,7 @@ impl<'m> UpstreamModule<'m> {
     async fn list(&self) -> Result<Bytes, RequestError> {
         let deadline = Instant::now() + LIST_TIMEOUT;
         let versions = match self.versions(None).await {
-            Err(_) if !self.catalog.is_empty() => {
+            Err(_) if !self.catalog.has_only_denials() => {
                 return stored_versions(&self.catalog, Some(OUTAGE_WARNING), self.state);
             }
             versions => versions?,

@@ -129,7 +129,7 @@ impl<'a> Provider<'a> {
     /// Whether the mirror can respond without its upstream.
     pub(crate) fn is_stored(&self, route: &ProviderRoute) -> bool {
         match route {
-            ProviderRoute::List(_) => !self.catalog.is_empty(),
+            ProviderRoute::List(_) => !self.catalog.has_only_denials(),
             ProviderRoute::Release(version) | ProviderRoute::Archives(version) => {
                 self.is_listed(version)
             }

@@ -1,9 +1,10 @@
 //! The `allow`, `deny` and `deprecate` rules of a project file, and their precedence over its age
 //! rules.
 
+use std::collections::BTreeSet;
 use std::iter;
 
-use provender_foundation::address::{Hostname, ModuleAddr, ModuleSource, ProviderAddr};
+use provender_foundation::address::{Hostname, ModuleAddr, ModuleSource, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, Version};
 
@@ -71,6 +72,23 @@ impl Rule {
         (!matches!(self.releases, ReleasePattern::Path(_))).then_some(versions)
     }
 
+    /// The one release that the label names for `tool`; `None` for a range or a pattern.
+    fn exact_release(&self, tool: Tool) -> Option<ReleaseName> {
+        let (address, _) = self.label.split_once('@')?;
+
+        match &self.releases {
+            ReleasePattern::Provider(_, constraints) => {
+                let addr = ProviderAddr::parse(address, tool).ok()?;
+                Some(ReleaseName::Provider(addr, constraints.exact_version()?))
+            }
+            ReleasePattern::Module(_, constraints) => {
+                let addr = ModuleAddr::parse(address, tool).ok()?;
+                Some(ReleaseName::Module(addr, constraints.exact_version()?.normalized()))
+            }
+            ReleasePattern::Path(_) => None,
+        }
+    }
+
     /// Whether this rule exempts its releases from the age rules of its file. An `allow` block with
     /// a path pattern does not, or a list of allowed hosts would turn the minimum age off for
     /// everything.
@@ -117,6 +135,24 @@ impl ReleaseRules {
     /// Whether any file has a block that a mirror records.
     pub fn can_change_mirror(&self) -> bool {
         self.files().any(|file| !file.is_selection_only && !file.rules.is_empty())
+    }
+
+    /// The denials of one exact address and version that a mirror records, unless a later block
+    /// overrides them. An address without a host stands for both public registries.
+    pub fn exact_denials(&self) -> Vec<BlockedRelease> {
+        let files = self.files().filter(|file| !file.is_selection_only);
+        let blocks =
+            files.flat_map(|file| &file.rules).filter(|rule| rule.action == RuleAction::Deny);
+        let names: BTreeSet<_> = blocks
+            .flat_map(|rule| Tool::ALL.map(|tool| rule.exact_release(tool)))
+            .flatten()
+            .collect();
+
+        let denials = names.iter().filter_map(|name| match name {
+            ReleaseName::Provider(addr, version) => self.check_provider(addr, version).err(),
+            ReleaseName::Module(addr, version) => self.check_module(addr, version).err(),
+        });
+        denials.map(|denial| *denial).collect()
     }
 
     /// Whether any release could be denied or too new.

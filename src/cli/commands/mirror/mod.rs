@@ -82,6 +82,9 @@ enum MirrorCommand {
     /// Copy everything from one mirror to another
     ///
     /// Verifies each package on the way, and removes nothing from the destination.
+    ///
+    /// The destination gets the denials of the source. The rules of a project file apply only if
+    /// `--config` or `PROVENDER_CONFIG` names it.
     #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Cache, SharedArgGroup::Filenames]))]
     #[command(short_help_adds = &["check", "json"])]
     #[command(example = "mirror copy --from DIR --to s3://bucket/mirror")]
@@ -92,6 +95,9 @@ enum MirrorCommand {
     #[command(example = "mirror export update.tar --since receipt.json")]
     Export(export::ExportArgs),
     /// Verify an exported file, and add its contents to a mirror
+    ///
+    /// The destination gets the denials of the source. The rules of a project file apply only if
+    /// `--config` or `PROVENDER_CONFIG` names it.
     #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Filenames]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror import update.tar --mirror DIR")]

@@ -244,9 +244,10 @@ fn damaged_package_is_not_exported() {
 
 #[test]
 fn version_that_the_air_gapped_side_denies_is_left_out() {
-    let fixture = with_near_mirror();
+    let mut fixture = with_near_mirror();
     let digest = export_delta(&fixture, "near", "far");
-    fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.1.0\" {{}}\n"));
+    let rules = fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.1.0\" {{}}\n"));
+    fixture.cx.env("PROVENDER_CONFIG", rules);
 
     import_delta(&fixture, &digest, "far").expect_code(0);
     assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0"]);

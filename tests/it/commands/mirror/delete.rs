@@ -34,6 +34,9 @@ fn denied_provider_loses_its_files_and_stays_denied_in_every_backend() {
             .expect_failure(exit_code::NOT_FOUND, "is not published or denied");
 
         fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"malware\" }}\n"));
+        run_line(&fixture, &delete).expect_failure(exit_code::NOT_FOUND, "`--config`");
+
+        let delete = format!("{delete} {CONFIG}");
         run_line(&fixture, &format!("{delete} --dry-run")).expect_code(0);
         assert_eq!(list()["entries"][0]["status"]["kind"], "listed");
         run_line(&fixture, &delete).expect_code(0);
@@ -64,7 +67,8 @@ fn short_address_deletes_a_public_provider_and_keeps_its_digests() {
     fixture.cx.write(&format!("mirror/{stray}"), archive);
 
     fixture.cx.write("provender.hcl", "deny \"acme/net\" {}\n");
-    run_line(&fixture, "mirror delete acme/net@1.0.0 --mirror mirror --yes").expect_code(0);
+    run_line(&fixture, &format!("mirror delete acme/net@1.0.0 --mirror mirror --yes {CONFIG}"))
+        .expect_code(0);
     assert_eq!(package_files(&fixture), [""; 0]);
 
     fixture.cx.write("provender.hcl", "allow \"acme/net\" {}\n");
@@ -93,7 +97,9 @@ fn every_kind_of_module_is_deleted_and_returns_once_it_is_allowed() {
         let parts = [&entry["address"], &entry["version"]].map(serde_json::Value::as_str);
         let name = parts.into_iter().flatten().collect::<Vec<_>>().join("@");
         let name = name.replace("[PORT]", &fixture.registry.port().to_string());
-        fixture.run(["mirror", "delete", &name, "--mirror", "mirror", "--yes"]).expect_code(0);
+        fixture
+            .run(["mirror", "delete", &name, "--mirror", "mirror", "--yes", CONFIG])
+            .expect_code(0);
     }
     assert_eq!(package_files(&fixture), [""; 0]);
     run_line(&fixture, "mirror verify --mirror mirror").expect_code(0);
@@ -114,7 +120,8 @@ fn unpacked_provider_without_a_catalog_is_deleted_and_denied() {
     let [denied, other] = ["1.0.0", "1.1.0"].map(plugin);
 
     fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.0.0\" {{}}\n"));
-    run_line(&fixture, &format!("mirror delete {NET}@1.0.0 --mirror mirror --yes")).expect_code(0);
+    run_line(&fixture, &format!("mirror delete {NET}@1.0.0 --mirror mirror --yes {CONFIG}"))
+        .expect_code(0);
     assert!(!denied.parent().unwrap().exists() && other.exists());
 
     let listing = run_line(&fixture, "mirror list --mirror mirror --json").result();

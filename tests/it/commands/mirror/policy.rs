@@ -12,6 +12,7 @@ use provender_test_support::fixtures::provider_mirror::{
     assert_verifies, assert_visible, deny_version, remove_project_file, version_list_warnings,
     with_three_mirrored_versions,
 };
+use provender_test_support::serve::MirrorServer;
 use serde_json::{Value, json};
 
 const DENIED: &str = "registry.example.test/acme/net 1.1.0 is denied: deletes buckets\n";
@@ -239,4 +240,31 @@ fn file_with_only_rules_changes_the_mirror_once_it_is_named() {
         fixture.cx.run(command.split(' ').chain(["--offline"])).expect_code(0);
         assert_visible(&fixture, after);
     }
+}
+
+#[test]
+fn recorded_denial_does_not_hide_its_typo() {
+    let fixture = with_three_mirrored_versions();
+    let rules = format!("deny \"{NET}@1.2.3\" {{}}\ndeny \"{NET}t@1.0.0\" {{}}\n");
+    fixture.cx.write("provender.hcl", rules);
+
+    let outcome = fixture.mirror([NET, CONFIG]).expect_code(0);
+    assert!(outcome.stderr.contains("matches no published version"), "{outcome}");
+
+    let outcome = fixture.mirror([CONFIG]).expect_code(0);
+    assert!(outcome.stderr.contains(&format!("did you mean `{NET}`?")), "{outcome}");
+}
+
+#[test]
+fn denial_without_a_host_hides_no_other_version_under_the_name_of_a_server() {
+    let mut fixture = Fixture::standard();
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
+    fixture.cx.write("provender.hcl", "deny \"acme/net@1.1.0\" {}\n");
+    fixture.mirror(["acme/net@1.0.0", "--tool", "tofu", CONFIG]).expect_code(0);
+    let server = MirrorServer::start_with_tls(&fixture.cx, "mirror");
+
+    let outcome =
+        fixture.run(["versions", &format!("{}/acme/net", server.address())]).expect_code(0);
+
+    assert!(outcome.stdout.contains("1.0.0"), "{outcome}");
 }

@@ -274,9 +274,62 @@ fn transfer_names_a_denial_that_the_project_file_overrides() {
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
 
     for method in [Method::Copy, Method::Export] {
-        let outcome = send(&fixture, method, "near", "").expect_code(0);
+        let outcome = send(&fixture, method, "near", "--config provender.hcl").expect_code(0);
 
         assert!(outcome.stderr.contains("1.1.0, but the project file allows it"), "{outcome}");
         assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0"]);
+    }
+}
+
+#[test]
+fn transfer_records_no_rules_of_an_unnamed_project_file() {
+    for method in [Method::Copy, Method::Export] {
+        let fixture = with_near_mirror();
+        let rules =
+            format!("deny \"{NET}@1.1.0\" {{}}\ndeprecate \"{NET}\" {{ reason = \"old\" }}\n");
+        fixture.cx.write("provender.hcl", rules);
+
+        let outcome = send(&fixture, method, "near", "").expect_code(0);
+        assert!(outcome.stderr.contains("but still served"), "{outcome}");
+        assert_eq!(mirror_files(&fixture, "far"), mirror_files(&fixture, "near"));
+
+        record_rules(&fixture, "far", &format!("deny \"{NET}@1.1.0\" {{}}\n"));
+        fixture.cx.write("provender.hcl", format!("allow \"{NET}\" {{}}\n"));
+
+        let outcome = send(&fixture, method, "near", "").expect_code(0);
+        assert!(outcome.stderr.contains("but still denied"), "{outcome}");
+        assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0"]);
+    }
+}
+
+#[test]
+fn exact_denial_is_transferred_although_the_source_lacks_the_version() {
+    let rules = r#"
+        deny "example.test/acme/net@1.0.0" {}
+        deny "acme/vpc/aws@= 2.0.0" {}
+        deny "acme/range@>= 1.0.0" {}
+        deny "other/*@1.0.0" {}
+        deny "acme/allowed@1.0.0" {}
+        allow "acme/allowed" {}
+    "#;
+
+    for method in [Method::Copy, Method::Export] {
+        let fixture = with_near_mirror();
+        record_rules(&fixture, "near", rules);
+        mirror(&fixture, "--config rules/rules.hcl --to near --check").expect_code(0);
+
+        let result = send(&fixture, method, "near", "--json").expect_code(0).result();
+
+        let rows = result["policy"].as_array().unwrap();
+        let denied: Vec<_> = rows.iter().map(|row| row["address"].as_str().unwrap()).collect();
+        assert_eq!(
+            denied,
+            [
+                "example.test/acme/net",
+                "registry.opentofu.org/acme/vpc/aws",
+                "registry.terraform.io/acme/vpc/aws"
+            ]
+        );
+        mirror(&fixture, "verify --mirror far").expect_code(0);
     }
 }

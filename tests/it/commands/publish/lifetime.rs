@@ -144,7 +144,7 @@ fn denied_version_keeps_its_files_and_its_status() {
     let cx = publisher_context();
     publish_both(&cx, "m", 10);
     cx.write("provender.hcl", format!("deny \"{VPC}\" {{}}"));
-    run_words(&cx, &export(&cx, "m", "m")).expect_code(0);
+    run_words(&cx, "mirror --config provender.hcl --to m").expect_code(0);
 
     publish_both(&cx, "m", 10);
 
@@ -251,7 +251,7 @@ fn denied_release_is_transferred_with_its_packages() {
     let cx = publisher_context();
     publish_both(&cx, "m", 10);
     let rules = cx.write("provender.hcl", format!("deny \"{PUBLISHED_NET}\" {{}}"));
-    run_words(&cx, "mirror copy --from m --to denied").expect_code(0);
+    run_words(&cx, "mirror copy --from m --to denied --config provender.hcl").expect_code(0);
     fs::remove_file(rules).unwrap();
 
     run_words(&cx, &export(&cx, "denied", "inside")).expect_code(0);
@@ -350,7 +350,8 @@ fn deleted_release_stays_denied_and_copies_get_the_denial() {
     run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
 
     cx.write("provender.hcl", format!("deny \"{VPC}\" {{ reason = \"malware\" }}\n"));
-    run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes")).expect_code(0);
+    run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes --config provender.hcl"))
+        .expect_code(0);
     cx.write("provender.hcl", "");
     run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
 

@@ -48,6 +48,9 @@ pub(super) fn check_mirror_laws(
             delta_hides_no_loss(fixture, step, transcript)
         }
         MirrorStep::Restore(_) => restore_hides_no_loss(fixture, transcript),
+        MirrorStep::Deny(release) if transcript.is_success() => {
+            denial_is_recorded(fixture, release)
+        }
         MirrorStep::Mirror(..)
         | MirrorStep::AddUnpacked(_)
         | MirrorStep::Allow(_)
@@ -107,6 +110,14 @@ fn prune_keeps_project_packages(fixture: &MirrorFixture<'_>) -> Result<(), Strin
     let after = missing_project_packages(fixture, &fixture.storage.source);
 
     is_empty("`prune` has removed packages of the project file", &(&after - &before))
+}
+
+/// Holds whether the mirror has the version or not.
+fn denial_is_recorded(fixture: &MirrorFixture<'_>, release: PackageVersion) -> Result<(), String> {
+    let storage = &fixture.storage;
+    let missing = &BTreeSet::from([release.address()]) - &storage.denials(&storage.source);
+
+    is_empty("the mirror has not recorded a denial", &missing)
 }
 
 /// The blocks of the project file that no offered version matches, and no denied one either.
