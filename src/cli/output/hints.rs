@@ -162,7 +162,10 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
         Suggestion::AddToMirror { package, platform, mirror } => {
             let mut words = vec![shell_word(package)];
             words.extend(platform.iter().map(|platform| option("platform", platform)));
-            words.push(option("to", mirror));
+
+            // Nothing can be added through a web server. Only its operator knows its storage.
+            let is_served = mirror.starts_with("https://") || mirror.starts_with("http://");
+            words.push(option("to", if is_served { "MIRROR" } else { mirror }));
             ("mirror", words)
         }
         Suggestion::StoreRules { file, mirror } => {

@@ -395,9 +395,9 @@ impl ModuleWalk {
         for (addr, declared_at) in
             self.declarations(|_| true).flat_map(|declared| &declared.requirements.locations)
         {
-            locations
-                .entry(addr.clone())
-                .or_insert_with(|| Location::new(&declared_at.file, declared_at.line));
+            locations.entry(addr.clone()).or_insert_with(|| {
+                self.graph_location(&Location::new(&declared_at.file, declared_at.line))
+            });
         }
         locations
     }

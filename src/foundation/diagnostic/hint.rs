@@ -109,6 +109,26 @@ impl Hint {
         self
     }
 
+    /// Adds `constraints` to a command that adds `addr` to a mirror. The command would otherwise
+    /// add the newest version, which may not fit.
+    #[must_use]
+    pub fn with_constraints(mut self, addr: &str, constraints: &str) -> Self {
+        for part in &mut self.0 {
+            let HintPart::Command(suggestions) = part else { continue };
+
+            for (mut suggestion, roots) in std::mem::take(suggestions) {
+                if let Suggestion::AddToMirror { package, .. } = &mut suggestion
+                    && package == addr
+                    && !constraints.is_empty()
+                {
+                    *package = format!("{addr}@{constraints}");
+                }
+                suggestions.insert(suggestion, roots);
+            }
+        }
+        self
+    }
+
     /// One hint for all `hints` with the same wording, in order of first appearance.
     pub fn merge(hints: impl IntoIterator<Item = Self>) -> Vec<Self> {
         let mut merged: Vec<Self> = Vec::new();

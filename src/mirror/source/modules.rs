@@ -8,14 +8,14 @@ use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
 use provender_foundation::address::{ModuleAddr, PackageDir};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     CatalogSource, MirroredRelease, ModuleDownloadError, ModuleDownloader, ModuleMirror,
 };
-use provender_packages::provider::AIR_GAP_HINT;
+use provender_packages::provider::add_to_mirror_hint;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
 
@@ -60,18 +60,6 @@ impl MirrorModules {
         Ok(())
     }
 
-    fn add_hint(&self, module: &str) -> Hint {
-        hint!(
-            "add it with ",
-            Suggestion::AddToMirror {
-                package: module.to_owned(),
-                platform: None,
-                mirror: self.reader.location.clone()
-            }
-        )
-        .and(AIR_GAP_HINT)
-    }
-
     /// The package of a listed version, and its file.
     async fn package(
         &self,
@@ -85,7 +73,6 @@ impl MirrorModules {
             |catalog: &Catalog| catalog.get(&id).is_some_and(|entry| entry.status.is_listed());
         let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
 
-        self.require_module(addr, &catalog)?;
         if let Some(error) = catalog.get(&id).and_then(|entry| self.unlisted(addr, version, entry))
         {
             return Err(error);
@@ -113,6 +100,10 @@ impl MirrorModules {
 
 #[async_trait]
 impl ModuleMirror for MirrorModules {
+    fn add_hint(&self, module: &str) -> Hint {
+        add_to_mirror_hint(&module, &self.reader.location)
+    }
+
     async fn has_catalog(
         &self,
         source: CatalogSource<'_>,

@@ -14,7 +14,7 @@ use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     AcceptedLayouts, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource,
-    ReleaseChecksums, SourceError, SourceTrust,
+    ReleaseChecksums, SourceError, SourceTrust, add_to_mirror_hint,
 };
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
@@ -232,9 +232,19 @@ impl PackageSource for MirrorSource {
         &self,
         addr: &ProviderAddr,
     ) -> Result<Arc<AvailableVersions>, SourceError> {
-        let available = Arc::unwrap_or_clone(self.versions(addr).await?);
+        let available = match self.versions(addr).await {
+            // The client of network mirrors does not know how packages are added.
+            Err(SourceError::NotFound(error)) => {
+                let add = add_to_mirror_hint(addr, &self.reader.location);
+                let add = (!error.hints().contains(&add)).then_some(add);
+                return Err(SourceError::NotFound(error.with_hints(add)));
+            }
+            available => Arc::unwrap_or_clone(available?),
+        };
+
         let mirror = Some(format!("the mirror `{}`", self.reader.location));
-        Ok(Arc::new(AvailableVersions { mirror, ..available }))
+        let mirror_location = Some(self.reader.location.clone());
+        Ok(Arc::new(AvailableVersions { mirror, mirror_location, ..available }))
     }
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {

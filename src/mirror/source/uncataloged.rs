@@ -7,13 +7,13 @@ use async_trait::async_trait;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
-    AIR_GAP_HINT, ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError,
-    SourceTrust,
+    ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
+    add_to_mirror_hint,
 };
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
@@ -30,7 +30,7 @@ pub(crate) enum UncatalogedLookup {
     /// Ask this source even for providers that have a catalog, since the tools can add packages to
     /// a directory.
     Always(Box<dyn PackageSource>),
-    /// Ask this source only for providers whose catalog is missing or shows traces of another
+    /// Ask this source only for providers whose catalog has no packages or shows traces of another
     /// program. That saves requests.
     IfShared(Box<dyn PackageSource>),
 }
@@ -40,9 +40,9 @@ impl UncatalogedLookup {
     pub(super) fn source(&self, catalog: &Catalog) -> Option<&dyn PackageSource> {
         match self {
             Self::Always(source) => Some(&**source),
-            Self::IfShared(source) => {
-                (catalog.is_empty() || catalog.releases().any(is_adopted)).then_some(&**source)
-            }
+            Self::IfShared(source) => (catalog.has_only_denials()
+                || catalog.releases().any(is_adopted))
+            .then_some(&**source),
         }
     }
 }
@@ -97,15 +97,7 @@ impl ListedArchives {
         let archives = self.archives(addr).await?;
         if archives.is_empty() {
             let message = format!("the mirror `{}` does not have `{addr}`", self.reader.location);
-            let hint = hint!(
-                "add it with ",
-                Suggestion::AddToMirror {
-                    package: addr.to_string(),
-                    platform: None,
-                    mirror: self.reader.location.clone()
-                }
-            )
-            .and(AIR_GAP_HINT);
+            let hint = add_to_mirror_hint(addr, &self.reader.location);
             return Err(SourceError::NotFound(ErrorKind::NotFound.error(message).hint(hint)));
         }
 

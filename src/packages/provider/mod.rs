@@ -49,6 +49,7 @@ pub use source::{
     AIR_GAP_HINT, AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums,
     FilesystemMirrorSource, HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy,
     OriginSource, PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain,
-    SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, find_packages,
+    SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
+    find_packages,
 };
 pub(crate) use source::{OciMirrorSource, PolicySource, RoutingSource};

@@ -38,6 +38,26 @@ pub(crate) fn contradiction_error(
         .with_reason(ReasonKind::Contradiction(addr.to_string()).with(facts))
 }
 
+/// Adds the modules that require `addr`, with their constraints, to the error for a provider that
+/// its source lacks. A root module without a constraint needs no explanation.
+pub(super) fn explain_missing(
+    error: Diagnostic,
+    graph: &DependencyGraph,
+    addr: &ProviderAddr,
+) -> Diagnostic {
+    let mut seen = BTreeSet::new();
+    let requirements: Vec<_> = graph
+        .dependents(addr)
+        .map(|(key, provider)| (key, provider.constraints.to_string()))
+        .filter(|(key, constraints)| !key.is_empty() || !constraints.is_empty())
+        .filter(|(_, constraints)| seen.insert(constraints.clone()))
+        .map(|(key, constraints)| graph.describe_requirement(key, &constraints))
+        .take(MAX_LISTED)
+        .collect();
+
+    if requirements.is_empty() { error } else { error.context(requirements.join("; ")) }
+}
+
 /// Adds the constraints on `addr` to `error`, each with its module, file and line. A single one in
 /// the root module needs no explanation.
 pub(super) fn explain_conflict(

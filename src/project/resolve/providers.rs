@@ -19,7 +19,7 @@ use provender_packages::report::{outdated_lock_error, provider_span, update_lock
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::ReleaseRules;
 
-use crate::resolve::conflict::{contradiction_error, explain_conflict};
+use crate::resolve::conflict::{contradiction_error, explain_conflict, explain_missing};
 use crate::resolve::diff::ProviderChange;
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
@@ -375,8 +375,13 @@ impl VersionQuery<'_> {
     }
 
     /// Adds the place that requires the provider to a "not found" error, since the address may have
-    /// a typo.
-    fn locate(&self, mut error: Diagnostic) -> Diagnostic {
+    /// a typo. Adds the constraints, too, since a mirror has to get a version that fits.
+    fn locate(&self, error: Diagnostic) -> Diagnostic {
+        let versions =
+            self.inherited.map_or_else(|| self.constraints.to_string(), Version::to_string);
+        let mut error = explain_missing(error, self.graph, self.addr)
+            .map_hints(|hint| hint.with_constraints(&self.addr.to_string(), &versions));
+
         let Some(location) = self.locations.get(self.addr) else {
             return error;
         };

@@ -15,7 +15,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, LocationStyle, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, Hint, LocationStyle, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::SingleFlightCache;
@@ -332,7 +332,9 @@ impl ModuleResolver {
             let newest =
                 constraints.matching(unlisted.keys().rev(), Prereleases::ExactOnly, syntax).next();
             if let Some(version) = newest {
-                return Err(ModuleInstallError::Call(unlisted[version].clone()));
+                let add =
+                    (!constraints.is_exact()).then(|| add_match_hint(mirror, addr, &constraints));
+                return Err(ModuleInstallError::Call(unlisted[version].clone().with_hints(add)));
             }
         }
 
@@ -508,7 +510,7 @@ impl ModuleResolver {
     ) -> Diagnostic {
         let mut error = match error.mismatch() {
             Some(mismatch) => mismatch.error(relock_command(&call.key, &mismatch.locked, lock)),
-            None => attribute_to_source(self.explain(error), &call.source),
+            None => attribute_to_source(name_constraints(self.explain(error), call), &call.source),
         };
         if self.is_behind_mirror && self.mirror.is_none() && error.kind() == ErrorKind::Remote {
             error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");
@@ -618,7 +620,8 @@ pub(crate) fn no_matching_module_version(
     constraints: &ModuleConstraints,
     available: &[ModuleVersion],
 ) -> ModuleInstallError {
-    let is_mirrored = resolver.registry_mirror(addr).is_some();
+    let mirror = resolver.registry_mirror(addr);
+    let is_mirrored = mirror.is_some();
     let source = if is_mirrored { "mirror" } else { "registry" };
     let location = if is_mirrored { " in the mirror" } else { "" };
 
@@ -639,7 +642,35 @@ pub(crate) fn no_matching_module_version(
         ),
     };
 
-    ModuleInstallError::Call(ErrorKind::NotFound.error(message).hint(hint))
+    let add = mirror.map(|mirror| add_match_hint(mirror, addr, constraints));
+    ModuleInstallError::Call(ErrorKind::NotFound.error(message).hint(hint).with_hints(add))
+}
+
+/// The hint to add a version that matches `constraints` to `mirror`.
+fn add_match_hint(
+    mirror: &dyn ModuleMirror,
+    addr: &ModuleAddr,
+    constraints: &ModuleConstraints,
+) -> Hint {
+    let addr = addr.to_string();
+    mirror.add_hint(&addr).with_constraints(&addr, &constraints.to_string())
+}
+
+/// Adds the constraints of `call` to the error for a module that a mirror lacks altogether.
+fn name_constraints(error: Diagnostic, call: &UnresolvedCall) -> Diagnostic {
+    let (ModuleSource::Registry(module), Some(constraints)) = (&call.source, &call.constraints)
+    else {
+        return error;
+    };
+
+    let addr = module.addr.to_string();
+    let hints = error.hints();
+    let error = error.map_hints(|hint| hint.with_constraints(&addr, &constraints.to_string()));
+    if error.hints() == hints {
+        return error;
+    }
+
+    error.context(format!("the call requires `{constraints}`"))
 }
 
 /// Attaches a reason that names the module source or its host, unless `error` has one. The errors

@@ -8,6 +8,7 @@ use provender_foundation::version::{
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::{BlockedRelease, ReleaseName};
 
+use crate::provider::add_to_mirror_hint;
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::RequirementKind;
 use crate::provider::source::{PackageSource, SourceError};
@@ -393,16 +394,23 @@ pub(crate) fn no_matching_version(
         return error(message).hint("give the package another version, e.g. 0.0.1");
     }
 
+    let add = available.mirror_location.as_ref().map(|mirror| {
+        add_to_mirror_hint(addr, mirror)
+            .with_constraints(&addr.to_string(), &constraints.to_string())
+    });
+
     let unlisted =
         constraints.matching(available.unlisted.keys().rev(), Prereleases::ExactOnly).next();
     if let Some(version) = unlisted {
         let hint = "allow another version, or ask the mirror's operator for this one";
-        return error(format!("`{addr}` {version} is {}", available.unlisted[version])).hint(hint);
+        return error(format!("`{addr}` {version} is {}", available.unlisted[version]))
+            .hint(hint)
+            .with_hints(add.filter(|_| constraints.exact_version().is_none()));
     }
 
     let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());
     let Some(newest) = stable.or(available.versions.last()).map(|entry| &entry.version) else {
-        return error(format!("`{addr}` has no versions"));
+        return error(format!("`{addr}` has no versions")).with_hints(add);
     };
 
     if !available.shadowed_by.is_empty() {
@@ -426,6 +434,7 @@ pub(crate) fn no_matching_version(
     error(message)
         .hint(hint!("the newest version is {newest}").and(list))
         .with_hints(prerelease.map(|_| exact))
+        .with_hints(add)
 }
 
 #[cfg(test)]

@@ -268,6 +268,8 @@ impl MergedVersions {
             (Some(earlier), Some(next)) => Some(format!("{earlier} or {next}")),
             (None, _) | (_, None) => None,
         };
+        self.diagnostics.mirror_location =
+            self.diagnostics.mirror.as_ref().and(available.mirror_location.clone());
 
         for entry in &available.versions {
             let existing = self.versions.get_mut(&entry.version);

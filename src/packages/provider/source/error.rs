@@ -5,7 +5,7 @@ use std::path::Path;
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, Suggestion, UserDisplay, hint,
+    Classification, Classify, Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint,
 };
 use provender_foundation::fs::DiskError;
 use provender_protocols::registry::ProviderRegistryError;
@@ -50,6 +50,16 @@ pub enum SourceError {
 /// The text that follows a hint to add a package to a mirror, for users who cannot reach the
 /// package's origin.
 pub const AIR_GAP_HINT: &str = "in an air gap, add it outside, then use `mirror export` and `mirror import`; if it exists only inside, add it to `direct` in `provender.hcl`";
+
+/// The hint to add a provider or a registry module to `mirror`. `package` is `ADDRESS[@VERSION]`.
+pub fn add_to_mirror_hint(package: &dyn Display, mirror: &dyn Display) -> Hint {
+    let add = Suggestion::AddToMirror {
+        package: package.to_string(),
+        platform: None,
+        mirror: mirror.to_string(),
+    };
+    hint!("add it with ", add).and(AIR_GAP_HINT)
+}
 
 impl SourceError {
     /// The error for a package that a mirror lacks. It may have the version for other platforms.

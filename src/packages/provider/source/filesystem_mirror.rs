@@ -7,13 +7,13 @@ use std::sync::Arc;
 use async_trait::async_trait;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{ErrorKind, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{ErrorKind, UserDisplay};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::task::run_blocking;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 
-use crate::provider::AIR_GAP_HINT;
+use crate::provider::add_to_mirror_hint;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_search::{LocalLayout, LocalPackage, find_packages};
 use crate::provider::source::package_meta::{
@@ -71,17 +71,10 @@ impl FilesystemMirrorSource {
         if packages.is_empty() {
             let message =
                 format!("the directory `{}` does not have `{addr}`", self.root.user_display());
-            let add = hint!(
-                "add it with ",
-                Suggestion::AddToMirror {
-                    package: addr.to_string(),
-                    platform: None,
-                    mirror: self.root.user_display().to_string()
-                }
-            );
+            let add = add_to_mirror_hint(addr, &self.root.user_display());
             let layout = "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`";
 
-            let error = ErrorKind::NotFound.error(message).hint(add.and(AIR_GAP_HINT)).hint(layout);
+            let error = ErrorKind::NotFound.error(message).hint(add).hint(layout);
             return Err(SourceError::NotFound(error));
         }
 

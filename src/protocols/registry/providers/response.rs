@@ -109,6 +109,8 @@ pub struct AvailableVersions {
     pub shadowed_by: Vec<String>,
     /// The mirror that lists these versions, formatted for messages; `None` if a registry does.
     pub mirror: Option<String>,
+    /// The location of that mirror, if a hint can suggest adding a version to it.
+    pub mirror_location: Option<String>,
     /// The versions that a mirror does not offer, and why. The text completes "version 1.2.3 is".
     pub unlisted: BTreeMap<Version, String>,
 }

@@ -4,8 +4,9 @@ use std::fs;
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
+use provender_foundation::diagnostic::shell_word;
 use provender_test_support::archive::{archive_file, zip};
-use provender_test_support::fixtures::basic::{Fixture, edit_json, only_file};
+use provender_test_support::fixtures::basic::{Fixture, edit_json, only_file, required_providers};
 use provender_test_support::fixtures::module_mirror::{
     GIT_SERVER, app_address, commit_changes, mirror_dir, registry_with_app_module,
     tagged_repository,
@@ -339,4 +340,46 @@ fn archives_without_a_catalog_are_found_beside_one_and_in_buckets_and_web_server
         assert!(fixture.installed_in(".", "2.0.0", "").is_dir(), "{from}");
         fixture.uninstall_in(".");
     }
+}
+
+#[test]
+fn error_for_a_missing_package_has_its_constraint_and_its_module() {
+    let app = format!(
+        "module \"app\" {{\n  source = \"{}\"\n  version = \"~> 1.5\"\n}}\n",
+        app_address()
+    );
+    let net = required_providers([("acme/net", "~> 1.5")]);
+
+    for (name, text) in [("acme/net", net), ("acme/app/any", app)] {
+        let fixture = registry_with_app_module();
+        let inner = tagged_repository(&fixture, "inner", &[("main.tf", &text)]);
+        fixture.cx.write("main.tf", call("inner", &format!("{inner}?ref=v1")));
+        fixture.cx.write("provender.hcl", "direct = [\"git.example.test/**\"]\n");
+        let command = format!(
+            "provender mirror {} --to mirror",
+            shell_word(&format!("{HOST}/{name}@~> 1.5"))
+        );
+
+        // The mirror first lacks the package, and then only a matching version.
+        for mirrored in ["acme/dns", name] {
+            fixture.mirror([&format!("{HOST}/{mirrored}")]).expect_code(0);
+
+            let outcome =
+                fixture.run(["lock", "--mirror", "mirror"]).expect_code(exit_code::NOT_FOUND);
+            for expected in [&command, "`~> 1.5`", "module `inner", "<package>"] {
+                assert!(outcome.stderr.contains(expected), "{expected}: {outcome}");
+            }
+        }
+    }
+}
+
+#[test]
+fn hint_for_a_served_mirror_has_the_constraint_but_not_the_url() {
+    let fixture = mirrored();
+    let server = TestServer::serve_directory(&mirror_dir(&fixture));
+    fixture.root([("acme/other", "1.5.0")]);
+
+    fixture
+        .run(["lock", "--mirror", &server.url("/")])
+        .expect_failure(exit_code::NOT_FOUND, "acme/other@1.5.0 --to MIRROR`");
 }
