@@ -1,8 +1,9 @@
 //! `docs/guides/air-gap.md`, with one machine outside and others that cannot reach the registry.
 
+use provender_test_support::archive::{archive_digest, archive_entry, zip};
 use provender_test_support::fixtures::names::REAL_PROVIDERS;
 use provender_test_support::terraform::RealTool;
-use provender_test_support::{TestBucket, exit_code, programs};
+use provender_test_support::{Reply, TestBucket, exit_code, programs};
 
 use super::example::{self, NULL, NULL_RESOURCE, PROD, apply_prod, both_tools, default_tool};
 use super::machine::Machine;
@@ -11,10 +12,10 @@ use super::page::{AIR_GAP, CARRY_UPDATES, INTRODUCTION, Page};
 use super::recipe::Recipe;
 
 /// Both sides, and the recipes that later sections refer to.
-struct AirGapFixture<'a> {
+pub(super) struct AirGapFixture<'a> {
     page: Page,
-    outside: Machine<'a>,
-    inside: Machine<'a>,
+    pub(super) outside: Machine<'a>,
+    pub(super) inside: Machine<'a>,
     set_mirror: Recipe,
     update: [Recipe; 4],
 }
@@ -22,8 +23,14 @@ struct AirGapFixture<'a> {
 impl<'a> AirGapFixture<'a> {
     /// Follows the page up to the first import.
     fn new(network: &'a Network, tool: &RealTool) -> Self {
+        let fixture = Self::without_mirrors(example::adopted(network, tool));
+        fixture.update_mirror();
+        fixture
+    }
+
+    /// Clones the repository to the inside, and follows the introduction of the page.
+    pub(super) fn without_mirrors(outside: Machine<'a>) -> Self {
         let mut page = Page::read(AIR_GAP);
-        let outside = example::adopted(network, tool);
         let inside = outside.air_gapped_clone();
 
         let [set_mirror] = page.steps(INTRODUCTION);
@@ -31,15 +38,18 @@ impl<'a> AirGapFixture<'a> {
         inside.follow(&set_mirror);
 
         let update = page.steps("Update the mirror");
-        let fixture = Self { page, outside, inside, set_mirror, update };
-        fixture.update_mirror();
-        fixture
+        Self { page, outside, inside, set_mirror, update }
     }
 
-    fn update_mirror(&self) {
+    pub(super) fn update_mirror(&self) {
+        self.update_mirror_expecting(0);
+    }
+
+    /// Goes on with the transfer after `mirror` has exited with `code`.
+    pub(super) fn update_mirror_expecting(&self, code: i32) {
         let [receipt, mirror, export, _] = &self.update;
         self.inside.follow(receipt);
-        self.outside.follow(mirror);
+        self.outside.try_follow(mirror).expect_code(code);
         self.inside.carry("receipt.json", &self.outside);
 
         let exported = self.outside.follow(export);
@@ -50,6 +60,26 @@ impl<'a> AirGapFixture<'a> {
     fn import(&self, site: &Machine<'_>, exported: &str) {
         let [.., import] = &self.update;
         site.follow_with_digest(import, exported);
+    }
+
+    /// Changes the project file outside, and carries it in.
+    pub(super) fn add_to_project_file(&self, blocks: &str) {
+        let context = &self.outside.context;
+        context.write("provender.hcl", context.read("provender.hcl") + blocks);
+        self.outside.git(&["commit", "--all", "--message=add blocks"]);
+        self.inside.git(&["pull"]);
+    }
+
+    /// Records `rules` on both sides, which must hide this version of `hashicorp/random` at once.
+    pub(super) fn record_denial(&self, record: &Recipe, rules: &str, version: &str) {
+        for side in [&self.outside, &self.inside] {
+            side.run("mkdir /srv/mirror-rules");
+            side.run(&format!("echo '{rules}' > /srv/mirror-rules/rules.hcl"));
+            side.follow(record);
+
+            let listed = side.run("find /srv/mirror -name index.json -exec cat {} +");
+            assert!(!listed.contains(version), "{listed}");
+        }
     }
 
     /// An air-gapped machine with an empty mirror of its own.
@@ -84,10 +114,28 @@ impl<'a> AirGapFixture<'a> {
         self.client(&self.inside).try_run("terraform init").expect_code(exit_code::TOOL_ERROR);
     }
 
-    /// Runs only the command of the section. `commands::mirror::direct` has its whole procedure.
-    fn lock_inside(&mut self) {
-        let [lock] = self.page.steps("Use sources that exist only inside");
-        self.client(&self.inside).follow(&lock);
+    fn carry_the_tool(&mut self) {
+        let program = archive_entry(self.outside.tool.name, 0o755, b"#!/bin/sh\necho carried\n");
+        let archive = zip(&[program]);
+        let server = &self.outside.network.registry;
+
+        let [call, _] = self.page.files();
+        let call = call.replace("https://releases.hashicorp.com", &server.url("/releases"));
+        let call = call.replace("DIGEST", &archive_digest(&archive));
+        self.outside.context.write("tools/main.tf", call);
+        server.intercept(move |request| {
+            request.path().starts_with("/releases/").then(|| Reply::body(archive.clone()))
+        });
+
+        let [lock, install] = self.page.steps("Carry Terraform itself");
+        self.outside.follow(&lock);
+        self.outside.git(&["add", "tools"]);
+        self.outside.git(&["commit", "--message=add the tool"]);
+        self.update_mirror();
+
+        let client = self.client(&self.inside);
+        client.cd("");
+        assert!(client.follow(&install).ends_with("carried\n"));
     }
 
     fn use_one_way_link(&self, page: &mut Page) {
@@ -127,8 +175,13 @@ impl<'a> AirGapFixture<'a> {
 
     fn deny_upgrade_and_prune(&mut self) {
         self.outside.network.publish_new_releases();
-        self.outside.run(r#"echo 'deny "hashicorp/random@3.6.3" {}' >> provender.hcl"#);
-        self.outside.follow_all(&self.page.section("Deny a version"));
+        let [_, denial] = self.page.files();
+        let denial = denial.replace("3.7.2", "3.6.3");
+        let [record, lock] = self.page.steps("Deny a version");
+        self.record_denial(&record, &denial, "3.6.3");
+
+        self.add_to_project_file(&denial);
+        self.outside.follow(&lock);
         self.outside.follow_all(&self.page.section("Move to newer versions"));
         self.update_mirror();
         assert!(
@@ -150,7 +203,7 @@ impl<'a> AirGapFixture<'a> {
         self.inside.run("echo damage | tee /srv/mirror/*/hashicorp/random/*3.7.2_linux_amd64.zip");
 
         let [fix] = self.page.steps("Repair the mirror");
-        assert_ne!(self.inside.try_run(&fix.commands.join("\n")).code, 0);
+        assert_ne!(self.inside.try_follow(&fix).code, 0);
         self.update_mirror();
 
         self.inside.follow(&fix);
@@ -177,7 +230,7 @@ fn commands_work_in_order() {
 
         let mut other_ways = Page::read(CARRY_UPDATES);
         fixture.use_mirror();
-        fixture.lock_inside();
+        fixture.carry_the_tool();
         fixture.use_one_way_link(&mut other_ways);
         fixture.supply_a_site_on_small_media(&mut other_ways);
         fixture.deny_upgrade_and_prune();

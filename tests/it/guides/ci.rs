@@ -60,10 +60,7 @@ fn check_a_missing_platform(page: &mut Page, laptop: &Machine<'_>) {
     laptop.run("rm envs/*/.terraform.lock.hcl && provender lock --platform linux_amd64");
 
     let [check] = page.steps("Check lock files");
-    follow_hints(
-        laptop,
-        &laptop.try_run(&check.commands.join("\n")).expect_code(exit_code::DIFFERENCE),
-    );
+    follow_hints(laptop, &laptop.try_follow(&check).expect_code(exit_code::DIFFERENCE));
     laptop.follow(&check);
 }
 
@@ -83,7 +80,7 @@ fn upgrade(page: &mut Page, laptop: &Machine<'_>) {
 
     let [outdated, check] = page.steps("Look for new versions");
     assert!(laptop.follow(&outdated).contains("3.7.2"));
-    laptop.fresh_clone().try_run(&check.commands.join("\n")).expect_code(exit_code::DIFFERENCE);
+    laptop.fresh_clone().try_follow(&check).expect_code(exit_code::DIFFERENCE);
 
     let bot = laptop.fresh_clone();
     bot.follow_all(&page.section("Open a pull request with upgrades"));

@@ -17,7 +17,7 @@ pub(super) const DEV: &str = "envs/dev";
 
 const GITIGNORE: &str = ".terraform/\n.terragrunt-cache/\n.cache/\n*_backend.tf\n";
 
-const RANDOM: &str = r#"random = { source = "hashicorp/random", version = "~> 3.5" }"#;
+pub(super) const RANDOM: &str = r#"random = { source = "hashicorp/random", version = "~> 3.5" }"#;
 pub(super) const NULL: &str = r#"null = { source = "hashicorp/null", version = "3.2.0" }"#;
 pub(super) const NULL_RESOURCE: &str = r#"resource "null_resource" "old" {}"#;
 

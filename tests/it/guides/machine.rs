@@ -108,6 +108,11 @@ impl<'a> Machine<'a> {
         outcome.stdout
     }
 
+    /// Runs the commands of a recipe until one fails.
+    pub(super) fn try_follow(&self, recipe: &Recipe) -> Outcome {
+        self.try_run(&recipe.commands.join("\n"))
+    }
+
     /// Runs the commands of a recipe, which must succeed, and returns their standard output.
     #[track_caller]
     pub(super) fn follow(&self, recipe: &Recipe) -> String {

@@ -14,9 +14,11 @@ mod skipped;
 
 mod adopt;
 mod air_gap;
+mod artifactory_nexus;
 mod changes;
 mod ci;
 mod first_steps;
+mod inner_sources;
 mod login;
 mod mirror;
 mod readme;

@@ -36,7 +36,7 @@ impl Network {
 
         network.publish_provider("random", &["3.6.3"]);
         network.publish_provider("null", &["3.2.0", "3.3.0"]);
-        network.publish_module(&["6.0.1", "6.1.0"]);
+        publish_module(&network.registry, &["6.0.1", "6.1.0"]);
         listing::list(&network.registry, "providers", &["hashicorp/null", "hashicorp/random"]);
         listing::list(&network.registry, "modules", &[VPC_MODULE]);
         network
@@ -58,7 +58,7 @@ impl Network {
         self.registry.requests().iter().filter(|request| is_archive(request.path())).count()
     }
 
-    fn publish_provider(&self, ty: &str, versions: &[&str]) {
+    pub(super) fn publish_provider(&self, ty: &str, versions: &[&str]) {
         let platform = Platform::current().to_string();
 
         let mut provider = ProviderSpec::new(&format!("hashicorp/{ty}"));
@@ -67,22 +67,22 @@ impl Network {
         }
         self.registry.publish(&provider);
     }
+}
 
-    fn publish_module(&self, versions: &[&str]) {
-        let registry = &self.registry;
-        let base = format!("/v1/modules/{VPC_MODULE}");
+/// Serves [`VPC_MODULE`] below `/v1/modules/`.
+pub(super) fn publish_module(registry: &TestServer, versions: &[&str]) {
+    let base = format!("/v1/modules/{VPC_MODULE}");
 
-        let listed: Vec<_> = versions.iter().map(|version| json!({"version": version})).collect();
-        let document = json!({"modules": [{"versions": listed}]});
-        registry.route(&format!("{base}/versions"), Reply::json(&document));
+    let listed: Vec<_> = versions.iter().map(|version| json!({"version": version})).collect();
+    let document = json!({"modules": [{"versions": listed}]});
+    registry.route(&format!("{base}/versions"), Reply::json(&document));
 
-        for version in versions {
-            let content = format!("output \"release\" {{ value = \"{version}\" }}\n").into_bytes();
-            let archive = zip(&[ArchiveEntry { name: "main.tf".into(), mode: 0o644, content }]);
-            let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-            registry.route(&format!("{base}/{version}/download"), location);
-            registry.route(&format!("{base}/{version}/module.zip"), Reply::body(archive));
-        }
+    for version in versions {
+        let content = format!("output \"release\" {{ value = \"{version}\" }}\n").into_bytes();
+        let archive = zip(&[ArchiveEntry { name: "main.tf".into(), mode: 0o644, content }]);
+        let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
+        registry.route(&format!("{base}/{version}/download"), location);
+        registry.route(&format!("{base}/{version}/module.zip"), Reply::body(archive));
     }
 }
 

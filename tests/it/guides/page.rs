@@ -14,8 +14,10 @@ pub(super) const ADOPT: &str = "docs/guides/migration/terraform-init.md";
 pub(super) const CI: &str = "docs/guides/integrations/ci.md";
 pub(super) const AIR_GAP: &str = "docs/guides/air-gap.md";
 pub(super) const CARRY_UPDATES: &str = "docs/guides/carry-updates.md";
+pub(super) const INNER_SOURCES: &str = "docs/guides/inner-sources.md";
 pub(super) const LOGIN_GUIDE: &str = "docs/guides/login.md";
 pub(super) const MIRROR_GUIDE: &str = "docs/guides/mirror.md";
+pub(super) const ARTIFACTORY_NEXUS: &str = "docs/guides/integrations/artifactory-nexus.md";
 pub(super) const GITHUB_ACTIONS: &str = "docs/guides/integrations/github-actions.md";
 pub(super) const GITLAB: &str = "docs/guides/integrations/gitlab.md";
 pub(super) const HCP_TERRAFORM: &str = "docs/guides/integrations/hcp-terraform.md";
@@ -101,6 +103,12 @@ impl Page {
     pub(super) fn file(&self) -> &str {
         assert_eq!(self.hcl_blocks.len(), 1, "the number of files in {}", self.name);
         &self.hcl_blocks[0]
+    }
+
+    /// The HCL blocks of a page that shows several.
+    #[track_caller]
+    pub(super) fn files<const N: usize>(&self) -> [String; N] {
+        self.hcl_blocks.clone().try_into().expect("the number of HCL blocks has not changed")
     }
 
     /// The recipe that a section is about, to run it out of order: its first document, or else
