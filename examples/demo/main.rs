@@ -1,5 +1,5 @@
 //! Shows what `provender` does in a few seconds, without the internet: `cargo run --example demo`.
-//! With `-- --keep`, its server stays up, so that you can open its page.
+//! With `-- --keep`, its servers stay up, so that you can go on in a second terminal.
 //!
 //! Two small registries with signed packages run inside this program. The commands are real: for
 //! each of them, the program starts itself again and calls the library as the binary does. They get
@@ -7,6 +7,9 @@
 
 #![expect(clippy::print_stdout, reason = "this program is a conversation with its user")]
 #![expect(clippy::disallowed_methods, reason = "this program starts itself again")]
+
+mod playground;
+mod registries;
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
@@ -16,25 +19,13 @@ use std::{env, fs, io, thread};
 
 use provender_foundation::address::Platform;
 use provender_settings::Environment;
-use provender_test_support::archive::{ArchiveEntry, zip};
-use provender_test_support::oauth::{self, OAuthClient};
-use provender_test_support::registry::paths;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{
-    InteractiveProcess, OAuthServer, ProviderSpec, Reply, TestRegistry, tree,
+use provender_test_support::{InteractiveProcess, TestRegistry, oauth, tree};
+
+use playground::{AS_PROVENDER, Playground};
+use registries::{
+    CONFIGURATION, HOST, PRIVATE_HOST, PrivateRegistry, platforms, public_registry, publish_module,
 };
-
-/// Set when this program should act as `provender`.
-const AS_PROVENDER: &str = "PROVENDER_DEMO_COMMAND";
-
-/// The registry stands in for this one, so that addresses are as short as in real configurations.
-const HOST: &str = "registry.terraform.io";
-
-/// The name of the registry that requires a login.
-const PRIVATE_HOST: &str = "tf.example.com";
-
-/// The login page of that registry. Only the demo opens it, so its host need not exist.
-const LOGIN_PAGE: &str = "https://tf.example.com/oauth/authorize";
 
 /// The CLI configuration, below the home directory.
 const SETTINGS: &str = if cfg!(windows) {
@@ -46,25 +37,6 @@ const SETTINGS: &str = if cfg!(windows) {
 /// The exit code of a failed verification.
 const VERIFICATION_FAILED: i32 = 10;
 
-/// The `main.tf` of the demo's root module.
-const CONFIGURATION: &str = r#"terraform {
-  required_providers {
-    net = {
-      source  = "acme/net"
-      version = "~> 2.0"
-    }
-    dns = {
-      source = "acme/dns"
-    }
-  }
-}
-
-module "site" {
-  source  = "acme/site/any"
-  version = "~> 1.2"
-}
-"#;
-
 /// The rule that the demo adds to the server's configuration.
 const DENIAL: &str = r#"deny "acme/net@2.1.0" { reason = "drops routes on upgrade" }"#;
 
@@ -73,8 +45,11 @@ const RELOAD_TIMEOUT: Duration = Duration::from_secs(30);
 
 fn main() -> ExitCode {
     if env::var_os(AS_PROVENDER).is_some() {
-        let arguments = env::args_os().skip(1);
-        let arguments = std::iter::once("provender".into()).chain(arguments);
+        let mut arguments: Vec<_> = env::args_os().collect();
+        // The shims of `exec` are links to this program, and need their own names.
+        if Path::new(&arguments[0]).file_stem().is_some_and(|name| name == "demo") {
+            arguments[0] = "provender".into();
+        }
         return provender_cli::run(arguments, &Environment::from_process());
     }
 
@@ -97,7 +72,7 @@ fn show() -> Outcome {
     };
 
     let demo = Demo::create()?;
-    let registry = registry();
+    let registry = public_registry();
     demo.write(&format!("home/{SETTINGS}"), &registry.host_block(HOST))?;
     fs::copy(registry.ca_file(), demo.dir.join("ca.pem"))?;
     demo.write("project/main.tf", CONFIGURATION)?;
@@ -107,18 +82,27 @@ fn show() -> Outcome {
     log_in(&demo)?;
     verify(&demo)?;
     refuse_changed_module(&demo, &registry)?;
-    let mut server = caching_server(&demo, &registry)?;
+    caching_server(&demo, &registry)?;
 
     drop(registry);
-    air_gapped_side(&demo)?;
+    let server = air_gapped_side(&demo)?;
 
-    println!("\nContinue with docs/getting-started/first-steps.md.");
     if keep {
-        println!("Open {} in a browser. Ctrl-C stops the server.", server.url);
-        server.wait();
-    } else {
-        println!("To see the server's page, run `cargo run --example demo -- --keep`.");
+        return keep_running(&demo, server);
     }
+    println!("\nTo try commands yourself, run `cargo run --example demo -- --keep`.");
+    Ok(())
+}
+
+/// Serves the registries and the mirror until Ctrl-C.
+fn keep_running(demo: &Demo, mut server: MirrorServer) -> Outcome {
+    let playground = Playground::start(&demo.dir, &env::current_exe()?)?;
+
+    print_heading("Your turn. Both registries are running again, with the original module.");
+    println!("{}", playground.instructions());
+    println!("The mirror's page is at {}. Ctrl-C stops all servers.", server.url);
+
+    server.wait();
     Ok(())
 }
 
@@ -134,26 +118,16 @@ fn install_and_mirror(demo: &Demo) -> Outcome {
 
 /// Logs in to a private registry, and uses the token.
 fn log_in(demo: &Demo) -> Outcome {
-    let token = "demo-token";
-    let provider = ProviderSpec::new("corp/vault").version("1.0.0");
-    let registry = TestRegistry::builder().provider(provider).bearer_token(token).start();
-    let oauth = OAuthServer::for_client(
-        token,
-        OAuthClient { id: "terraform-cli", scopes: &["registry"], tenant: None },
-    );
-    oauth.serve_at(&registry, &serde_json::json!({}));
-
+    let registry = PrivateRegistry::start();
     let settings = fs::read_to_string(demo.dir.join("home").join(SETTINGS))?;
-    let host_block = private_host_block(&registry, &oauth);
+    let host_block = registry.host_block();
     demo.write(&format!("home/{SETTINGS}"), &format!("{settings}{host_block}"))?;
 
     print_heading("Log in to a private registry by OAuth with PKCE. The demo acts as the browser.");
     let arguments = format!("login {PRIVATE_HOST} --no-browser");
     println!("$ provender {arguments}");
     let login = InteractiveProcess::start(demo.command(&env::current_exe()?, &arguments));
-    let service = oauth.login_service();
-    let page = service["authz"].as_str().ok_or("the registry has no login page")?;
-    oauth::browse(&login.wait_for_url().replace(LOGIN_PAGE, page));
+    oauth::browse(&login.wait_for_url());
 
     let outcome = login.wait();
     print!("{}{}", outcome.stderr, outcome.stdout);
@@ -162,24 +136,6 @@ fn log_in(demo: &Demo) -> Outcome {
     }
 
     demo.provender(&format!("versions {PRIVATE_HOST}/corp/vault"), 0)
-}
-
-/// The CLI configuration that maps [`PRIVATE_HOST`] to these servers.
-fn private_host_block(registry: &TestRegistry, oauth: &OAuthServer) -> String {
-    let login = oauth.login_service();
-    format!(
-        r#"host "{PRIVATE_HOST}" {{
-  services = {{
-    "providers.v1" = "{providers}"
-    "login.v1" = {{ client = {client}, authz = "{LOGIN_PAGE}", token = "{token}", scopes = {scopes} }}
-  }}
-}}
-"#,
-        providers = registry.url(paths::PROVIDERS),
-        client = login["client"],
-        token = registry.url(oauth::TOKEN_PATH),
-        scopes = login["scopes"],
-    )
 }
 
 /// Damages an installed provider, which `verify` must report.
@@ -220,7 +176,7 @@ fn change_one_byte(package: &Path) -> Outcome {
 }
 
 /// A server that fills its own mirror: a miss, a hit and a denied version.
-fn caching_server(demo: &Demo, registry: &TestRegistry) -> Result<MirrorServer, Box<dyn Error>> {
+fn caching_server(demo: &Demo, registry: &TestRegistry) -> Outcome {
     print_heading("A server downloads and verifies a package when a client first asks for it.");
     demo.write("rules.hcl", "")?;
     // A server ignores `provender.tfrc`, which usually points at itself.
@@ -246,8 +202,7 @@ fn caching_server(demo: &Demo, registry: &TestRegistry) -> Result<MirrorServer, 
         thread::sleep(Duration::from_millis(50));
     }
 
-    show_download(&server, registry, &package, 410)?;
-    Ok(server)
+    show_download(&server, registry, &package, 410)
 }
 
 /// The path on a server of the package of `acme/NAME` for this platform.
@@ -280,8 +235,8 @@ fn package_requests(registry: &TestRegistry) -> usize {
     registry.request_lines().iter().filter(|line| line.contains(".zip")).count()
 }
 
-/// Across the air gap, with only the mirror.
-fn air_gapped_side(demo: &Demo) -> Outcome {
+/// Across the air gap, with only the mirror. Returns its server.
+fn air_gapped_side(demo: &Demo) -> Result<MirrorServer, Box<dyn Error>> {
     demo.check_out("offline")?;
 
     print_heading("The registry has stopped. Across the air gap, there is only the mirror.");
@@ -292,7 +247,8 @@ fn air_gapped_side(demo: &Demo) -> Outcome {
     println!("$ curl -fsS {}{path} -o ~/{SETTINGS}", server.url);
     demo.write(&format!("home/{SETTINGS}"), &server.get(path).text())?;
 
-    terraform_init(demo)
+    terraform_init(demo)?;
+    Ok(server)
 }
 
 /// Runs the real `terraform`, if it is installed, and prints what it has installed.
@@ -318,52 +274,6 @@ fn terraform_init(demo: &Demo) -> Outcome {
         println!("{line}");
     }
     Ok(())
-}
-
-/// Starts the public registry. Its releases are signed with a freshly generated key.
-fn registry() -> TestRegistry {
-    let platforms = platforms();
-    let [first, second, third] = &platforms;
-    let provider = |address| {
-        ProviderSpec::new(address).platforms([first, second, third]).payload_size(300_000)
-    };
-
-    let registry = TestRegistry::builder()
-        .service("modules.v1", "/v1/modules/")
-        .provider(
-            provider("acme/net")
-                .version("1.4.2")
-                .version("2.0.0")
-                .version("2.1.0")
-                .version("3.0.0-beta1"),
-        )
-        .provider(provider("acme/dns").version("0.9.1").version("1.0.0"))
-        .start();
-    publish_module(&registry, "original");
-    registry
-}
-
-/// Publishes or replaces `acme/site/any` 1.2.0, whose only output has this value.
-fn publish_module(registry: &TestRegistry, value: &str) {
-    let base = "/v1/modules/acme/site/any";
-    let versions = serde_json::json!({"modules": [{"versions": [{"version": "1.2.0"}]}]});
-    registry.route(&format!("{base}/versions"), Reply::json(&versions));
-
-    let content = format!("output \"name\" {{ value = \"{value}\" }}\n").into_bytes();
-    let archive = zip(&[ArchiveEntry { name: "main.tf".into(), mode: 0o644, content }]);
-    let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-    registry.route(&format!("{base}/1.2.0/download"), location);
-    registry.route(&format!("{base}/1.2.0/module.zip"), Reply::body(archive));
-}
-
-/// This machine's platform and two others.
-fn platforms() -> [String; 3] {
-    let own = Platform::current().to_string();
-    let mut others = ["linux_amd64", "darwin_arm64", "windows_amd64"]
-        .into_iter()
-        .filter(|platform| *platform != own);
-    let mut other = || others.next().expect("at most one of the three was left out").to_owned();
-    [own.clone(), other(), other()]
 }
 
 /// The directory that everything happens in, and the commands that run there.

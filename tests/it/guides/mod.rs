@@ -17,6 +17,7 @@ mod air_gap;
 mod artifactory_nexus;
 mod changes;
 mod ci;
+mod demo;
 mod first_steps;
 mod inner_sources;
 mod login;

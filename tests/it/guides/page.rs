@@ -51,7 +51,7 @@ impl Page {
         page.add_recipes(text);
         page.remove_skipped();
 
-        for command in page.recipes.iter().flat_map(|recipe| &recipe.commands) {
+        for command in page.commands() {
             assert!(is_known(command), "{name} has the unknown command `{command}`");
         }
         page
@@ -87,7 +87,7 @@ impl Page {
     fn remove_skipped(&mut self) {
         for (name, line, reason) in SKIPPED.iter().filter(|(name, ..)| *name == self.name) {
             let is_skipped = |command: &String| command.lines().next() == Some(*line);
-            let exists = self.recipes.iter().flat_map(|recipe| &recipe.commands).any(is_skipped);
+            let exists = self.commands().any(is_skipped);
             assert!(exists, "{name} no longer has the skipped command `{line}`");
 
             eprintln!("{name}: skipping `{line}`, which {reason}");
@@ -97,6 +97,11 @@ impl Page {
         }
 
         self.recipes.retain(|recipe| !recipe.commands.is_empty());
+    }
+
+    /// The commands of all recipes that the test has not taken yet.
+    pub(super) fn commands(&self) -> impl Iterator<Item = &String> {
+        self.recipes.iter().flat_map(|recipe| &recipe.commands)
     }
 
     /// The only HCL file that the page shows.
