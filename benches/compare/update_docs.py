@@ -14,6 +14,16 @@ from table import fastest_peer, format_range, format_ratio, read_medians, read_r
 PROJECT = pathlib.Path(__file__).resolve().parents[2]
 START, END = "<!-- results -->\n", "<!-- end of results -->\n"
 
+# How the README names a job that provender wins.
+GAINS = {
+    "Cold init": "a cold `init`",
+    "Restored cache": "`init` with a restored cache",
+    "Cold monorepo": "a monorepo's modules",
+    "Lock": "locking",
+    "Cold mirror": "a cold mirror",
+    "Repeated mirror": "an unchanged mirror",
+}
+
 # The sentence below the chart if provender loses a job to a tool.
 REASONS = {
     ("Restored cache", "tofu"):
@@ -38,7 +48,12 @@ def main():
     chart = "".join(f"{line}\n" for line in chart_lines(results, ranges, build, setup))
     (PROJECT / "docs/images/speed.svg").write_text(chart, encoding="utf-8")
 
-    replace_results("README.md", [image("docs/images")], [*losses, "[How this was measured](docs/reference/benchmarks.md)."])
+    replace_results(
+        "README.md",
+        [image("docs/images")],
+        [f"Speedup over the faster tool: {', '.join(list_gains(results, build))}."],
+        [*losses, "[How this was measured](docs/reference/benchmarks.md)."],
+    )
     replace_results(
         "docs/reference/benchmarks.md",
         [image("../images")],
@@ -63,6 +78,14 @@ def replace_results(name, *paragraphs):
 
 def image(directory):
     return f"![The seconds of six jobs, for provender, tofu and terraform]({directory}/speed.svg)"
+
+
+def list_gains(results, build):
+    for job, (title, _) in JOBS.items():
+        medians = results[job]
+        ratio = min(medians[peer][0] for peer in PEERS) / medians[build][0]
+        if ratio > 1:
+            yield f"{format_ratio(ratio)}× for {GAINS[title]}"
 
 
 def explain_losses(results, build):
