@@ -1,6 +1,7 @@
 //! `docs/guides/migration/terraform-init.md`, in a repository that has used only the tool so far.
 
 use super::example::{self, PROD, both_tools};
+use super::machine::Machine;
 use super::network::Network;
 use super::page::{ADOPT, INTRODUCTION, Page};
 
@@ -37,6 +38,20 @@ fn commands_work_in_order() {
 
         laptop.follow_all(&page.section("From now on"));
         laptop.follow(&checks);
+
+        check_without_module_lock(&mut page, &example::unlocked(&network, &tool));
         page.finish();
     }
+}
+
+fn check_without_module_lock(page: &mut Page, laptop: &Machine<'_>) {
+    let [lock, checks] = page.steps("Can CI run without the module lock?");
+    laptop.context.write("provender.hcl", laptop.adapt(page.file()));
+    laptop.follow(&lock);
+    laptop.commit();
+
+    let runner = laptop.fresh_clone();
+    runner.follow(&checks);
+    runner.assert_installed(PROD, "random", "3.7.2");
+    assert!(!runner.has(&format!("{PROD}/.provender.lock.hcl")));
 }
