@@ -213,7 +213,7 @@ fn repacked_archive_with_other_hidden_files_is_refused() {
     assert_eq!(outcome.stderr.matches(message).count(), 1, "{outcome}");
     assert!(!air_gapped.modules().join("zip").exists());
 
-    let outcome = air_gapped.run(&["lock", "--upgrade", "module.zip", "--check"]);
+    let outcome = air_gapped.run(&["lock", "--upgrade", "module.zip", "module.near", "--check"]);
     let outcome = outcome.expect_code(exit_code::DIFFERENCE);
     for message in ["is locked as archive `sha256:", ", but is archive `sha256:", "`h1:"] {
         assert!(outcome.stderr.contains(message), "{outcome}");

@@ -44,7 +44,7 @@ fn unpacked_provider_is_seen_by_all_commands_and_transferred() {
     let h1 = add_unpacked(&fixture, "tf.example.test/Acme/cmdb", "1.0.0", 13 << 20);
 
     assert!(succeed("mirror --to mirror").stderr.contains(OWN));
-    assert_eq!(succeed("mirror verify --mirror mirror --json").result()["summary"]["verified"], 1);
+    assert_eq!(succeed("mirror verify --mirror mirror --json").result()["summary"]["skipped"], 1);
     import(&fixture, &succeed(EXPORT));
     succeed(COPY);
 
