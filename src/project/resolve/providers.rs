@@ -9,7 +9,7 @@ use tracing::Instrument;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{
-    Diagnostic, Location, LocationStyle, LockSuggestion, Suggestion, hint,
+    Diagnostic, ErrorKind, Location, LocationStyle, LockSuggestion, Suggestion, hint,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
@@ -94,10 +94,7 @@ impl ProviderSelection<'_> {
 
             let policy = self.overrides.rejected_versions;
             let (locked, rejected) = match pinned {
-                Some(pinned)
-                    if !required.lacks_constraints()
-                        && can_replace(addr, constraints, pinned, rules, policy) =>
-                {
+                Some(pinned) if can_replace(addr, constraints, pinned, rules, policy) => {
                     (None, Some(pinned))
                 }
                 pinned => (pinned, None),
@@ -115,6 +112,7 @@ impl ProviderSelection<'_> {
                 rejected,
                 policy,
                 inherited,
+                lacks_constraints: required.lacks_constraints(),
             });
         }
 
@@ -141,6 +139,8 @@ struct VersionQuery<'r> {
     policy: RejectedVersions,
     /// The version that the source of a unit locks, if that is the one to select.
     inherited: Option<&'r Version>,
+    /// Whether a module that could not be read may have further constraints.
+    lacks_constraints: bool,
 }
 
 /// The version of each required provider, or why there is none, by root module index and address.
@@ -333,6 +333,15 @@ impl VersionQuery<'_> {
         match self.rejected {
             Some(rejected) if version < *rejected && self.policy == RejectedVersions::Raise => {
                 Err(downgrade_error(addr, constraints, rejected, &version))
+            }
+            // This comes after the selection, so that one run names all that a mirror lacks.
+            Some(rejected) if self.lacks_constraints => {
+                let message = format!(
+                    "`{addr}` {rejected} does not match `{constraints}`, but a module that could not be read may constrain its next version"
+                );
+                Err(ErrorKind::Difference
+                    .error(message)
+                    .hint("repair that module first, or run the tool's `init -upgrade`"))
             }
             Some(_) | None => Ok(version),
         }

@@ -115,6 +115,28 @@ fn empty_mirror_names_a_missing_module() {
 }
 
 #[test]
+fn missing_module_does_not_hide_a_missing_provider_version() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    mirror_root(&fixture).expect_code(0);
+    inside(&fixture, "lock").expect_code(0);
+    let before = fixture.lock_file();
+    fixture.root([("acme/net", "~> 2.0")]);
+    fixture.cx.write("app.tf", call("app", &app_address()));
+
+    assert_prints(
+        inside(&fixture, "lock"),
+        exit_code::NOT_FOUND,
+        "in the mirror `mirror` matches `~> 2.0`",
+    );
+
+    fixture.mirror([&format!("{HOST}/acme/net@2.0.0")]).expect_code(0);
+    let outcome = inside(&fixture, "lock");
+    assert!(outcome.stderr.contains("may constrain its next version"), "{outcome}");
+    assert_eq!(fixture.lock_file(), before);
+}
+
+#[test]
 fn unreachable_host_suggests_direct() {
     let fixture = Fixture::standard();
     fixture.cx.write("main.tf", call("inner", "git::https://127.0.0.1:1/team/inner.git"));
