@@ -123,8 +123,7 @@ impl PullThrough {
     fn module_origins(&self, addr: &ModuleAddr) -> ModuleResolver {
         let mut origins = self.origins(addr.hostname()).modules;
 
-        // Act as `tofu` for its registry, because `terraform` reads a module's location only from
-        // the `X-Terraform-Get` header (facts/modules 2.3).
+        // Act as `tofu` for its registry, because only `tofu` accepts an `oci://` location.
         if addr.hostname().for_comparison() == Tool::Tofu.default_host() {
             origins.downloader.tool = Tool::Tofu;
         }

@@ -21,6 +21,11 @@ const DELIBERATE: &[(&str, &str, &str)] = &[
     ("versions.json", "1.0.0-01 1.0.0-1", NOT_SEMVER),
     ("mirror-paths.json", "lock zh only, unpacked", "a mirror's package must match the entry"),
     ("mirror-paths.json", "lock unknown only, unpacked", ONLY_ADDED),
+    (
+        "module-registry.json (exchanges)",
+        "200-json-location-only",
+        "the body is read for both tools",
+    ),
     ("network-mirror.json", "lock h1 this + unknown", ONLY_ADDED),
     ("network-mirror.json", "lock unknown only", ONLY_ADDED),
 ];

@@ -323,8 +323,7 @@ impl ModuleRegistryClient {
     }
 }
 
-/// The error for a `download` response without a location. The usual cause is a mirror on a static
-/// web server that is not configured to send the header.
+/// The error for a `download` response that has a location neither in its header nor in its body.
 fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) -> Diagnostic {
     let message = format!(
         "the response from `{url}` has no `X-Terraform-Get` header with the location of module `{addr}` {version}"
@@ -343,8 +342,8 @@ fn warn_unparsable_versions(addr: &ModuleAddr, versions: &AvailableModuleVersion
     }
 }
 
-/// Reads the location. `terraform` uses only the header. `tofu` uses the body of a 200 response,
-/// and the header if the body has no location (facts/modules 2.3).
+/// Reads the location from the header, or from the body of a 200 response. If both have one,
+/// `terraform` uses the header and `tofu` the body (facts/modules 2.3).
 fn parse_download_response(
     response: &Response,
     tool: Tool,
@@ -355,6 +354,14 @@ fn parse_download_response(
         if !body.location.is_empty() {
             return Ok(body);
         }
+    }
+
+    // `terraform` itself fails without the header, but OpenTofu's registry sends only the body.
+    if header_location.is_empty()
+        && response.status == 200
+        && let Ok(body) = ModuleDownloadResponse::parse(&response.body)
+    {
+        return Ok(body);
     }
 
     Ok(ModuleDownloadResponse { location: header_location, direct: None })

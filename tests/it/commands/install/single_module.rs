@@ -115,10 +115,21 @@ fn non_empty_directory_is_rejected() {
 }
 
 #[test]
-fn web_server_without_the_header_for_modules_is_reported() {
+fn location_in_the_body_is_read_for_both_tools() {
     let fixture = fixture();
+    let source = remote_module_source("");
     let body = Reply::body("{\"location\":\"./module.zip\"}");
     fixture.server.route("/m/acme/far/any/2.0.0/download", body);
+
+    for tool in ["terraform", "tofu"] {
+        install(&fixture, ["--tool", tool, &source, "--dir", tool, "--no-cache"]).expect_code(0);
+    }
+}
+
+#[test]
+fn response_without_a_location_is_reported() {
+    let fixture = fixture();
+    fixture.server.route("/m/acme/far/any/2.0.0/download", Reply::body("<html>"));
 
     assert_snapshot!(install(&fixture, [&remote_module_source(""), "--dir", "new"]), @"
     code: 13
@@ -129,7 +140,6 @@ fn web_server_without_the_header_for_modules_is_reported() {
 
     hint: if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`
     ");
-    install(&fixture, ["--tool", "tofu", &remote_module_source(""), "--dir", "new"]).expect_code(0);
 
     let page = format!("module \"page\" {{\n  source = \"{}\"\n}}\n", fixture.server.url("/page"));
     fixture.base.cx.write("main.tf", page);
