@@ -1,15 +1,13 @@
 //! The first step of `install`: the modules of a batch of root modules.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use provender_configuration::ModuleWalk;
 use provender_configuration::lockfile::ModuleLock;
-use provender_configuration::{ModuleWalk, RootModule};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{
-    InstalledModules, ModuleInstaller, ModulesTarget, ScratchDir, find_unlocked_reason,
-    install_modules,
+    InstalledModules, ModuleInstaller, ModulesTarget, find_unlocked_reason, install_modules,
 };
 use provender_packages::provider::{LockMode, ProviderDownloader};
 use provender_packages::report::SilentReporter;
@@ -40,15 +38,11 @@ pub(super) struct BatchInstaller<'a> {
     installers: BTreeMap<SourceId, ModuleInstaller<'a>>,
     /// Selects the packages of the calls whose lock entries change.
     resolver: Resolver<'a>,
-    /// Holds the modules of units and stacks.
-    scratch: ScratchDir,
 }
 
 /// A root module whose modules are installed next.
 struct RootAwaitingModules<'a> {
     context: &'a ConfiguredRoot<'a>,
-    /// The root module to install into. For a unit or a stack, its data directory is temporary.
-    module: Cow<'a, RootModule>,
     walk: Option<ModuleWalk>,
     /// The module lock to install, if it replaces the one on disk.
     new_lock: Option<ModuleLock>,
@@ -113,7 +107,7 @@ impl<'a> BatchInstaller<'a> {
         };
         let resolver = Resolver::new(&request.roots, options);
 
-        Self { request, installers, resolver, scratch: ScratchDir::new(&request.temp_dir) }
+        Self { request, installers, resolver }
     }
 
     /// Returns one result for each root module, in their order.
@@ -132,7 +126,7 @@ impl<'a> BatchInstaller<'a> {
             Some(ModulesTarget {
                 installer: &self.installers[&root.context.source_id],
                 walk: root.walk.take()?,
-                root: &root.module,
+                root: &root.context.module,
                 lock: root.new_lock.as_ref().or(root.result.locks.modules.as_ref()),
                 // A new lock has the upgraded versions already.
                 lock_mode: if root.new_lock.is_some() { LockMode::Keep } else { lock_mode },
@@ -145,9 +139,6 @@ impl<'a> BatchInstaller<'a> {
         let results = roots.into_iter().map(|root| {
             let mut result = root?.result;
             result.installed = installed.next().transpose()?;
-            if let Some(modules) = &mut result.installed {
-                self.scratch.redact_paths(&mut modules.walk);
-            }
             Ok(result)
         });
         results.collect()
@@ -192,15 +183,9 @@ impl<'a> BatchInstaller<'a> {
     ) -> Result<RootAwaitingModules<'r>, Diagnostic> {
         let ParsedRoot { walk, locks } = files?;
 
-        // Installing a unit's modules elsewhere checks them, and adds them to the cache.
-        let mut module = Cow::Borrowed(&root.module);
-        if walk.is_some() && module.is_cache_only() {
-            module.to_mut().data_dir = self.scratch.next_path().await?;
-        }
-
         let lock_update = LockUpdate::for_root(self.request, root).await;
         let result =
             RootWithModules { locks, lock_update, relocked: BTreeMap::new(), installed: None };
-        Ok(RootAwaitingModules { context: root, module, walk, new_lock: None, result })
+        Ok(RootAwaitingModules { context: root, walk, new_lock: None, result })
     }
 }

@@ -1,7 +1,7 @@
 //! Obtains module packages through the package cache. Each is downloaded or restored once per run;
 //! further uses are copies (facts/modules 3.3).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex as SyncMutex;
@@ -86,6 +86,8 @@ pub struct CachedModuleFetcher<'g> {
     in_place: Option<InPlacePackages>,
     /// The first copy in each modules directory, by `ModulePackageSource::key`.
     copies: SyncMutex<BTreeMap<String, PackageCopies>>,
+    /// The packages that this run has downloaded.
+    downloads: SyncMutex<BTreeSet<PackageIdentity>>,
 }
 
 impl<'g> CachedModuleFetcher<'g> {
@@ -97,6 +99,7 @@ impl<'g> CachedModuleFetcher<'g> {
             cache: ModuleCacheClient::new(cache),
             in_place: cache.map(InPlacePackages::new),
             copies: SyncMutex::default(),
+            downloads: SyncMutex::default(),
         }
     }
 
@@ -112,6 +115,8 @@ impl<'g> CachedModuleFetcher<'g> {
     /// `other` gets nothing in return, since it may not accept an untrusted cache.
     pub async fn reuse_packages(&self, other: &CachedModuleFetcher<'_>) {
         let fetched = other.copies.lock().clone();
+        let downloads = other.downloads.lock().clone();
+        self.downloads.lock().extend(downloads);
 
         for (key, copies) in fetched {
             let own = Arc::clone(self.copies.lock().entry(key).or_default());
@@ -119,6 +124,11 @@ impl<'g> CachedModuleFetcher<'g> {
                 record_copy(&mut *own.lock().await, copy.clone());
             }
         }
+    }
+
+    /// Whether this run has downloaded the package, for any call. A local directory never counts.
+    pub(crate) fn has_downloaded(&self, identity: &PackageIdentity) -> bool {
+        *identity != PackageIdentity::Directory && self.downloads.lock().contains(identity)
     }
 
     /// The resolver that downloads the packages that are not in the cache.
@@ -345,6 +355,7 @@ impl<'g> CachedModuleFetcher<'g> {
         let origin = renewed.as_ref().unwrap_or(origin);
         let identity = fetched.identity();
         let is_current = !resolved.job.is_locked_commit(&identity);
+        self.downloads.lock().insert(identity.clone());
 
         // Do not cache a checkout with unresolved LFS pointers, since the user may set up git-lfs
         // before the next run.

@@ -4,7 +4,8 @@
 //! module manifest is written at the end, without the calls that failed, as the tools do. If there
 //! is a module lock, locked calls get exactly the locked packages; see `ModuleLockCheck`.
 //!
-//! A dry run takes the same steps, but reads new packages outside the checkout.
+//! A dry run takes the same steps, but reads new packages outside the checkout. So does a run for a
+//! Terragrunt unit or a stack, whose modules only go to the cache.
 
 use futures_util::{StreamExt, stream};
 use std::cell::OnceCell;
@@ -48,7 +49,7 @@ use crate::report::{Action, ModuleOutcome, Reporter, WriteMode, module_span};
 pub struct ModuleInstaller<'i> {
     pub module_fetcher: CachedModuleFetcher<'i>,
     cache: Option<PackageCache>,
-    /// Holds the packages that installed modules are compared with.
+    /// Holds the packages that are only read, unless they can be read in the cache.
     scratch: ScratchDir,
     tracked_files: TrackedFiles<'i>,
     changed_files: ChangedFiles,
@@ -110,8 +111,9 @@ struct NewModule {
     /// The module's directory, as written in the manifest.
     dir: String,
     commit: Option<CommitId>,
-    /// The install record to save; `None` in a dry run.
+    /// The install record to save; `None` if the package was only read.
     record: Option<InstallRecord>,
+    action: Action,
 }
 
 impl<'i> ModuleInstaller<'i> {
@@ -165,10 +167,16 @@ impl<'i> ModuleInstaller<'i> {
     ) -> Result<InstalledTree<'t>, Diagnostic> {
         let Self { module_fetcher: fetcher, scratch, tracked_files, .. } = self;
 
+        let manifest = if root.is_cache_only() {
+            ModulesManifest::default()
+        } else {
+            modules_dir.read_manifest(root.tool)?
+        };
+
         Ok(InstalledTree {
             finder: ChangeFinder { fetcher, scratch, modules_dir, lock },
             tracked_files,
-            manifest: modules_dir.read_manifest(root.tool)?,
+            manifest,
             records: match self.changed_files {
                 ChangedFiles::Keep | ChangedFiles::Restore => InstallRecords::read(modules_dir),
                 ChangedFiles::MoveAside => InstallRecords::default(),
@@ -220,9 +228,14 @@ pub async fn install_modules(
     results
 }
 
+/// Whether a run puts the modules of `root` into its data directory, rather than only reading them.
+fn writes_data_dir(root: &RootModule, write_mode: WriteMode) -> bool {
+    write_mode == WriteMode::Write && !root.is_cache_only()
+}
+
 impl<'t, 'i> ModulesTarget<'t, 'i> {
     fn may_write(&mut self, write_mode: WriteMode) -> bool {
-        write_mode == WriteMode::Write && !self.walk.advance().is_empty()
+        writes_data_dir(self.root, write_mode) && !self.walk.advance().is_empty()
     }
 
     /// Reads the manifest and the install records in `modules_dir`, and prepares the first pass.
@@ -324,9 +337,15 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<NewModule, ModuleInstallError>)> {
-        let fetch = async |resolved: &ResolvedModuleJob| match self.tree.write_mode {
-            WriteMode::Write => self.install_package(resolved).await,
-            WriteMode::DryRun => Box::pin(self.read_package(resolved)).await,
+        let fetch = async |resolved: &ResolvedModuleJob| {
+            // Acquiring a permit cannot fail, because the semaphore is never closed.
+            let _permit = self.installer.permits.acquire().await;
+
+            if writes_data_dir(self.root, self.tree.write_mode) {
+                self.install_package(resolved).await
+            } else {
+                Box::pin(self.read_package(resolved)).await
+            }
         };
 
         fetch_each(calls, self.installer.jobs, fetch).await
@@ -336,7 +355,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
         let ModuleJob { call, version, .. } = job;
         let outcome = ModuleOutcome::for_call(&call, version.as_ref(), Action::Installed);
         match result {
-            Ok(NewModule { package, dir, commit, record }) => {
+            Ok(NewModule { package, dir, commit, record, action }) => {
                 if self.outdated.remove(&call.key) {
                     // Another version may call other modules.
                     self.manifest.remove_subtree(&call.key);
@@ -346,7 +365,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                 }
 
                 self.walk.resolve_call(&call.key, Some(package), dir, version);
-                self.outcomes.push(outcome.at_commit(commit.as_ref()));
+                self.outcomes.push(ModuleOutcome { action, ..outcome.at_commit(commit.as_ref()) });
             }
             Err(error) => {
                 self.walk.skip_call(&call.key);
@@ -425,6 +444,11 @@ impl TreeInstaller<'_, '_> {
 
     /// The state of a call, after making its directory ready to be kept or replaced.
     async fn prepare(&self, call: &UnresolvedCall) -> Result<InstallState, ModuleInstallError> {
+        // The tool never uses modules in the data directory of a unit or a stack.
+        if self.root.is_cache_only() {
+            return Ok(InstallState::Missing);
+        }
+
         let mut state = self.check_installed(call).await?;
         if self.tree.write_mode == WriteMode::DryRun {
             return Ok(state);
@@ -511,9 +535,6 @@ impl TreeInstaller<'_, '_> {
         &self,
         resolved: &ResolvedModuleJob,
     ) -> Result<NewModule, ModuleInstallError> {
-        // Acquiring a permit cannot fail, because the semaphore is never closed.
-        let _permit = self.installer.permits.acquire().await;
-
         let ModuleJob { call, version, .. } = &resolved.job;
         let target = self.modules_dir.package_dir(&call.key);
         let package = target.unchecked().to_owned();
@@ -535,10 +556,16 @@ impl TreeInstaller<'_, '_> {
         let outcome = ModuleOutcome::for_call(call, version.as_ref(), Action::Installed);
         let commit = installed.identity.commit().cloned();
         self.installer.reporter.on_module_change(&outcome.at_commit(commit.as_ref()));
-        Ok(NewModule { package, dir: entry.dir, commit, record: Some(record) })
+        Ok(NewModule {
+            package,
+            dir: entry.dir,
+            commit,
+            record: Some(record),
+            action: Action::Installed,
+        })
     }
 
-    /// Fetches a package for a dry run, which needs its calls and its providers.
+    /// Fetches a package without placing it, to read its calls and its providers.
     async fn read_package(
         &self,
         resolved: &ResolvedModuleJob,
@@ -552,15 +579,24 @@ impl TreeInstaller<'_, '_> {
         let directory = subdir.locate(&downloaded.root_dir).await?;
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
 
+        // For a unit or a stack, `install` only fills the cache, which a dry run has now done, too.
+        let action = match self.tree.write_mode {
+            WriteMode::DryRun if !self.root.is_cache_only() => Action::WouldInstall,
+            WriteMode::Write if module_fetcher.has_downloaded(&downloaded.identity) => {
+                Action::Installed
+            }
+            WriteMode::DryRun | WriteMode::Write => Action::Kept,
+        };
+
         let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
         let commit = downloaded.identity.commit().cloned();
-        Ok(NewModule { package: downloaded.root_dir, dir, commit, record: None })
+        Ok(NewModule { package: downloaded.root_dir, dir, commit, record: None, action })
     }
 
-    /// Completes the module manifest. Writes it and the install records, except in a dry run.
+    /// Completes the module manifest. Writes it and the install records, if modules are placed.
     async fn write_manifest(&mut self) -> Result<(), Diagnostic> {
         record_tree(&mut self.manifest, &self.walk);
-        if self.tree.write_mode == WriteMode::DryRun {
+        if !writes_data_dir(self.root, self.tree.write_mode) {
             return Ok(());
         }
 
@@ -571,14 +607,12 @@ impl TreeInstaller<'_, '_> {
         Ok(())
     }
 
-    /// Reports the modules that a dry run has fetched. Those of a Terragrunt unit count as kept,
-    /// because `install` only caches them, and the dry run has already done so.
-    fn report_dry_run(&mut self) {
+    /// Reports the new modules that [`Self::read_package`] has fetched.
+    fn report_read_packages(&mut self) {
         self.installer.scratch.redact_paths(&mut self.walk);
 
-        for outcome in self.outcomes.iter_mut().filter(|new| new.action == Action::Installed) {
-            outcome.action =
-                if self.root.is_cache_only() { Action::Kept } else { Action::WouldInstall };
+        let is_new = |action| matches!(action, Action::Installed | Action::WouldInstall);
+        for outcome in self.outcomes.iter().filter(|outcome| is_new(outcome.action)) {
             self.installer.reporter.on_module_change(outcome);
         }
     }
@@ -594,8 +628,8 @@ impl TreeInstaller<'_, '_> {
         }
 
         let mut would_write_manifest = false;
-        if self.tree.write_mode == WriteMode::DryRun {
-            self.report_dry_run();
+        if !writes_data_dir(self.root, self.tree.write_mode) {
+            self.report_read_packages();
             would_write_manifest = !self.root.is_cache_only()
                 && self.modules_dir.is_outdated(&self.tree.manifest, &self.manifest);
         }

@@ -9,7 +9,7 @@ use provender_test_support::fixtures::module_mirror::publish_module_files;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
-    registry_with_remote_module, remote_module_call,
+    change_archive, registry_with_remote_module, remote_module_call,
 };
 use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::module::call;
@@ -403,4 +403,33 @@ fn source_that_is_routed_to_the_mirror_keeps_its_locked_host() {
     fixture.cx.write(UNIT_MODULE_LOCK, own);
     run(&fixture, &["lock", "--upgrade"])
         .expect_failure(exit_code::NOT_FOUND, ":[PORT]/acme/vpc/aws");
+}
+
+#[test]
+fn modules_count_as_installed_only_if_they_are_downloaded() {
+    let mut fixture = registry_with_remote_module();
+    write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
+    fixture.cx.write("unit/own.tf", remote_module_call());
+    run(&fixture, &["lock", "--no-cache"]).expect_code(0);
+    fixture.cx.write("unit/.terraform/modules/modules.json", "left by another program");
+
+    for (flag, verb) in [
+        ("--locked", "installed"),
+        ("--locked", "kept"),
+        ("--offline", "kept"),
+        ("--no-cache", "installed"),
+    ] {
+        let outcome = run(&fixture, &["install", flag]).expect_code(0);
+        let summary = format!("{verb} 1 provider and 2 modules");
+        assert!(outcome.stdout.starts_with(&summary), "{flag}: {outcome}");
+        assert_eq!(outcome.stderr.contains("+ module"), verb == "installed", "{outcome}");
+    }
+    assert_eq!(entry_names(&fixture, "unit/.terraform/modules"), ["modules.json"]);
+
+    change_archive(&fixture);
+    run(&fixture, &["install", "--no-cache"]).expect_code(exit_code::VERIFICATION);
+
+    // Nothing is copied, so the run needs no temporary directory.
+    fixture.cx.env("TMPDIR", fixture.cx.work_dir().join("unit/own.tf"));
+    run(&fixture, &["install"]).expect_code(0);
 }
