@@ -390,10 +390,6 @@ const INSTALL_FILES: &[(&str, &str)] = &[
          restore it together with the modules.",
     ),
     (
-        ".terraform/provender/share/",
-        "Links to the installed providers, which keep `init` under `exec` from asking the registry.",
-    ),
-    (
         ".terraform/provender/changed/",
         "The modules that were moved aside because they differed from the module lock. Delete them when \
          you no longer need them.",

@@ -57,16 +57,20 @@ fn shim(
     };
 
     match shim.install() {
-        Ok(NextStep::RunTool { args: added, data_dirs, checkpoint }) => {
-            if let Some(dirs) = data_dirs {
-                real_tool.set_data_dirs(&dirs);
+        Ok(NextStep::RunTool { args: added, implied_mirror, checkpoint }) => {
+            let args = call.with_flags(args, &added);
+            if implied_mirror.is_none() && checkpoint.is_none() {
+                return Err(real_tool.replace_process(&args));
             }
 
-            let args = call.with_flags(args, &added);
-            Err(match checkpoint {
-                Some(checkpoint) => real_tool.run(&args, |status| shim.finish(*checkpoint, status)),
-                None => real_tool.replace_process(&args),
-            })
+            if let Some(mirror) = &implied_mirror {
+                real_tool.set_data_dirs(&mirror.data_dirs);
+            }
+            Err(real_tool.run(&args, |status| {
+                // The process exits next, without running destructors.
+                drop(implied_mirror);
+                checkpoint.and_then(|checkpoint| shim.finish(*checkpoint, status))
+            }))
         }
         Ok(NextStep::Stop(errors)) => Ok(fail_like_tool(tool, &call, &errors, &printer)),
         Err(error) if error.kind() == ErrorKind::Interrupted => Err(error),

@@ -30,8 +30,8 @@ pub use candidates::{
     UpgradeGoals, VersionedSource,
 };
 pub use exec::{
-    ExecRequest, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool, ShimFiles,
-    ShimProgress, ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec,
+    ExecRequest, ImpliedMirror, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool,
+    ShimFiles, ShimProgress, ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec,
     install_for_call,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};

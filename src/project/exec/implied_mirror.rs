@@ -19,15 +19,20 @@ use provender_settings::system_data_dirs;
 use crate::exec::tool_call::ToolCall;
 use crate::roots::read_locks;
 
-/// The new entry of `XDG_DATA_DIRS`, below the data directory of the root module.
-const SHARE_DIR: &str = "provender/share";
-
 /// The path to `providers` in the data directory, from the directory of a link:
-/// `SHARE_DIR/terraform/plugins/HOST/NAMESPACE/TYPE/VERSION`.
-const PROVIDERS_FROM_LINK: &str = "../../../../../../../../providers";
+/// `TEMP_DIR/terraform/plugins/HOST/NAMESPACE/TYPE/VERSION`.
+const PROVIDERS_FROM_LINK: &str = "../../../../../../../providers";
 
-/// Rebuilds the mirror with the `packages` that this `call` has installed or checked. Returns the
-/// value of `XDG_DATA_DIRS` for the tool, or `None` if the tool would not use the mirror. Blocks.
+/// Links to the installed providers, for one `init`. Dropping this removes them, because an
+/// archiver that follows links would store each provider twice.
+pub struct ImpliedMirror {
+    /// The value of `XDG_DATA_DIRS` for the tool.
+    pub data_dirs: String,
+    _dir: TempDir,
+}
+
+/// Creates the mirror with the `packages` that this `call` has installed or checked. Returns `None`
+/// if the tool would not use it. Blocks.
 ///
 /// Fails if the lock file or a package cannot be read, or the links cannot be written.
 pub(super) fn create_implied_mirror(
@@ -35,7 +40,7 @@ pub(super) fn create_implied_mirror(
     call: &ToolCall,
     root: &RootModule,
     packages: &[PackageOutcome],
-) -> Result<Option<String>, Diagnostic> {
+) -> Result<Option<ImpliedMirror>, Diagnostic> {
     let is_searched = cfg!(target_os = "linux")
         && context.cli_config().provider_installations.is_empty()
         && call.value("plugin-dir").is_none();
@@ -43,23 +48,25 @@ pub(super) fn create_implied_mirror(
         return Ok(None);
     }
 
-    let dir = root.data_dir.join(SHARE_DIR);
     let ids = with_locked_h1(context, call, root, packages)?;
-    let entry = dir.unchecked().to_str().filter(|path| !path.contains(':'));
-    let (Some(entry), false) = (entry, ids.is_empty()) else {
-        fs::remove_dir_all(&dir)?;
+    if ids.is_empty() {
+        return Ok(None);
+    }
+
+    // Each call has its own directory, so that it removes no links that another `init` still reads.
+    let dir = TempDir::create_beside(&root.data_dir.join("providers"))?;
+    let Some(entry) = dir.path().unchecked().to_str().filter(|path| !path.contains(':')) else {
         return Ok(None);
     };
 
-    let staged = TempDir::create_beside(&dir)?;
     for id in ids {
         let path = package_path(id);
-        let link = staged.path().join("terraform/plugins").join(&path);
+        let link = dir.path().join("terraform/plugins").join(&path);
         fs::link_dir(&Path::new(PROVIDERS_FROM_LINK).join(path), &link)?;
     }
-    staged.persist(&dir)?;
 
-    Ok(Some(format!("{}:{entry}", system_data_dirs(context.environment))))
+    let data_dirs = format!("{}:{entry}", system_data_dirs(context.environment));
+    Ok(Some(ImpliedMirror { data_dirs, _dir: dir }))
 }
 
 /// The packages whose `h1:` hash is in the lock file. The tool would install any other package

@@ -27,7 +27,7 @@ use crate::exec::checkpoint::InstallCheckpoint;
 use crate::exec::denied::denial_errors;
 use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
 use crate::exec::gate::{ShimCheck, check_modules};
-use crate::exec::implied_mirror::create_implied_mirror;
+use crate::exec::implied_mirror::{ImpliedMirror, create_implied_mirror};
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::DownloadRestriction;
 use crate::exec::source_lock::{WorkingCopyLockFile, accept_source_lock};
@@ -48,8 +48,8 @@ pub enum NextStep {
     RunTool {
         /// The arguments to add after the user's.
         args: Vec<OsString>,
-        /// A new value for `XDG_DATA_DIRS`.
-        data_dirs: Option<String>,
+        /// The links to offer to the tool, and to remove after it has run.
+        implied_mirror: Option<ImpliedMirror>,
         /// The state to check or restore after the tool has run.
         checkpoint: Option<Box<InstallCheckpoint>>,
     },
@@ -60,7 +60,7 @@ pub enum NextStep {
 impl NextStep {
     /// Runs the tool with the additional `args`, and checks nothing afterwards.
     pub fn run_tool(args: Vec<OsString>) -> Self {
-        Self::RunTool { args, data_dirs: None, checkpoint: None }
+        Self::RunTool { args, implied_mirror: None, checkpoint: None }
     }
 }
 
@@ -340,7 +340,7 @@ impl<'a> CallInstaller<'a> {
         original: Option<LockFileState>,
         installed: Vec<ConfinedPath>,
     ) -> NextStep {
-        let NextStep::RunTool { args, data_dirs, .. } = step else { return step };
+        let NextStep::RunTool { args, implied_mirror, .. } = step else { return step };
 
         let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
         let is_init = self.call.command == ToolCommand::Init;
@@ -359,7 +359,7 @@ impl<'a> CallInstaller<'a> {
         };
         NextStep::RunTool {
             args,
-            data_dirs,
+            implied_mirror,
             checkpoint: checkpoint.is_needed().then(|| Box::new(checkpoint)),
         }
     }
@@ -386,12 +386,12 @@ impl<'a> CallInstaller<'a> {
         }
 
         let mut step = self.after_success();
-        if let NextStep::RunTool { data_dirs, .. } = &mut step
+        if let NextStep::RunTool { implied_mirror, .. } = &mut step
             && self.has_selected_providers()
             && !self.forbids_registry()
         {
             match create_implied_mirror(&self.context, self.call, &self.root, &packages) {
-                Ok(dirs) => *data_dirs = dirs,
+                Ok(created) => *implied_mirror = created,
                 Err(error) => tracing::info!("`init` asks the registry: {}", with_causes(&error)),
             }
         }

@@ -39,6 +39,7 @@ mod working_dir;
 pub use audit::{PostRunAudit, Violation};
 pub use checkpoint::InstallCheckpoint;
 pub use command::{ExecRequest, ShimFiles, create_shims, exec};
+pub use implied_mirror::ImpliedMirror;
 pub use install::{NextStep, ShimProgress, install_for_call};
 pub use invocation::Invocation;
 pub use program::ToolProgram;

@@ -382,6 +382,26 @@ fn failing_tool_gets_its_lock_file_back_unless_it_wrote_one() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn links_for_init_are_removed_however_it_ends() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "")]);
+    fixture.run(["install"]).expect_code(0);
+    let before = fixture.names(".terraform");
+
+    for (ending, code, signal) in
+        [("exit 0", Some(0), None), ("exit 3", Some(3), None), ("kill -TERM $$", None, Some(15))]
+    {
+        let package = format!("\"${{XDG_DATA_DIRS##*:}}\"/terraform/plugins/{HOST}/acme/net/*/*");
+        write_program(&fixture, "bin/terraform", &format!("test -d {package} && {ending}"));
+
+        let status = fixture.cx.command(["exec", "terraform", "init"]).output().unwrap().status;
+        assert_eq!((status.code(), status.signal()), (code, signal));
+        assert_eq!(fixture.names(".terraform"), before);
+    }
+}
+
+#[test]
 fn bypassing_the_shims_causes_a_warning() {
     let mut fixture = fixture();
     let real = fixture.cx.path("bin/terraform");

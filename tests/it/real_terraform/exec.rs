@@ -5,11 +5,12 @@ use std::os::unix::fs::symlink;
 use provender_configuration::lockfile::Locks;
 use provender_foundation::address::Tool;
 use provender_test_support::archive::archive_file;
-use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::names::{HOST, REAL_PROVIDERS};
 #[cfg(target_os = "linux")]
 use provender_test_support::fixtures::real_tool::FOREIGN_PLATFORMS;
 use provender_test_support::fixtures::real_tool::{
-    RealToolFixture, configuration, portable_provider, publish_module_version, services,
+    RealToolFixture, configuration, current_platform, portable_provider, publish_module_version,
+    real_archive, services,
 };
 use provender_test_support::module::versioned_call;
 use provender_test_support::serve::MirrorServer;
@@ -113,6 +114,35 @@ fn warm_init_asks_the_registry_only_about_other_providers() {
         registry.publish(&net.version("2.0.0"));
         fixture.terraform("clone", &["init", "-upgrade"]).expect_code(0);
         assert!(fixture.lock("clone").contains("\"2.0.0\""));
+    }
+}
+
+#[test]
+fn plan_works_after_the_links_for_init_are_removed() {
+    let Some(providers) = programs::from_variable(REAL_PROVIDERS) else { return };
+    let archive = real_archive(&providers, "null");
+    let null = portable_provider("acme/null").version("1.0.0");
+    let registry = TestRegistry::new([null.archive(&current_platform(), archive)]);
+
+    for tool in terraform::all() {
+        let mut fixture = RealToolFixture::with_tool(&tool, &registry);
+        symlink(&tool.program, fixture.context.path(&format!("bin/{}", tool.name))).unwrap();
+        let init_and_plan = |fixture: &RealToolFixture, dir: &str| {
+            fixture.root(dir, &[(&format!("{HOST}/acme/null"), "")]);
+            let resource = "resource \"null_resource\" \"a\" { provider = p0 }\n";
+            fixture.context.write(&format!("{dir}/resource.tf"), resource);
+
+            fixture.provender(&["exec", "-C", dir, tool.name, "init"]);
+            fixture.terraform(dir, &["plan"]).expect_code(0);
+        };
+        init_and_plan(&fixture, "installed");
+
+        // The tool must not fill the plugin cache through our links.
+        let plugins = fixture.context.path("plugins");
+        std::fs::create_dir(&plugins).unwrap();
+        fixture.context.env("TF_PLUGIN_CACHE_DIR", plugins);
+        init_and_plan(&fixture, "installed");
+        init_and_plan(&fixture, "new");
     }
 }
 
