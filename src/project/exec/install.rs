@@ -557,9 +557,9 @@ impl<'a> CallInstaller<'a> {
 
         if self.root.lock_files.modules.exists()
             && let Ok(summary) = &result
-            && summary.modules.iter().any(|module| module.is_unlocked)
+            && let Some(note) = unlocked_modules_note(summary)
         {
-            context.suggest(&self.for_unit(unlocked_modules_note()));
+            context.suggest(&self.for_unit(note));
         }
         Ok(result)
     }

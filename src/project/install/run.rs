@@ -212,13 +212,19 @@ fn note_needed_lock(context: &RunContext<'_>, results: &[Result<Summary, Diagnos
             " completes them"
         );
         context.suggest(&note);
-    } else if succeeded().flat_map(|summary| &summary.modules).any(|module| module.is_unlocked) {
-        context.suggest(&unlocked_modules_note());
+    } else if let Some(note) = succeeded().find_map(unlocked_modules_note) {
+        context.suggest(&note);
     }
 }
 
-pub(crate) fn unlocked_modules_note() -> Hint {
-    hint!("note: some modules are not locked; ", Suggestion::lock(), " locks them")
+/// The note for a root module with unlocked modules, unless the run has changed nothing in it.
+pub(crate) fn unlocked_modules_note(summary: &Summary) -> Option<Hint> {
+    let installed = summary.count(Action::Installed) + summary.count_modules(Action::Installed);
+    let has_changed = installed > 0 || !summary.written_lock_files.is_empty();
+    let has_unlocked = summary.modules.iter().any(|module| module.is_unlocked);
+
+    (has_changed && has_unlocked)
+        .then(|| hint!("note: some modules are not locked; ", Suggestion::lock(), " locks them"))
 }
 
 fn note_cache_only_roots(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) {

@@ -39,7 +39,6 @@ fn modules_and_their_providers_are_installed() {
     --- stdout
     kept 1 provider and 1 module in [TIME]
     --- stderr
-    note: some modules are not locked; `provender lock` locks them
     ");
 
     let json = fixture.install(["--json", "--upgrade"]).expect_code(0).result();
