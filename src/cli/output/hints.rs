@@ -69,17 +69,20 @@ impl RunArguments {
         }
         words.extend(arguments);
         words.extend(self.platform_option(suggestion));
-        words.extend_from_slice(&self.common);
-        if matches!(suggestion, Suggestion::LockFromMirror { .. }) {
-            // The command names the mirror with its own option.
-            words.retain(|word| !word.starts_with("--mirror "));
+
+        let mut common = self.common.clone();
+        let mut secret_options = self.secret_options.clone();
+        if chooses_source(suggestion) {
+            common.retain(|word| !word.starts_with("--mirror ") && word != "--no-mirror");
+            secret_options.retain(|name| *name != "--mirror");
         }
+        words.extend(common);
 
         let command = format!("`provender {}`", words.join(" "));
-        if self.secret_options.is_empty() {
+        if secret_options.is_empty() {
             return command;
         }
-        format!("{command} with your `{}`", self.secret_options.join("` and `"))
+        format!("{command} with your `{}`", secret_options.join("` and `"))
     }
 
     /// The options that select root modules in a suggested command. These are the run's own
@@ -127,10 +130,25 @@ fn is_repair(suggestion: &Suggestion) -> bool {
     )
 }
 
+/// Whether the command names its own mirror or needs the registries, and so drops the run's mirror.
+fn chooses_source(suggestion: &Suggestion) -> bool {
+    matches!(
+        suggestion,
+        Suggestion::LockFromMirror { .. }
+            | Suggestion::LockWithoutMirror
+            | Suggestion::VerifyWithoutMirror
+    )
+}
+
 /// Whether the command may change the selected versions of a root module that has not failed.
 fn changes_valid_locks(suggestion: &Suggestion) -> bool {
     let Suggestion::Lock(lock) = suggestion else {
-        return matches!(suggestion, Suggestion::Upgrade(_) | Suggestion::LockFromMirror { .. });
+        return matches!(
+            suggestion,
+            Suggestion::Upgrade(_)
+                | Suggestion::ReinstallModules
+                | Suggestion::LockFromMirror { .. }
+        );
     };
     lock.prunes
         || !lock.upgrades.is_empty()
@@ -147,11 +165,15 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
             let platform = format!("-platform={platform}");
             ("providers lock", vec![mirror, platform, shell_word(provider)])
         }
+        Suggestion::LockWithoutMirror => ("lock", vec![flag("no-mirror")]),
         Suggestion::Install | Suggestion::InstallMissing => ("install", vec![]),
         Suggestion::InstallModules => ("install", vec![flag("modules-only")]),
+        Suggestion::ReinstallModules => ("install", vec![flag("modules-only"), flag("upgrade")]),
         Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
         Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell_word(package)]),
-        Suggestion::VerifyPublished => ("verify", vec![flag("registry")]),
+        Suggestion::VerifyPublished | Suggestion::VerifyWithoutMirror => {
+            ("verify", vec![flag("registry")])
+        }
         Suggestion::RepairInstalled => ("verify", vec![flag("fix")]),
         Suggestion::ShowTree => ("tree", vec![]),
         Suggestion::ShowDependents(package) => ("tree", vec![option("invert", package)]),
@@ -269,6 +291,7 @@ mod tests {
         for (suggestion, roots, expected) in [
             (Suggestion::lock(), "a", "lock --recursive"),
             (Suggestion::VerifyPublished, "a", "verify --recursive --registry"),
+            (Suggestion::ReinstallModules, "a", "install --root a --modules-only --upgrade"),
             (prune(), "a b", "lock --root a --root b --prune"),
             (prune(), "a b c", "lock --recursive --prune"),
             (Suggestion::lock_newest(), "a", "lock --root a --upgrade"),
@@ -277,6 +300,19 @@ mod tests {
         ] {
             let hint = Hint::default().command(suggestion).for_roots(roots.split(' '));
             assert_eq!(text(&hint), format!("`provender {expected}`"));
+        }
+    }
+
+    #[test]
+    fn command_for_the_registries_drops_only_the_mirror() {
+        let common = vec![option("chdir", "a"), option("mirror", "m")];
+        let run = RunArguments { common, ..RunArguments::default() };
+
+        for (suggestion, expected) in [
+            (Suggestion::LockWithoutMirror, "`provender lock --no-mirror --chdir a`"),
+            (Suggestion::VerifyWithoutMirror, "`provender verify --registry --chdir a`"),
+        ] {
+            assert_eq!(run.command(&suggestion, &BTreeSet::new()), expected);
         }
     }
 

@@ -257,9 +257,10 @@ impl Reporter for ProgressReporter {
         self.note(&hint_text(note));
     }
 
-    fn note_in_root(&self, text: &str, for_all: Option<&str>) {
-        let message = if self.is_brief() { for_all } else { Some(text) };
-        if let Some(text) = message {
+    fn note_in_root(&self, note: &Hint, for_all: Option<&str>) {
+        if !self.is_brief() {
+            self.suggest(note);
+        } else if let Some(text) = for_all {
             self.note(text);
         }
     }

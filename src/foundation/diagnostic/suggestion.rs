@@ -16,8 +16,12 @@ pub enum Suggestion {
         platform: String,
         mirror_option: String,
     },
+    /// Lock from the registries, even if the run has a mirror.
+    LockWithoutMirror,
     Install,
     InstallModules,
+    /// Install modules again, at the newest allowed versions.
+    ReinstallModules,
     /// Install the packages that this run has found missing, for the platforms of the run.
     InstallMissing,
     /// Upgrade one package, or all packages.
@@ -26,6 +30,8 @@ pub enum Suggestion {
     ApplyUpgrades,
     /// Compare the lock files with the published packages.
     VerifyPublished,
+    /// Compare the lock files with the registries, even if the run has a mirror.
+    VerifyWithoutMirror,
     /// Install damaged packages again, for the platforms of the run.
     RepairInstalled,
     ShowTree,

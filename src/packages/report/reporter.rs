@@ -76,8 +76,8 @@ pub trait Reporter: Send + Sync {
     /// Shows a note that suggests a command.
     fn suggest(&self, _note: &Hint) {}
     /// A message about one root module. A run over many prints only `for_all`, once.
-    fn note_in_root(&self, text: &str, _for_all: Option<&str>) {
-        self.note(text);
+    fn note_in_root(&self, note: &Hint, _for_all: Option<&str>) {
+        self.suggest(note);
     }
     /// The modules of the root module with this index are read next, out of `total` root modules.
     fn on_root_start(&self, _index: usize, _total: usize) {}

@@ -29,6 +29,7 @@ pub(super) enum ShimCheck {
 pub(super) async fn check_modules(
     context: &RunContext<'_>,
     root: &RootModule,
+    unit: Option<&str>,
     lock: Option<&ModuleLock>,
     mode: ShimCheck,
 ) -> Result<ModuleDrift, Diagnostic> {
@@ -66,7 +67,7 @@ pub(super) async fn check_modules(
     }
 
     for warning in &result.warnings {
-        tracing::warn!("{warning}");
+        warning.clone().for_roots(unit).warn();
     }
     Ok(result)
 }

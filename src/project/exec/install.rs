@@ -228,7 +228,8 @@ impl<'a> CallInstaller<'a> {
     /// know. It runs no `init` when they change, or after an `init` without the shim.
     async fn before_run(&self, unit: Option<&RootModule>) -> Result<NextStep, Diagnostic> {
         let mode = self.call.check_mode;
-        let check = || check_modules(&self.context, &self.root, self.module_lock.as_ref(), mode);
+        let lock = self.module_lock.as_ref();
+        let check = || check_modules(&self.context, &self.root, self.unit.as_deref(), lock, mode);
         let mut modules = check().await?;
 
         // A saved plan may have been made with the installed modules, so they are not replaced.
@@ -572,7 +573,7 @@ impl<'a> CallInstaller<'a> {
 
         // If progress is shown, the reporter has printed this note already.
         if pass.lock_mode == LockMode::Upgrade && self.progress == ShimProgress::Hidden {
-            self.context.note(&locked_versions_note());
+            self.context.suggest(&self.for_unit(locked_versions_note()));
         }
 
         let has_installed = summary.modules.iter().any(|module| module.action == Action::Installed);

@@ -29,7 +29,7 @@ pub async fn install_addresses(
     if addresses.len() > 1 {
         return Err(ErrorKind::Usage
             .error(format!("`{text}` is a module, and modules are installed one at a time"))
-            .hint(hint!("run `provender install ADDRESS --dir DIR` for each module")));
+            .hint(hint!("run this command once for each module, with its own `--dir`")));
     }
     if !platforms.is_empty() {
         return Err(ErrorKind::Usage

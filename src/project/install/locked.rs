@@ -16,7 +16,7 @@ pub(super) fn ensure_locks_current(
     reporter: &dyn Reporter,
 ) -> Result<(), Diagnostic> {
     let mut diff = LockDiff::new(resolved, unused);
-    diff.keep_and_note_overridden_calls(resolved, reporter);
+    diff.keep_and_note_overridden_calls(resolved, root.name.as_deref(), reporter);
     diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
 
     for (addr, constraints) in resolved.constraints() {

@@ -127,6 +127,7 @@ impl<'a> BatchInstaller<'a> {
                 installer: &self.installers[&root.context.source_id],
                 walk: root.walk.take()?,
                 root: &root.context.module,
+                root_name: root.context.name.as_deref(),
                 lock: root.new_lock.as_ref().or(root.result.locks.modules.as_ref()),
                 // A new lock has the upgraded versions already.
                 lock_mode: if root.new_lock.is_some() { LockMode::Keep } else { lock_mode },

@@ -73,7 +73,7 @@ fn note_unknown_sources(resolved: &ResolvedRoot, lock: &ModuleLock, reporter: &d
             let text =
                 format!("the locks of module `{key}` and of the modules that it calls are kept");
             let for_all = "the locks of modules whose source cannot be computed are kept";
-            reporter.note_in_root(&text, Some(for_all));
+            reporter.note_in_root(&text.into(), Some(for_all));
         }
     }
 }

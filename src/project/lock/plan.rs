@@ -44,7 +44,7 @@ impl<'r> LockPlan<'r> {
     ) -> Self {
         let mut diff = LockDiff::new(&resolved, unused);
         if unused != UnusedEntries::Remove {
-            diff.keep_and_note_overridden_calls(&resolved, options.reporter);
+            diff.keep_and_note_overridden_calls(&resolved, root.name.as_deref(), options.reporter);
         }
         let scope = resolved.scope();
 
@@ -167,7 +167,7 @@ impl<'r> LockPlan<'r> {
         for addr in self.diff.removed_providers() {
             let text = format!("removed `{addr}`, which is no longer required");
             let for_all = format!("removed `{addr}` where it is no longer required");
-            self.state.options.reporter.note_in_root(&text, Some(&for_all));
+            self.state.options.reporter.note_in_root(&text.into(), Some(&for_all));
         }
     }
 

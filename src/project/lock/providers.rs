@@ -366,9 +366,12 @@ impl<'a> LockRun<'a, '_> {
         let is_new = states.iter().any(|state| state.existing_hashes(id).is_empty());
 
         if self.options.write_mode == WriteMode::Write && !has_all && is_new {
-            self.downloader.reporter.note(
-                "note: if a provider comes from a mirror, only the requested platforms are locked; if a registry has it, `provender lock --no-mirror` adds the others",
+            let note = hint!(
+                "note: if a provider comes from a mirror, only the requested platforms are locked"
             );
+            let remedy =
+                hint!("if a registry has it, ", Suggestion::LockWithoutMirror, " adds the others");
+            self.downloader.reporter.suggest(&note.and(remedy));
         }
     }
 
@@ -473,10 +476,12 @@ impl<'a> LockRun<'a, '_> {
             if update.package == PackageMatch::Believed
                 && self.options.write_mode == WriteMode::Write
             {
-                // A suggested command would repeat `--mirror`, and so ask the same mirror again.
-                tracing::warn!(
-                    "believed the mirror for {id}, which matches no locked hash; if you can reach its registry, check the lock file with `verify --registry`"
-                );
+                hint!("believed the mirror for {id}, which matches no locked hash")
+                    .and(hint!(
+                        "if you can reach its registry, check the lock file with ",
+                        Suggestion::VerifyWithoutMirror
+                    ))
+                    .warn();
             } else if coverage == LockCoverage::Unknown {
                 let reason = owners.describe_unknown();
                 hint!("could not compare {id} with the locked hashes, because {reason}")

@@ -16,7 +16,9 @@ use futures_util::{StreamExt, stream};
 use provender_configuration::lockfile::{Locks, ProviderLock};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{
+    Classify, Diagnostic, ErrorKind, Suggestion, hint, with_causes,
+};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, FileFingerprint};
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -89,9 +91,11 @@ pub(crate) async fn verify_installed(
     }
 
     if has_unchecked {
-        downloader
-            .reporter
-            .note("skipped modules that are not locked; `provender lock` locks them");
+        downloader.reporter.suggest(&hint!(
+            "skipped modules that are not locked; ",
+            Suggestion::lock(),
+            " locks them"
+        ));
     }
     if request.roots.iter().any(|root| root.module.working_copy().is_none()) {
         downloader

@@ -37,7 +37,7 @@ pub struct ModuleDrift {
     pub uncompared: Vec<(CallKey, Diagnostic)>,
     /// One warning for each module that `install` would keep although some of its files have
     /// changed.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Hint>,
     /// The calls that no longer match their lock entries, and so are not compared with them.
     pub unmatched: Vec<CallKey>,
 }

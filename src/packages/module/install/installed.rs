@@ -11,7 +11,9 @@ use std::path::{Path, PathBuf};
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, UnresolvedCall};
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Classify, ErrorKind, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{
+    Classify, ErrorKind, Hint, Suggestion, UserDisplay, hint, with_causes,
+};
 use provender_foundation::fs;
 use provender_foundation::fs::ResolvedPath;
 use provender_foundation::hash::{CommitId, PackageHash};
@@ -57,7 +59,7 @@ pub(super) struct KeptModule {
     pub(super) record: Option<InstallRecord>,
     /// How the installed files differ from the locked package.
     pub(super) changes: ModuleChanges,
-    pub(super) warning: Option<String>,
+    pub(super) warning: Option<Hint>,
 }
 
 impl KeptModule {
@@ -214,10 +216,12 @@ impl LockedCall<'_> {
                 return Ok(InstallState::Changed { locked, difference });
             }
             InstallDecision::Keep => None,
-            InstallDecision::KeepAndName => Some(format!(
-                "kept `{}`, which differs from the locked package ({difference}); a plan may have written that, and `provender verify --fix` restores it",
-                self.package.user_display()
-            )),
+            InstallDecision::KeepAndName => {
+                let dir = self.package.user_display();
+                let kept =
+                    hint!("kept `{dir}`, which differs from the locked package ({difference})");
+                Some(kept.and(restore_hint(Suggestion::RepairInstalled)))
+            }
         };
         Ok(KeptModule { entry, package: Some(self.package), record, changes, warning }.into_state())
     }
@@ -488,4 +492,9 @@ impl LockedCall<'_> {
         let ChangeFinder { modules_dir, lock, .. } = self.finder;
         check_installed_files(package.to_owned(), modules_dir, lock, self.locked).await
     }
+}
+
+/// The end of a warning about the changed files of a kept module.
+pub(super) fn restore_hint(command: Suggestion) -> Hint {
+    hint!("a plan may have written that, and ", command, " restores it")
 }

@@ -19,7 +19,7 @@ use provender_configuration::{
     ModuleWalk, RootModule, UnresolvedCall, UnsupportedSyntax, has_stack_file,
 };
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, shell_word};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::CommitId;
@@ -63,6 +63,8 @@ pub struct ModuleInstaller<'i> {
 pub struct ModulesTarget<'t, 'i> {
     pub installer: &'t ModuleInstaller<'i>,
     pub root: &'t RootModule,
+    /// The name of the root module in hints; `None` if the run has no others.
+    pub root_name: Option<&'t str>,
     /// The module walk, which must have been started from `root`.
     pub walk: ModuleWalk,
     pub lock: Option<&'t ModuleLock>,
@@ -86,6 +88,7 @@ pub struct InstalledModules {
 struct TreeInstaller<'s, 'i> {
     installer: &'s ModuleInstaller<'i>,
     root: &'s RootModule,
+    root_name: Option<&'s str>,
     lock: Option<&'s ModuleLock>,
     modules_dir: &'s ModulesDir,
     tree: InstalledTree<'s>,
@@ -101,7 +104,7 @@ struct TreeInstaller<'s, 'i> {
     /// The module in `changed` of which the walk has read a changed file. The walk then ends, and a
     /// new pass replaces that module.
     changed_input: Option<CallKey>,
-    warnings: Vec<String>,
+    warnings: Vec<Hint>,
     outcomes: Vec<ModuleOutcome>,
 }
 
@@ -257,11 +260,12 @@ impl<'t, 'i> ModulesTarget<'t, 'i> {
     }
 
     fn into_pass(self, tree: InstalledTree<'t>) -> TreeInstaller<'t, 'i> {
-        let Self { installer, root, walk, lock, lock_mode } = self;
+        let Self { installer, root, root_name, walk, lock, lock_mode } = self;
 
         TreeInstaller {
             installer,
             root,
+            root_name,
             lock,
             modules_dir: tree.finder.modules_dir,
             manifest: tree.manifest.clone(),
@@ -398,8 +402,14 @@ impl TreeInstaller<'_, '_> {
             tree.changed_inputs.insert(key);
             tree.manifest = modules_dir.read_manifest(root.tool)?;
 
-            let target =
-                ModulesTarget { installer, root, walk: start_walk(root)?, lock, lock_mode };
+            let target = ModulesTarget {
+                installer,
+                root,
+                root_name: self.root_name,
+                walk: start_walk(root)?,
+                lock,
+                lock_mode,
+            };
             self = target.into_pass(tree);
             visit_modules(vec![self.visit()], installer.jobs).await;
             self.write_manifest().await?;
@@ -635,7 +645,7 @@ impl TreeInstaller<'_, '_> {
         }
 
         for warning in &self.warnings {
-            tracing::warn!("{warning}");
+            warning.clone().for_roots(self.root_name).warn();
         }
         self.lock_check.report(self.installer.reporter);
 

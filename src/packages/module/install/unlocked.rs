@@ -7,13 +7,13 @@
 
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_foundation::diagnostic::{UserDisplay, with_causes};
+use provender_foundation::diagnostic::{Suggestion, UserDisplay, hint, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_protocols::git::checked_out_commit;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::FetchedModulePackage;
-use crate::module::install::installed::{InstallState, InstalledTree, KeptModule};
+use crate::module::install::installed::{InstallState, InstalledTree, KeptModule, restore_hint};
 use crate::module::install::manifest_format::{MODULES_MANIFEST_NAME, ModulesManifest};
 use crate::module::install::records::{InstallRecord, read_fingerprint};
 use crate::module::install::tracked_files::GitTracking;
@@ -81,10 +81,10 @@ impl InstalledTree<'_> {
             match self.compare_with_commit(call).await {
                 Ok(state) => return Ok(state),
                 Err(error) => {
-                    kept.warning = Some(format!(
-                        "kept `{}` without comparing it with the pinned commit: {}",
-                        package.user_display(),
-                        with_causes(&error)
+                    let dir = package.user_display();
+                    let cause = with_causes(&error);
+                    kept.warning = Some(hint!(
+                        "kept `{dir}` without comparing it with the pinned commit: {cause}"
                     ));
                 }
             }
@@ -114,11 +114,11 @@ impl InstalledTree<'_> {
         if let InstallState::UpToDate(kept) = &mut state
             && kept.warning.is_some()
         {
-            kept.warning = Some(format!(
-                "kept `{}`, which differs from the pinned commit ({}); a plan may have written that, and `provender install --modules-only --upgrade` restores it",
-                self.finder.modules_dir.package_dir(&call.key).user_display(),
-                kept.changes
-            ));
+            let package = self.finder.modules_dir.package_dir(&call.key);
+            let dir = package.user_display();
+            let changes = &kept.changes;
+            let warning = hint!("kept `{dir}`, which differs from the pinned commit ({changes})");
+            kept.warning = Some(warning.and(restore_hint(Suggestion::ReinstallModules)));
         }
         Ok(state)
     }

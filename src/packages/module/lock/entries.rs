@@ -10,7 +10,9 @@ use provender_foundation::address::{
     CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query,
 };
 use provender_foundation::archive::UrlFormat;
-use provender_foundation::diagnostic::{Diagnostic, LockSuggestion, ReasonDetail};
+use provender_foundation::diagnostic::{
+    Diagnostic, Hint, LockSuggestion, ReasonDetail, Suggestion, hint,
+};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_settings::ReleaseRules;
@@ -81,10 +83,12 @@ impl UnlockedReason {
 }
 
 /// The note for a user who asks an installation to upgrade locked modules.
-pub fn locked_versions_note() -> String {
-    format!(
-        "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
-    )
+pub fn locked_versions_note() -> Hint {
+    hint!("note: the modules in `{MODULE_LOCK_NAME}` keep their versions").and(hint!(
+        "run ",
+        Suggestion::lock_newest(),
+        " to upgrade them"
+    ))
 }
 
 /// Reads the module lock of a root module; `None` if there is none. Blocks the thread.
@@ -247,7 +251,7 @@ impl<'l> ModuleLockCheck<'l> {
     /// Prints a note if `--upgrade` has left locked modules as they are.
     pub(crate) fn report(&self, reporter: &dyn Reporter) {
         if self.lock.is_some() && self.has_calls && self.mode == LockMode::Upgrade {
-            reporter.note(&locked_versions_note());
+            reporter.suggest(&locked_versions_note());
         }
     }
 }

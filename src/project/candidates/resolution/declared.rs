@@ -293,7 +293,7 @@ impl DependencyReader<'_> {
             && let Some(generated) = unit.generated_file(&location.file)
         {
             return Err(format!(
-                "its version is in `generate \"{}\"` in `{}`; edit it there, then run `provender upgrade` again",
+                "its version is in `generate \"{}\"` in `{}`; edit it there, then run this command again",
                 generated.name.escape_debug(),
                 generated.declared_in.user_display()
             ));
@@ -305,12 +305,12 @@ impl DependencyReader<'_> {
         let file = self.files.open(self.root, &location.file).map_err(|reason| refuse(&reason))?;
         if file.is_generated && stack_lock_dir(&self.root.dir).is_some() {
             return Err(refuse(
-                "a stack generates it; edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then `provender lock`",
+                "a stack generates it; edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then lock again",
             ));
         }
         if file.is_generated {
             return Err(refuse(
-                "the file is generated; edit its template and generate it, then run `provender upgrade` again",
+                "the file is generated; edit its template and generate it, then run this command again",
             ));
         }
 

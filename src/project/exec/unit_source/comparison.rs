@@ -8,7 +8,9 @@ use provender_configuration::{
 };
 use provender_foundation::address::PackageDir;
 use provender_foundation::archive::{FileChanges, FileList};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, hint, with_causes};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, with_causes,
+};
 use provender_foundation::fs;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{
@@ -205,13 +207,12 @@ impl UnitSourceVerifier<'_> {
             return Err(self.moved(&mismatch.to_string()));
         }
 
-        let dir = self.unit.dir.user_display();
         let hint = if error.is_offline() {
-            format!("to cache the locked source, run `provender install` in `{dir}` while online")
+            hint!("to cache the locked source, run ", Suggestion::Install, " while online")
         } else {
-            format!("if the source has moved, update the unit and run `provender lock` in `{dir}`")
+            hint!("if the source has moved, update the unit and run ", Suggestion::lock())
         };
-        Err(not_compared(error).hint(hint))
+        Err(not_compared(error).hint(hint.for_roots([self.unit.dir.display().to_string()])))
     }
 
     /// Fails if Terragrunt would not get the locked package now. The cache cannot tell that.

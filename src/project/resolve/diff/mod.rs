@@ -10,7 +10,7 @@ mod tests;
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
-use provender_foundation::diagnostic::{LockSuggestion, ReasonDetail};
+use provender_foundation::diagnostic::{LockSuggestion, ReasonDetail, hint};
 use provender_foundation::version::Prereleases;
 use provender_packages::report::Reporter;
 
@@ -80,11 +80,13 @@ impl LockDiff {
     pub(crate) fn keep_and_note_overridden_calls(
         &mut self,
         resolved: &ResolvedRoot,
+        root_name: Option<&str>,
         reporter: &dyn Reporter,
     ) {
         self.keep_overridden_calls(resolved, |text| {
-            let note = format!("note: {text}; it stays locked until `provender lock --prune`");
-            reporter.note_in_root(&note, None);
+            let prune = LockSuggestion { prunes: true, ..LockSuggestion::default() };
+            let note = hint!("note: {text}; it stays locked until ", prune);
+            reporter.note_in_root(&note.for_roots(root_name), None);
         });
     }
 

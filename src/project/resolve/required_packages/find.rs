@@ -2,7 +2,9 @@
 
 use provender_configuration::{ParsedPackages, RootModule, UnitSource, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Location, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Location, Suggestion, UserDisplay, hint, with_causes,
+};
 use provender_packages::module::{
     ModuleInstallError, ModuleJob, ModuleVisitor, ResolvedModuleJob, find_lock_entry, visit_modules,
 };
@@ -198,7 +200,11 @@ fn unlocked_direct_error(call: &UnresolvedCall) -> Diagnostic {
         "module `{}` matches `direct` and is not locked, so the packages that it needs are unknown",
         call.key
     );
-    let hint = "run `provender lock` where its source is reachable, and bring both lock files here";
+    let hint = hint!(
+        "run ",
+        Suggestion::lock(),
+        " where its source is reachable, and bring both lock files here"
+    );
     ErrorKind::Local.error(message).hint(hint)
 }
 
@@ -215,14 +221,22 @@ fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob
     if entry.source.has_unknown_values() {
         let message =
             format!("module `{key}` is only known from the module lock, which masks its source");
-        let hint = "if it is no longer called, run `provender lock`; otherwise set the variables of its source";
+        let hint = hint!(
+            "if it is no longer called, run ",
+            Suggestion::lock(),
+            "; otherwise set the variables of its source"
+        );
         return Err(ErrorKind::Local.error(message).hint(hint));
     }
 
     let Some(source) = parse_source(entry.source.as_str(), entry.version.is_some(), root.tool)
     else {
         let message = format!("the module lock has no usable source for module `{key}`");
-        return Err(ErrorKind::Local.error(message).hint("run `provender lock` to write it again"));
+        return Err(ErrorKind::Local.error(message).hint(hint!(
+            "run ",
+            Suggestion::lock(),
+            " to write it again"
+        )));
     };
 
     let location = Location::new(&root.lock_files.modules.current, 1);

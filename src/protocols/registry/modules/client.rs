@@ -18,7 +18,7 @@ use url::Url;
 
 use provender_foundation::address::{ModuleAddr, ModuleSource, RemoteModule, Tool};
 use provender_foundation::archive::ModuleChecksum;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
 use provender_foundation::task::SingleFlightCache;
@@ -248,9 +248,10 @@ impl ModuleRegistryClient {
         let response = self.get(addr, &path, description, MAX_DOWNLOAD_RESPONSE_SIZE).await?;
         if response.is_not_found() {
             let message = format!("the registry has no package of module `{addr}` {version}");
-            return Err(ErrorKind::NotFound.error(message).hint(
-                "the version may have been deleted; if it is locked, run `provender lock --upgrade`",
-            ));
+            return Err(ErrorKind::NotFound.error(message).hint(hint!(
+                "the version may have been deleted; if it is locked, run ",
+                Suggestion::lock_newest()
+            )));
         }
         response.expect_status(&[200, 204])?;
 

@@ -166,3 +166,23 @@ fn hint_logs_in_to_a_private_registry() {
 
     fixture.run(["versions", NET]).expect_code(0);
 }
+
+#[test]
+fn notes_and_warnings_keep_the_options_of_the_run() {
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("infra/prod/main.tf", remote_module_call());
+    fixture.backend_in("infra/prod");
+    let assert_suggests = |command: &str, expected: &str| {
+        let outcome = run_line(&fixture, &format!("{command} -r -C infra")).expect_code(0);
+        assert!(outcome.stderr.contains(&format!("`provender {expected}`")), "{outcome}");
+        run_line(&fixture, expected).expect_code(0);
+    };
+
+    run_line(&fixture, "install -r").expect_code(0);
+    assert_suggests("verify", "lock --recursive --chdir infra");
+
+    run_line(&fixture, "install -r").expect_code(0);
+    fixture.cx.write("infra/prod/override.tf", "module \"far\" { source = \"./local\" }\n");
+    fixture.cx.write("infra/prod/local/main.tf", "");
+    assert_suggests("lock -v", "lock --recursive --prune --chdir infra");
+}
