@@ -9,6 +9,12 @@ use crate::output::wrap::length;
 /// The number of spaces between columns.
 const GAP: usize = 2;
 
+/// A cell up to this width always widens its column.
+const SHORT_CELL_WIDTH: usize = 40;
+
+/// A wider cell never widens its column.
+const MAX_COLUMN_WIDTH: usize = 72;
+
 /// Longer cells are cut, except with `-v`; the JSON report has the full text.
 const MAX_CELL_CHARS: usize = 400;
 
@@ -44,17 +50,26 @@ impl Table {
         self.rows.iter().map(|row| pad_cells(row, &widths)).collect()
     }
 
+    /// The width of the widest cell, leaving out long ones that have more than twice the median.
     fn column_width(&self, index: usize) -> usize {
         let cells = self.rows.iter().filter_map(|row| row.get(index));
-        cells.map(String::as_str).map(length).max().unwrap_or(0)
+        let mut widths: Vec<_> = cells.map(String::as_str).map(length).collect();
+        widths.sort_unstable();
+
+        let median = widths[widths.len() / 2];
+        let limit = (2 * median).clamp(SHORT_CELL_WIDTH, MAX_COLUMN_WIDTH);
+        widths.into_iter().rfind(|width| *width <= limit).unwrap_or(0)
     }
 }
 
+/// A cell that is wider than its column moves the next cells of its own row, as far as needed.
 fn pad_cells(cells: &[String], widths: &[usize]) -> String {
     let mut line = String::new();
+    let mut next_column = 0;
     for (cell, width) in cells.iter().zip(widths) {
         line.push_str(cell);
-        line.push_str(&" ".repeat(width - length(cell) + GAP));
+        next_column += width + GAP;
+        line.push_str(&" ".repeat(next_column.saturating_sub(length(&line)).max(GAP)));
     }
 
     line.trim_end().to_owned()
@@ -83,6 +98,24 @@ mod tests {
             table.render().to_string(),
             "version      platforms\n1.0.0-beta1  linux_amd64\n2.0.0\n"
         );
+    }
+
+    #[test]
+    fn long_cell_widens_only_its_own_row() {
+        for (cells, expected) in [
+            ([5, 5, 30], [30, 30, 30, 30]),
+            ([5, 5, 60], [5, 5, 5, 60]),
+            ([50, 55, 60], [60, 60, 60, 60]),
+            ([5, 200, 300], [5, 5, 200, 300]),
+        ] {
+            let mut table = Table::new(&["a", "b"]);
+            for width in cells {
+                table.add_row(vec!["x".repeat(width), "b".to_owned()]);
+            }
+
+            let widths = table.render().into_iter().map(|line| line.find("  b").unwrap());
+            assert_eq!(widths.collect::<Vec<_>>(), expected);
+        }
     }
 
     #[test]
