@@ -297,6 +297,7 @@ fn store_error_kind(error: &HttpError) -> HttpErrorKind {
             | TransportErrorKind::BadSignature
             | TransportErrorKind::Certificate
             | TransportErrorKind::UnsupportedCertificate
+            | TransportErrorKind::NotTls
             | TransportErrorKind::ClientCertificateRequired,
         )
         | None => HttpErrorKind::Unknown,

@@ -271,6 +271,9 @@ fn direct_hint(kind: TransportErrorKind) -> Option<&'static str> {
         TransportErrorKind::Certificate => {
             Some("check the clock of this machine, and the host name in the certificate")
         }
+        TransportErrorKind::NotTls => {
+            Some("the server or a proxy may speak plain http; check the scheme and the port")
+        }
         TransportErrorKind::Tls
         | TransportErrorKind::InvalidRequest
         | TransportErrorKind::Other => None,

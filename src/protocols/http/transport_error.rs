@@ -31,6 +31,8 @@ pub(crate) enum TransportErrorKind {
     UnsupportedCertificate,
     /// The server requires a client certificate.
     ClientCertificateRequired,
+    /// The response to the handshake is not TLS. Usually the server speaks plain http.
+    NotTls,
     /// Any other TLS error.
     Tls,
     ConnectTimeout,
@@ -57,6 +59,7 @@ impl TransportErrorKind {
                 | Self::Certificate
                 | Self::UnsupportedCertificate
                 | Self::ClientCertificateRequired
+                | Self::NotTls
                 | Self::InvalidRequest
         )
     }
@@ -76,6 +79,7 @@ impl TransportErrorKind {
             Self::Certificate | Self::BadSignature => "the server's certificate is not valid",
             Self::UnsupportedCertificate => "the server's certificate has an unsupported form",
             Self::ClientCertificateRequired => "the server requires a client certificate",
+            Self::NotTls => "the server did not respond with TLS",
             Self::Tls => "the TLS handshake failed",
             Self::ConnectTimeout => "connecting took too long",
             Self::Stalled => "the server stopped sending data",
@@ -205,6 +209,11 @@ fn innermost_detail(error: &reqwest::Error) -> Option<InnermostError> {
 fn classify(error: &reqwest::Error) -> TransportErrorKind {
     let causes = causes(error);
     if let Some(tls) = causes.iter().find_map(|cause| cause.downcast_ref::<rustls::Error>()) {
+        // After the handshake, the same error means damaged data, which a retry may fix.
+        let not_tls = rustls::Error::InvalidMessage(rustls::InvalidMessage::InvalidContentType);
+        if error.is_connect() && *tls == not_tls {
+            return TransportErrorKind::NotTls;
+        }
         return classify_tls(tls);
     }
 

@@ -11,14 +11,15 @@ use std::sync::Arc;
 use url::Url;
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, hint};
 use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
 use provender_foundation::task::SingleFlightCache;
 use provender_settings::{HostServices, ServiceValue};
 
 use crate::credentials::{Credentials, CredentialsSource};
 use crate::http::{
-    Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy, allow_host_hint,
+    Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy,
+    TransportErrorKind, allow_host_hint,
 };
 use crate::registry::blocked::{
     blocked_error, is_public_registry, reject_firewall_response, reject_public_refusal,
@@ -181,10 +182,26 @@ impl DiscoveryClient {
 
         let specified_by = self.http.access_rules().registry_specified_by(&host.url("/"));
         let http = self.http.with_specified_by(specified_by);
-        http.get(&request)
-            .await
-            .with_context(|| format!("cannot discover the services of `{host}`"))
+        http.get(&request).await.map_err(|error| {
+            // The public registries have TLS, so there the response comes from a firewall.
+            let is_plain = error.transport_kind() == Some(TransportErrorKind::NotTls)
+                && !is_public_registry(host);
+
+            Diagnostic::from(error)
+                .context(format!("cannot discover the services of `{host}`"))
+                .with_hints(is_plain.then(|| host_block_hint(host)))
+        })
     }
+}
+
+/// Discovery always uses https, as in the tools, but a `host` block may name http URLs.
+fn host_block_hint(host: &Hostname) -> Hint {
+    let services = format!(
+        r#"{{ "providers.v1" = "http://{host}/v1/providers/", "modules.v1" = "http://{host}/v1/modules/" }}"#
+    );
+    hint!(
+        "for a registry with plain http, put its URLs in a `host` block of the CLI configuration, e.g. `host \"{host}\" {{ services = {services} }}`"
+    )
 }
 
 fn string_value(value: &ServiceValue) -> Option<String> {

@@ -1,10 +1,15 @@
 //! A hint names the real cause.
 
+use std::io::{self, Write as _};
+use std::net::TcpListener;
+use std::thread;
+
 use provender_test_support::archive::{archive_file, zip};
-use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::module::call;
+use provender_test_support::server::Transport;
+use provender_test_support::{Reply, TestServer, exit_code};
 
 #[test]
 fn provider_without_a_source_is_explained() {
@@ -53,4 +58,30 @@ fn lock_repairs_constraints_as_the_hint_says() {
         fixture.cx.run(command.split(' ')).expect_code(0);
         assert_eq!(fixture.lock_file().unwrap(), canonical, "{constraint}");
     }
+}
+
+#[test]
+fn registry_with_plain_http_works_with_the_hinted_host_block() {
+    let mut fixture = Fixture::standard();
+    let server = TestServer::builder().transport(Transport::Plain).start();
+    let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#;
+    server.route("/v1/modules/acme/vpc/aws/versions", Reply::body(versions));
+
+    // The test server would wait for the end of a request, so another port rejects the handshake.
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let host = listener.local_addr().unwrap();
+    thread::spawn(move || {
+        let (mut stream, _) = listener.accept()?;
+        stream.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n")?;
+        io::copy(&mut stream, &mut io::sink())
+    });
+    let address = format!("{host}/acme/vpc/aws");
+
+    let outcome = fixture.run(["versions", &address]).expect_code(exit_code::REMOTE);
+    let block = outcome.stderr.split('`').find(|literal| literal.starts_with("host "));
+    let block = block.unwrap_or_else(|| panic!("{outcome}"));
+
+    let block = block.replace("[PORT]", &host.port().to_string());
+    fixture.cx.config(&block.replace(&format!("http://{host}/"), &server.url("/")));
+    fixture.run(["versions", &address]).expect_code(0);
 }
