@@ -102,8 +102,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;lock'= {
             cand --platform 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]'
@@ -153,8 +151,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror'= {
             cand --to 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]'
@@ -206,8 +202,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
             cand list 'List the providers and modules in a mirror'
             cand verify 'Verify a mirror, or check that it has the locked packages'
             cand prune 'Remove unused versions from a mirror'
@@ -238,8 +232,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror;verify'= {
             cand --mirror 'Same as LOCATION'
@@ -281,8 +273,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror;prune'= {
             cand --mirror 'Same as LOCATION'
@@ -324,8 +314,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror;delete'= {
             cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
@@ -350,8 +338,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror;copy'= {
             cand --from 'Mirror to copy: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`'
@@ -389,8 +375,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror;export'= {
             cand --since 'Leave out the packages that the other mirror has, according to `provender mirror receipt`'
@@ -415,8 +399,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror;import'= {
             cand --digest 'Digest that `mirror export` has printed [default: show it and ask, on a terminal]'
@@ -447,8 +429,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror;receipt'= {
             cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
@@ -472,8 +452,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;mirror;settings'= {
             cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
@@ -497,8 +475,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;login'= {
             cand --timeout 'How long to wait for the browser, e.g. `90s`'
@@ -522,8 +498,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;verify'= {
             cand --lock 'With `--registry`, verify this lock file instead of a root module''s; takes several files'
@@ -567,8 +541,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;exec'= {
             cand --shims 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`'
@@ -601,8 +573,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;serve'= {
             cand --mirror 'Mirror to serve, instead of the argument'
@@ -649,8 +619,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;publish'= {
             cand --from 'Publish all versions that this registry has, instead of a directory'
@@ -680,8 +648,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;outdated'= {
             cand --platform 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]'
@@ -722,8 +688,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;upgrade'= {
             cand --except 'Keep the version of this provider, module, repository or call; repeatable'
@@ -767,8 +731,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;tree'= {
             cand -i 'Show the modules that require and constrain this package'
@@ -808,8 +770,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;list'= {
             cand --root 'Use the root module in DIR; repeatable'
@@ -846,8 +806,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;versions'= {
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
@@ -870,8 +828,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;explain'= {
             cand --platform 'Platform, e.g. `linux_amd64` [default: the current one]'
@@ -896,8 +852,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;cache'= {
             cand -C 'Run as if `provender` was started in DIR (the root module)'
@@ -915,8 +869,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
             cand info 'Show the contents, location and size of the package cache'
             cand dir 'Print the directory of the package cache'
             cand verify 'Check every file in the package cache for damage'
@@ -941,8 +893,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;cache;dir'= {
             cand --cache-dir 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]'
@@ -961,8 +911,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;cache;verify'= {
             cand -j 'Number of packages to download or check at the same time [default: 24]'
@@ -983,8 +931,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;cache;gc'= {
             cand --max-size 'Delete the least recently used packages until the cache is at most SIZE, e.g. `5GiB`'
@@ -1007,8 +953,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;cache;clean'= {
             cand --cache-dir 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]'
@@ -1027,8 +971,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;cache;help'= {
             cand info 'Show the contents, location and size of the package cache'
@@ -1066,8 +1008,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;auth'= {
             cand -C 'Run as if `provender` was started in DIR (the root module)'
@@ -1085,8 +1025,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
             cand login 'Same as `provender login`'
             cand logout 'Same as `provender logout`'
             cand status 'List the credentials source used for each host, without showing tokens'
@@ -1116,8 +1054,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;auth;logout'= {
             cand -C 'Run as if `provender` was started in DIR (the root module)'
@@ -1135,8 +1071,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;auth;status'= {
             cand -C 'Run as if `provender` was started in DIR (the root module)'
@@ -1154,8 +1088,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;auth;token'= {
             cand --format 'Format of the result on stdout'
@@ -1173,8 +1105,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;auth;install-helper'= {
             cand -C 'Run as if `provender` was started in DIR (the root module)'
@@ -1192,8 +1122,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;auth;help'= {
             cand login 'Same as `provender login`'
@@ -1231,8 +1159,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;man'= {
             cand --format 'Format of the result on stdout'
@@ -1250,8 +1176,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
         }
         &'provender;help'= {
             cand install 'Install providers and modules, as `terraform init` does'

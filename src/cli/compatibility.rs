@@ -6,11 +6,11 @@ use std::ffi::OsString;
 
 use clap::{Args, Command, CommandFactory};
 
-use provender_foundation::diagnostic::Hint;
+use provender_foundation::diagnostic::{Hint, hint, shell_word};
 
 use crate::args::GlobalArgs;
 use crate::commands::{MirrorArgs, mirror_address_hint};
-use crate::definition::Cli;
+use crate::definition::{Cli, innermost_command};
 
 /// Rewrites the arguments of other programs into our options.
 /// Other command lines keep their meaning.
@@ -172,7 +172,7 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
 fn other_command_hint(name: &str) -> Option<&'static str> {
     Some(match name {
         "why" => "to see what requires a package, run `provender tree --invert ADDRESS`",
-        "sync" => "to install exactly what is locked, run `provender install --locked`",
+        "sync" => "to install what the configuration requires, run `provender install`",
         "add" => {
             "add a `module` block or an entry in `required_providers`, then run `provender install`"
         }
@@ -183,6 +183,46 @@ fn other_command_hint(name: &str) -> Option<&'static str> {
         "whoami" => "to see your token for each host, run `provender auth status`",
         _ => return None,
     })
+}
+
+/// The hint for a rejected `option` that other package managers have.
+pub(crate) fn other_option_hint(option: &str, args: &[OsString]) -> Option<Hint> {
+    match option {
+        "--version" | "-V" => match versioned_address(option, args) {
+            Some(address) => Some(hint!("write the version after the address: `{address}`")),
+            None => other_command_hint("version").map(Hint::from),
+        },
+        "--frozen" | "--frozen-lockfile" => Some(hint!(
+            "to fail if a lock file would change, use `install --locked` or `lock --check`"
+        )),
+        _ => None,
+    }
+}
+
+/// Joins the first address in `args` and the value of `option` to `ADDRESS@VERSION`, quoted for a
+/// shell. `None` if either is missing.
+fn versioned_address(option: &str, args: &[OsString]) -> Option<String> {
+    let mut words = args.iter().map(arg_to_string);
+    let mut others = Vec::new();
+    let mut version = None;
+    while let Some(word) = words.next() {
+        match word.split_once('=') {
+            Some((name, value)) if name == option => version = Some(value.to_owned()),
+            None if word == option => version = words.next(),
+            Some(_) | None => others.push(word),
+        }
+    }
+    let version = version.filter(|version| !version.starts_with('-'))?;
+
+    // Only the parser can tell an address from the value of an option, such as `--to a/b`.
+    let matches = Cli::command().ignore_errors(true).try_get_matches_from(others).ok()?;
+    let (_, command) = innermost_command(&matches);
+    let first_value = |id| command.try_get_raw(id).ok()??.next()?.to_str();
+    let operand =
+        ["address", "addresses", "operands", "release"].into_iter().find_map(first_value)?;
+
+    let address = operand.split_once('@').map_or(operand, |(address, _)| address);
+    Some(shell_word(&format!("{address}@{version}")))
 }
 
 /// The hint for a long option with one hyphen, e.g. `-upgrade`.

@@ -22,7 +22,7 @@ use crate::session::CommandOptions;
 
 /// Vendor providers and modules for Terraform and OpenTofu
 #[derive(Debug, Parser)]
-#[command(name = "provender", version, max_term_width = 100, propagate_version = true)]
+#[command(name = "provender", version, max_term_width = 100)]
 #[command(about = "Install, mirror and verify Terraform and OpenTofu providers and modules")]
 #[command(
     long_about = "Installs providers and modules for Terraform and OpenTofu, and mirrors them for \

@@ -83,7 +83,7 @@ pub fn command_with_help() -> Command {
     let command = lay_out(group_commands(command));
     let examples = command.get_after_help().cloned().unwrap_or_default();
     command
-        .short_help_adds(&["chdir", "tool", "offline", "version"])
+        .short_help_adds(&["chdir", "tool", "offline"])
         .after_long_help(format!("{ADDRESS_HELP}\n\n{}", examples.ansi()))
 }
 
@@ -136,12 +136,8 @@ fn lay_out(mut command: Command) -> Command {
     command.mut_args(shorten_option).mut_subcommands(lay_out)
 }
 
-/// Removes `--version` and hand-written `[default: …]` notes from `-h`. `--help` keeps both.
+/// Removes hand-written `[default: …]` notes from `-h`. `--help` keeps them.
 fn shorten_option(arg: Arg) -> Arg {
-    if arg.get_long() == Some("version") {
-        return arg.hide_short_help(true);
-    }
-
     let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
     let Some((short, _)) = help.split_once(" [default: ") else {
         return arg;

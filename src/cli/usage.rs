@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{ErrorKind, Hint, hint};
 use provender_foundation::secret::register_path_tokens;
 
 use crate::commands::has_hcp_token;
-use crate::compatibility::compat_hint;
+use crate::compatibility::{compat_hint, other_option_hint};
 use crate::definition::{Cli, innermost_command};
 use crate::exit_codes::exit_code;
 use crate::help::command_with_help;
@@ -53,7 +53,7 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
         return finish(&plain_printer(format), &command, Err(failure));
     }
 
-    let hint = compat_hint(args);
+    let hint = other_option_hint(&rejected_argument(&error), args).or_else(|| compat_hint(args));
     let is_plain = args.iter().all(|arg| is_safe_line(&arg.to_string_lossy()));
     if format == Format::Text && hint.is_none() && is_plain {
         return print_clap_message(&error);
@@ -64,11 +64,15 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
     finish(&plain_printer(format), &command, Err(failure))
 }
 
+fn rejected_argument(error: &clap::Error) -> String {
+    error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default()
+}
+
 /// Whether the argument of `login` that `error` rejects may be a token.
 fn may_repeat_token(args: &[OsString], error: &clap::Error) -> bool {
     let mut words = args.iter().map(|arg| arg.to_string_lossy());
     let has_token_option = words.any(|word| word.starts_with('-') && word.contains("token"));
-    let rejected = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
+    let rejected = rejected_argument(error);
 
     if rejected.starts_with("--") {
         return error.kind() == ClapErrorKind::TooManyValues && rejected.contains("token");

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
 use provender_packages::context::parse_platforms;
 use provender_packages::provider::LockMode;
 use provender_project::{
@@ -90,14 +90,18 @@ impl InstallArgs {
     pub(crate) fn move_paths_to_roots(&mut self) -> Result<(), Diagnostic> {
         self.roots.take_paths(&mut self.addresses)?;
 
-        let installs_addresses = self.dir.is_some() || !self.addresses.is_empty();
-        if installs_addresses && !self.roots.root.is_empty() {
+        if self.installs_addresses() && !self.roots.root.is_empty() {
             return Err(ErrorKind::Usage
                 .error("`--root` cannot be used with addresses or `--dir`")
                 .hint("a path means `--root`; to install addresses there, use `--dir DIR`"));
         }
 
         Ok(())
+    }
+
+    /// With `--upgrade`, addresses are meant for the root modules, so the hint needs those.
+    fn installs_addresses(&self) -> bool {
+        self.dir.is_some() || (!self.addresses.is_empty() && !self.upgrade)
     }
 
     pub(crate) fn options(&self) -> CommandOptions<'_> {
@@ -110,7 +114,7 @@ impl InstallArgs {
             expiry: self.expiry,
             source: self.source.source(),
             ..CommandOptions::for_roots(&self.roots, &self.variables)
-                .recursive_unless(!self.addresses.is_empty())
+                .recursive_unless(self.installs_addresses())
         }
     }
 
@@ -168,6 +172,15 @@ impl InstallArgs {
         }
 
         reject_directories(session, &self.addresses)?;
+
+        if self.upgrade {
+            let addresses = self.addresses.iter().cloned();
+            let lock = addresses
+                .fold(LockSuggestion::default(), |lock, address| lock.upgrade(address, None));
+            return Err(ErrorKind::Usage
+                .error("`install --upgrade` upgrades all packages, and takes no addresses")
+                .hint(hint!("run ", lock, ", then ", Suggestion::Install)));
+        }
 
         Err(ErrorKind::Usage
             .error(format!("`install {}` needs a target directory", self.addresses.join(" ")))

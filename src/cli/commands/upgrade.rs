@@ -93,7 +93,11 @@ impl UpgradeArgs {
 
             let version = version.parse().map_err(|_| {
                 let error = format!("`{text}` has no version after the `@`");
-                ErrorKind::Usage.error(error).hint("name one version, e.g. `@5.80.0`")
+                ErrorKind::Usage.error(error).hint(if version == "latest" {
+                    "for the newest version, remove `@latest` and add `--major`"
+                } else {
+                    "name one version, e.g. `@5.80.0`"
+                })
             })?;
             named.push((address.to_owned(), UpgradeGoal::Exactly(version)));
         }

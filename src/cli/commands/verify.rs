@@ -112,6 +112,12 @@ impl VerifyArgs {
 /// Parses the path of a root module. Any other argument is often the location of a mirror, so the
 /// error suggests `mirror verify`.
 fn parse_path(word: &str) -> Result<String, String> {
+    if word.ends_with(".lock.hcl") {
+        return Err(
+            "expected a directory; for a lock file, use `--registry --lock FILE`".to_owned()
+        );
+    }
+
     parse_root_path(word)
         .map_err(|error| format!("{error}; for a mirror, use `provender mirror verify`"))
 }

@@ -3,10 +3,10 @@
 use std::fmt;
 
 use crate::address::hostname::Hostname;
-use crate::address::module::{ModuleAddr, ModulePattern, invalid_constraint};
+use crate::address::module::{ModuleAddr, ModulePattern, invalid_constraint, parse_constraint};
 use crate::address::provider::{ProviderAddr, ProviderPattern, WILDCARD};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Diagnostic, ErrorKind, ResultExt};
+use crate::diagnostic::{Diagnostic, ErrorKind};
 use crate::version::{ModuleConstraints, VersionConstraints};
 
 /// The last part of a pattern for both providers and modules.
@@ -199,18 +199,17 @@ impl PatternRequest {
         };
 
         let mut request = Self::new(PackagePattern::parse(address, tool)?);
-        let message = || invalid_constraint(text);
         if constraint.trim().is_empty() {
             return Err(ErrorKind::Usage
-                .error(message())
+                .error(invalid_constraint(text))
                 .hint("remove the `@` to allow any version"));
         }
 
         if request.pattern.providers.is_some() {
-            request.provider_constraints = constraint.parse().with_context(message)?;
+            request.provider_constraints = parse_constraint(constraint, text)?;
         }
         if request.pattern.modules.is_some() {
-            request.module_constraints = constraint.parse().with_context(message)?;
+            request.module_constraints = parse_constraint(constraint, text)?;
         }
 
         Ok(request)

@@ -30,7 +30,7 @@ pub use registry::ModuleAddr;
 pub use remote::RemoteModule;
 pub use repository::{short_repository, short_source};
 pub use request::ModuleRequest;
-pub(crate) use request::invalid_constraint;
+pub(crate) use request::{invalid_constraint, parse_constraint};
 pub use source::{ModuleSource, RegistryModule};
 pub use source_error::ModuleSourceError;
 pub use source_id::ModuleSourceId;

@@ -1,9 +1,11 @@
 //! A module on the command line: `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]`.
 
+use std::str::FromStr;
+
 use crate::address::module::registry::ModuleAddr;
 use crate::address::package_pattern::PackagePattern;
 use crate::address::tool::Tool;
-use crate::diagnostic::{Diagnostic, ResultExt};
+use crate::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use crate::version::ModuleConstraints;
 
 /// A module and the requested versions.
@@ -34,10 +36,24 @@ impl ModuleRequest {
         let addr = ModuleAddr::parse(address, tool)
             .with_context(|| format!("`{text}` is not a module address"))?;
         let constraints =
-            constraints.map(str::parse).transpose().with_context(|| invalid_constraint(text))?;
+            constraints.map(|constraint| parse_constraint(constraint, text)).transpose()?;
 
         Ok(Self { addr, constraints })
     }
+}
+
+/// Parses the `constraint` that follows the `@` in the argument `text`.
+pub(crate) fn parse_constraint<C>(constraint: &str, text: &str) -> Result<C, Diagnostic>
+where
+    C: FromStr<Err: Into<Diagnostic>>,
+{
+    if constraint == "latest" {
+        return Err(ErrorKind::Usage
+            .error(invalid_constraint(text))
+            .hint("remove `@latest`; the newest version is the default"));
+    }
+
+    constraint.parse().with_context(|| invalid_constraint(text))
 }
 
 /// The message for an argument with an invalid constraint.

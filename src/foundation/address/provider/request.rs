@@ -1,6 +1,6 @@
 //! A provider on the command line: `ADDRESS[@CONSTRAINT]` (`docs/concepts/addresses.md`).
 
-use crate::address::module::{ModuleRequest, invalid_constraint};
+use crate::address::module::{ModuleRequest, parse_constraint};
 use crate::address::package_pattern::PackagePattern;
 use crate::address::provider::addr::{ProviderAddr, ProviderSource};
 use crate::address::tool::Tool;
@@ -61,8 +61,7 @@ impl ProviderRequest {
                 "remove the `@` to allow any version, or add a constraint, e.g. `@~>5.0`",
             );
         }
-        let constraints =
-            constraint.unwrap_or_default().parse().with_context(|| invalid_constraint(text))?;
+        let constraints = parse_constraint(constraint.unwrap_or_default(), text)?;
 
         Ok(Self { addr, constraints })
     }

@@ -143,7 +143,7 @@ fn command_of_another_package_manager_gets_a_tip() {
 
     for (command, tip) in [
         ("why", "`provender tree --invert ADDRESS`"),
-        ("sync", "`provender install --locked`"),
+        ("sync", "`provender install`"),
         ("add", "`required_providers`"),
         ("remove", "`provender lock --prune`"),
         ("version", "`provender --version`"),
@@ -153,6 +153,32 @@ fn command_of_another_package_manager_gets_a_tip() {
     ] {
         let outcome = fixture.run(["-q", command, "acme/net"]).expect_code(exit_code::USAGE);
         assert!(outcome.stderr.contains(tip), "{outcome}");
+    }
+}
+
+#[test]
+fn guessed_argument_gets_a_tip() {
+    let fixture = Fixture::standard();
+
+    for (line, tip) in [
+        ("mirror acme/net --version 2.0.0", "`acme/net@2.0.0`"),
+        ("install --dir a/b --version=~>2.0 acme/vpc/aws", "`'acme/vpc/aws@~>2.0'`"),
+        ("versions acme/net@1 -V 2.0.0", "`acme/net@2.0.0`"),
+        ("publish a.test/acme/net --version 2.0.0 dist", "`a.test/acme/net@2.0.0`"),
+        ("mirror delete a.test/acme/net --version 2.0.0", "`a.test/acme/net@2.0.0`"),
+        ("cache gc --version", "`provender --version`"),
+        ("install --frozen", "`install --locked`"),
+        ("install --upgrade acme/net -r", "`provender lock --recursive --upgrade acme/net`"),
+        ("install --upgrade acme/net .", "`provender lock --root . --upgrade acme/net`"),
+        ("mirror acme/net@latest --to m", "remove `@latest`"),
+        ("mirror acme/*@latest --to m", "remove `@latest`"),
+        ("install acme/vpc/aws@latest --dir d", "remove `@latest`"),
+        ("upgrade acme/net@latest", "add `--major`"),
+        ("verify .terraform.lock.hcl", "`--registry --lock FILE`"),
+        ("verify --registry ./a/.terraform.lock.hcl", "`--registry --lock FILE`"),
+    ] {
+        let outcome = fixture.cx.run(line.split(' ')).expect_code(exit_code::USAGE);
+        assert!(outcome.stderr.contains(tip), "{line}: {outcome}");
     }
 }
 
