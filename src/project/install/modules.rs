@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use provender_configuration::ModuleWalk;
 use provender_configuration::lockfile::ModuleLock;
+use provender_configuration::{ModuleWalk, ParsedPackages};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{
@@ -38,6 +38,8 @@ pub(super) struct BatchInstaller<'a> {
     installers: BTreeMap<SourceId, ModuleInstaller<'a>>,
     /// Selects the packages of the calls whose lock entries change.
     resolver: Resolver<'a>,
+    /// The parsed modules of units and stacks, which all read a package in the same directory.
+    packages: ParsedPackages,
 }
 
 /// A root module whose modules are installed next.
@@ -107,7 +109,7 @@ impl<'a> BatchInstaller<'a> {
         };
         let resolver = Resolver::new(&request.roots, options);
 
-        Self { request, installers, resolver }
+        Self { request, installers, resolver, packages: ParsedPackages::default() }
     }
 
     /// Returns one result for each root module, in their order.
@@ -182,7 +184,12 @@ impl<'a> BatchInstaller<'a> {
         root: &'r ConfiguredRoot<'_>,
         files: Result<ParsedRoot, Diagnostic>,
     ) -> Result<RootAwaitingModules<'r>, Diagnostic> {
-        let ParsedRoot { walk, locks } = files?;
+        let ParsedRoot { mut walk, locks } = files?;
+        if let Some(walk) = &mut walk
+            && root.module.is_cache_only()
+        {
+            walk.share_packages(&self.packages);
+        }
 
         let lock_update = LockUpdate::for_root(self.request, root).await;
         let result =
