@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use futures_util::future::join_all;
-use tokio::sync::{OnceCell, Semaphore};
+use tokio::sync::{Mutex, OnceCell, Semaphore};
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
@@ -102,7 +102,15 @@ impl InstallRun<'_> {
         id: PackageId,
         roots: Vec<&'s PendingInstall<'s>>,
     ) -> PreparedWork<MissingPackage<'s>, ()> {
-        let checks = roots.into_iter().map(async |root| (root, self.plan(root, &id).await));
+        // Units and stacks all lock the same cache entry. They queue here, because waiting for a
+        // file lock means polling.
+        let cache_entry = Mutex::new(());
+        let checks = roots.into_iter().map(async |root| {
+            let is_cache_only = root.state.root.module.is_cache_only();
+            let _guard = if is_cache_only { Some(cache_entry.lock().await) } else { None };
+            (root, self.plan(root, &id).await)
+        });
+
         let mut missing = Vec::new();
         for (root, plan) in join_all(checks).await {
             match plan {
