@@ -2,7 +2,7 @@
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use provender_configuration::lockfile::{Locks, ProviderLock};
+use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
@@ -11,9 +11,9 @@ use sha2::{Digest, Sha256};
 const PROVIDERS: u64 = 200;
 const PLATFORMS: u64 = 14;
 
-fn locks() -> Locks {
+fn locks() -> ProviderLocks {
     let providers = (0..PROVIDERS).map(|n| (addr(n), lock(n).into())).collect();
-    Locks { providers, ..Locks::default() }
+    ProviderLocks { providers, ..ProviderLocks::default() }
 }
 
 fn addr(n: u64) -> ProviderAddr {
@@ -36,7 +36,7 @@ fn lock(n: u64) -> ProviderLock {
 fn parse(bencher: Bencher) {
     let text = locks().render(Tool::Terraform);
     bencher.counter(ItemsCount::new(PROVIDERS)).bench(|| {
-        let parsed = Locks::parse(divan::black_box(&text), Tool::Terraform);
+        let parsed = ProviderLocks::parse(divan::black_box(&text), Tool::Terraform);
         parsed.expect("it is one").providers.len()
     });
 }

@@ -14,7 +14,7 @@ use provender_protocols::credentials::Credentials;
 use provender_protocols::registry::mirror_host;
 use provender_settings::InstallationMethodKind;
 
-use crate::resolve::{ModuleFiles, resolve_for_display};
+use crate::resolve::{ModuleReadMode, resolve_for_display};
 use crate::roots::{SearchMode, SelectedRoots};
 
 /// The result of `explain`.
@@ -93,7 +93,7 @@ async fn root_version(context: &RunContext<'_>, request: &ProviderRequest) -> Op
     let roots = found.with_sources(context).await;
 
     let resolved =
-        resolve_for_display(context, &roots, ModuleFiles::PackagesOrInstalled).await.pop()?;
+        resolve_for_display(context, &roots, ModuleReadMode::PackagesOrInstalled).await.pop()?;
     resolved.inspect_err(log).ok()?.provider_version(&request.addr).cloned()
 }
 

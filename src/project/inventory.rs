@@ -10,7 +10,7 @@ use provender_foundation::version::Version;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::pluralize;
 
-use crate::resolve::{LockDiff, ModuleFiles, ResolvedRoot, UnusedEntries, resolve_for_display};
+use crate::resolve::{LockDiff, ModuleReadMode, ResolvedRoot, UnusedEntries, resolve_for_display};
 use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots};
 
 /// The packages of one root module.
@@ -53,7 +53,7 @@ pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diag
     let found = SelectedRoots::find(context, SearchMode::Strict, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context).await;
 
-    let results = resolve_for_display(context, &roots, ModuleFiles::Packages).await;
+    let results = resolve_for_display(context, &roots, ModuleReadMode::Packages).await;
 
     let mut inventories = Vec::new();
     let mut failures = Vec::new();

@@ -26,8 +26,8 @@ mod verify;
 mod versions;
 
 pub use candidates::{
-    EditedFile, HeldBackRelease, Release, UpgradeBlocker, UpgradeCandidates, UpgradeGoal,
-    UpgradeGoals, VersionedSource,
+    DependencyAddr, EditedFile, HeldBackRelease, Release, UpgradeBlocker, UpgradeCandidates,
+    UpgradeGoal, UpgradeGoals,
 };
 pub use exec::{
     ExecRequest, ImpliedMirror, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool,
@@ -43,11 +43,11 @@ pub use install::{
 pub use inventory::{InventoryReport, PackageInventory, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};
 pub use lock::{
-    LockDifference, LockOptions, LockReport, LockRules, LockSelection, PackageHasher, lock,
+    LockOptions, LockReport, LockRules, LockSelection, OutdatedFile, PackageHasher, lock,
 };
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub use resolve::{
-    CachedPackageLoader, CallPackage, LoadedPackage, ModuleFiles, ModuleReadOptions, NamedRoot,
+    CachedPackageLoader, CallPackage, LoadedPackage, ModuleReadMode, ModuleReadOptions, NamedRoot,
     PackageLoader, RequiredPackages, RequiredProviderVersions, ResolvedCall, UnusedEntries,
     find_required_packages,
 };

@@ -12,7 +12,7 @@ use crate::candidates::{
     UpgradeCandidates, UpgradeGoal, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
 };
 use crate::lock::LockOptions;
-use crate::resolve::ModuleFiles;
+use crate::resolve::ModuleReadMode;
 use crate::roots::{SearchMode, SelectedRoots, find_other_roots, reject_directories};
 
 /// The input of `outdated`.
@@ -72,7 +72,7 @@ pub async fn outdated(
     let cache = context.writable_cache();
     let downloader = found.downloader(&*reporter, cache.as_ref());
 
-    let files = ModuleFiles::PackagesOrInstalled;
+    let files = ModuleReadMode::PackagesOrInstalled;
     let mut planner = Box::pin(UpgradePlanner::new(&downloader, &request, files)).await?;
     Box::pin(planner.plan()).await;
 

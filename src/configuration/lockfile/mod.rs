@@ -1,6 +1,6 @@
 //! The dependency lock file, `.terraform.lock.hcl`, and the module lock, `.provender.lock.hcl`.
 //!
-//! `providers` parses and renders the first ([`Locks`]), and `modules` the second ([`ModuleLock`]).
+//! `providers` parses and renders the first ([`ProviderLocks`]), and `modules` the second ([`ModuleLock`]).
 //! `location` says where they are, and `file` reads either from disk.
 
 mod file;
@@ -12,6 +12,6 @@ pub use file::{LockFileError, LockFileText, no_lock_file};
 pub use location::{LockFilePath, LockFiles, LockOwner};
 pub use modules::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 pub use providers::{
-    LOCK_FILE_NAME, Locks, NonCanonicalConstraints, ProviderLock, UnknownLockBlocks,
+    LOCK_FILE_NAME, NonCanonicalConstraints, ProviderLock, ProviderLocks, UnknownLockBlocks,
     parse_header_tool,
 };

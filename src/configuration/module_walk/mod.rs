@@ -49,7 +49,7 @@ use provender_foundation::task::share_large_stack;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::eval::{AccessedPaths, FileAccess, ModuleInputs, ValueRestriction};
-use crate::lockfile::Locks;
+use crate::lockfile::ProviderLocks;
 use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
 use crate::module_walk::ancestor::Ancestor;
 use crate::module_walk::instance::{CallArguments, ModuleInstance};
@@ -129,7 +129,7 @@ pub struct ModuleWalk {
     /// The Terragrunt unit, if the root module is one.
     unit: Option<Arc<WalkedUnit>>,
     /// The dependency lock file in the remote source of a unit that has none of its own.
-    pub source_locks: Locks,
+    pub source_locks: ProviderLocks,
     reader: ModuleReader,
     ready: Vec<ModuleToVisit>,
     waiting: BTreeMap<CallKey, WaitingCall>,
@@ -215,7 +215,7 @@ impl ModuleWalk {
             repository: None,
             backend_host: None,
             unit: None,
-            source_locks: Locks::default(),
+            source_locks: ProviderLocks::default(),
             reader: ModuleReader::default(),
             ready: Vec::new(),
             waiting: BTreeMap::new(),

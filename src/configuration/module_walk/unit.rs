@@ -15,7 +15,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ReadRoot};
 
 use crate::eval::{ModuleInputs, ValueRestriction};
-use crate::lockfile::{LOCK_FILE_NAME, LockFileText, Locks, NonCanonicalConstraints};
+use crate::lockfile::{LOCK_FILE_NAME, LockFileText, NonCanonicalConstraints, ProviderLocks};
 use crate::module_call_error::ModuleCallErrorKind;
 use crate::module_walk::ancestor::Ancestor;
 use crate::module_walk::instance::ModuleInstance;
@@ -245,7 +245,7 @@ fn read_source_locks(
     dir: &Path,
     read_root: Option<&ReadRoot>,
     tool: Tool,
-) -> Result<Locks, Diagnostic> {
+) -> Result<ProviderLocks, Diagnostic> {
     let unusable = || {
         ErrorKind::Local
             .error(format!("the `{LOCK_FILE_NAME}` in the unit's source is unreadable or invalid"))
@@ -253,9 +253,10 @@ fn read_source_locks(
     };
 
     match LockFileText::read(&dir.join(LOCK_FILE_NAME), read_root) {
-        Ok(None) => Ok(Locks::default()),
+        Ok(None) => Ok(ProviderLocks::default()),
         Ok(Some(LockFileText { text, outside_error: None })) => {
-            Locks::parse_with(&text, tool, NonCanonicalConstraints::Accept).map_err(|_| unusable())
+            ProviderLocks::parse_with(&text, tool, NonCanonicalConstraints::Accept)
+                .map_err(|_| unusable())
         }
         Ok(Some(_)) | Err(_) => Err(unusable()),
     }

@@ -36,7 +36,7 @@ pub use hostname::{Hostname, HostnameError};
 pub(crate) use module::identifier_length;
 pub use module::{
     CallKey, Getter, ModuleAddr, ModulePattern, ModuleRequest, ModuleSource, ModuleSourceError,
-    ModuleSourceId, OutsidePackageError, PackageDir, RegistryModule, RemoteModule, SourceAuthor,
+    ModuleSourceId, OutsidePackageError, PackageSubdir, RegistryModule, RemoteModule, SourceAuthor,
     clean_path, is_identifier, join_subdir, short_repository, short_source, split_subdir,
 };
 pub use oci_repository::{

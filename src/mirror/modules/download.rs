@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use provender_foundation::address::{Getter, ModuleAddr, PackageDir, RemoteModule};
+use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir, RemoteModule};
 use provender_foundation::archive::{check_size, pack_module};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
@@ -35,7 +35,7 @@ pub(super) struct StagedModule {
     pub(crate) contents: EntryContents,
     pub(crate) files: UnverifiedModule,
     /// The module's directory in the package, according to the registry.
-    pub(crate) prefix: PackageDir,
+    pub(crate) prefix: PackageSubdir,
 }
 
 /// Downloads packages for one catalog of a mirror into an empty directory.
@@ -93,7 +93,7 @@ impl ModuleStager<'_> {
         };
 
         let contents = EntryContents::Archive(Archive { source, package });
-        Ok(StagedModule { file, contents, files, prefix: PackageDir::root() })
+        Ok(StagedModule { file, contents, files, prefix: PackageSubdir::root() })
     }
 
     async fn fetch_archive(
@@ -148,7 +148,7 @@ pub(crate) async fn fetch_release(
     (addr, version): (&ModuleAddr, &ModuleVersion),
     locked: Option<&LockedCommit>,
     dir: &ConfinedPath,
-) -> Result<(UnverifiedModule, PackageDir), ModuleInstallError> {
+) -> Result<(UnverifiedModule, PackageSubdir), ModuleInstallError> {
     let (origin, prefix) = origins.locate(addr, version).await?;
     let fetched = origins.fetch_release((addr, version), &origin, locked, dir).await?;
 
@@ -187,12 +187,12 @@ fn describe(file: &StagedFile, origin: &PackageIdentity) -> ModulePackage {
 /// call.
 fn resolve_prefix(
     files: UnverifiedModule,
-    prefix: PackageDir,
-) -> Result<(UnverifiedModule, PackageDir), ModuleDownloadError> {
+    prefix: PackageSubdir,
+) -> Result<(UnverifiedModule, PackageSubdir), ModuleDownloadError> {
     let dir = &files.root_dir;
     if prefix.is_pattern() && !prefix.to_path(dir).is_dir() {
         let part = find_subdir(dir, &prefix)?.to_path(dir);
-        return Ok((UnverifiedModule::new(files.identity, part), PackageDir::root()));
+        return Ok((UnverifiedModule::new(files.identity, part), PackageSubdir::root()));
     }
 
     let prefix = Subdir::Literal(prefix).find(dir)?;

@@ -2,7 +2,7 @@
 //! are those of `install`, because behind an air gap nothing can be compared with the publisher.
 
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::PackageDir;
+use provender_foundation::address::PackageSubdir;
 use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_packages::module::{
     ModuleDownloadError, ModuleInstallError, ModuleMismatch, UnverifiedModule, check_directory,
@@ -38,11 +38,11 @@ impl ExpectedModule {
     pub(super) async fn check(
         &self,
         files: &UnverifiedModule,
-        prefix: &PackageDir,
+        prefix: &PackageSubdir,
     ) -> Result<(), ModuleInstallError> {
         for locked in &self.0 {
             if locked.version.is_some() {
-                let named = PackageDir::from_source(locked.source.as_str())
+                let named = PackageSubdir::from_source(locked.source.as_str())
                     .map_err(ModuleDownloadError::from)?;
                 check_directory(locked, &prefix.join(&named))?;
             }

@@ -13,13 +13,13 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, VersionSortKey};
 use provender_packages::context::RunContext;
 use provender_packages::module::{
-    MirroredVersions, ModuleJob, ModuleResolver, OfflineVersions, ResolvedModuleJob, ScratchDir,
+    ModuleJob, ModuleResolver, OfflineVersions, ResolvedModuleJob, ScratchDir, VersionListingMirror,
 };
 use provender_packages::provider::ProviderRequirement;
 use provender_packages::report::{ModuleOutcome, Reporter};
 use provender_project::{
-    CachedPackageLoader, LoadedPackage, ModuleFiles, ModuleReadOptions, NamedRoot, PackageLoader,
-    RequiredPackages, find_required_packages,
+    CachedPackageLoader, LoadedPackage, ModuleReadMode, ModuleReadOptions, NamedRoot,
+    PackageLoader, RequiredPackages, find_required_packages,
 };
 use provender_settings::{BlockedRelease, ReleaseRules, display_path_in_repository};
 
@@ -122,7 +122,7 @@ impl<'r> ModuleMirrorRun<'r> {
         let loader = &MirroringPackageLoader { run: self, names: names.collect() };
 
         let jobs = self.options.jobs;
-        let reading = ModuleReadOptions { loader, files: ModuleFiles::Mirrored, verb, jobs };
+        let reading = ModuleReadOptions { loader, files: ModuleReadMode::Mirrored, verb, jobs };
         Box::pin(find_required_packages(roots, reading)).await
     }
 
@@ -142,7 +142,7 @@ impl<'r> ModuleMirrorRun<'r> {
         let loader =
             &CachedPackageLoader::new(self.origins, cache.as_ref(), &self.options.temp_dir, jobs);
 
-        let files = ModuleFiles::PackagesOrInstalled;
+        let files = ModuleReadMode::PackagesOrInstalled;
         Box::pin(find_required_packages(roots, ModuleReadOptions { loader, files, verb, jobs }))
             .await
     }
@@ -268,7 +268,7 @@ impl OfferedVersions<'_> {
 }
 
 #[async_trait]
-impl MirroredVersions for StoredVersions<'_> {
+impl VersionListingMirror for StoredVersions<'_> {
     async fn refused_versions(
         &self,
         addr: &ModuleAddr,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
 
-use provender_foundation::address::{Getter, ModuleAddr, PackageDir};
+use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError};
@@ -51,7 +51,7 @@ pub(crate) struct MirrorModuleWriter<'w> {
 pub(crate) struct StoredPackage {
     pub(crate) files: UnverifiedModule,
     /// The module's directory in the package, according to the registry.
-    pub(crate) prefix: PackageDir,
+    pub(crate) prefix: PackageSubdir,
     pub(crate) action: Action,
     /// The package's catalog entries: several for a repository with submodules, and none for a
     /// local directory.
@@ -237,7 +237,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
         let identity = identity.ok_or_else(source_errors::bad_url)?;
         let files = UnverifiedModule::new(identity, dir.unchecked().to_owned());
-        let prefix = PackageDir::root();
+        let prefix = PackageSubdir::root();
         expected.check(&files, &prefix).await?;
         Ok(Some(StoredPackage { files, prefix, action, entries }))
     }
@@ -262,7 +262,7 @@ impl<'w> MirrorModuleWriter<'w> {
             ModuleDownload::Symlink(dir) => UnverifiedModule::new(PackageIdentity::Directory, dir),
         };
 
-        let prefix = PackageDir::root();
+        let prefix = PackageSubdir::root();
         expected.check(&files, &prefix).await?;
         Ok(StoredPackage { files, prefix, action: Action::Skipped, entries: Vec::new() })
     }

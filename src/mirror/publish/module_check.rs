@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_configuration::{is_configuration_file, literal_call_sources};
 use provender_foundation::address::{
-    ModuleSource, PackageDir, contains_git_dir, normalize_file_name,
+    ModuleSource, PackageSubdir, contains_git_dir, normalize_file_name,
 };
 use provender_foundation::archive::{
     ModuleFormat, ModuleLimits, ZipReader, check_installable, unpack_module,
@@ -92,7 +92,7 @@ pub(super) fn check_module(
 
 /// Parses the module's directory in its package. Allows only plain characters, because the
 /// directory goes unescaped into a URL in an HTTP header.
-pub(super) fn parse_subdir(text: &str) -> Result<PackageDir, Diagnostic> {
+pub(super) fn parse_subdir(text: &str) -> Result<PackageSubdir, Diagnostic> {
     let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_./+".contains(c));
 
     match text.parse() {
@@ -143,7 +143,7 @@ fn check_contents(root: &Path) -> Result<(), Diagnostic> {
 
 /// Checks that all local module calls of the module and its submodules stay inside the package.
 /// Examples and tests are not read.
-fn check_calls(root: &Path, subdir: &PackageDir) -> Result<(), Diagnostic> {
+fn check_calls(root: &Path, subdir: &PackageSubdir) -> Result<(), Diagnostic> {
     let mut pending = offered_modules(root, subdir)?;
     if pending.is_empty() {
         return Err(no_configuration());
@@ -169,12 +169,12 @@ pub(super) fn no_configuration() -> Diagnostic {
 }
 
 /// The module, and its submodules in `modules`. Some packages have only these.
-fn offered_modules(root: &Path, subdir: &PackageDir) -> Result<Vec<PackageDir>, Diagnostic> {
+fn offered_modules(root: &Path, subdir: &PackageSubdir) -> Result<Vec<PackageSubdir>, Diagnostic> {
     let mut candidates = vec![subdir.clone()];
     let submodules = subdir.to_path(root).join("modules");
     if submodules.is_dir() {
         for name in file_names(&submodules)? {
-            candidates.extend(format!("{subdir}/modules/{name}").parse::<PackageDir>());
+            candidates.extend(format!("{subdir}/modules/{name}").parse::<PackageSubdir>());
         }
     }
 
@@ -188,7 +188,7 @@ fn offered_modules(root: &Path, subdir: &PackageDir) -> Result<Vec<PackageDir>, 
     Ok(modules)
 }
 
-fn call_sources(root: &Path, dir: &PackageDir) -> Result<Option<BTreeSet<String>>, Diagnostic> {
+fn call_sources(root: &Path, dir: &PackageSubdir) -> Result<Option<BTreeSet<String>>, Diagnostic> {
     literal_call_sources(&dir.to_path(root)).map_err(|mut error| {
         // Show paths relative to the package, because the temporary directory means nothing to the
         // publisher.
@@ -204,9 +204,9 @@ fn call_sources(root: &Path, dir: &PackageDir) -> Result<Option<BTreeSet<String>
 /// The directory that the module in `dir` calls as `source`; `None` for a download.
 fn called_dir(
     root: &Path,
-    dir: &PackageDir,
+    dir: &PackageSubdir,
     source: &str,
-) -> Result<Option<PackageDir>, Diagnostic> {
+) -> Result<Option<PackageSubdir>, Diagnostic> {
     let caller = if dir.is_root() { "the module".to_owned() } else { format!("`{dir}`") };
     let refuse = |problem: &str| {
         invalid(format!("{caller} calls `{}`, which is {problem}", source.escape_debug()))
@@ -219,7 +219,7 @@ fn called_dir(
         return Ok(None);
     }
 
-    let Ok(called) = format!("{dir}/{}", source.replace('\\', "/")).parse::<PackageDir>() else {
+    let Ok(called) = format!("{dir}/{}", source.replace('\\', "/")).parse::<PackageSubdir>() else {
         return Err(refuse("outside the package").hint(PARENT_HINT));
     };
     if !called.to_path(root).is_dir() {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use unicode_normalization::UnicodeNormalization as _;
 
 use provender_configuration::is_configuration_file;
-use provender_foundation::address::{PackageDir, normalize_file_name};
+use provender_foundation::address::{PackageSubdir, normalize_file_name};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::{
@@ -31,7 +31,7 @@ use crate::publish::release::ReleaseFiles;
 pub(super) struct ModuleSelection {
     /// The canonical path of the packed directory.
     root: PathBuf,
-    subdir: PackageDir,
+    subdir: PackageSubdir,
     /// Whether the user has named the directory.
     is_named: bool,
     /// The `.terraformignore` files, each with the directory prefix to which it applies.
@@ -111,7 +111,7 @@ impl ModuleSelection {
         let path_hint = format!("the path starts from `{}`", self.root.user_display());
 
         let relative = to_slash_string(path.strip_prefix(&self.root).unwrap_or(path));
-        let relative = relative.parse::<PackageDir>().ok().filter(|dir| !dir.is_root());
+        let relative = relative.parse::<PackageSubdir>().ok().filter(|dir| !dir.is_root());
         let Some(relative) = relative else {
             return Err(refuse("it is not below the published directory").hint(path_hint));
         };

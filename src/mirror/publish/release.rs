@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::PackageDir;
+use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::PackedFiles;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempDir, sha256_file};
@@ -43,7 +43,7 @@ impl ReleaseFiles {
     /// Packs a module, which is in `subdir` of `files`, into the directory `scratch`. Blocks.
     pub(super) fn from_module(
         files: &PackedFiles,
-        subdir: &PackageDir,
+        subdir: &PackageSubdir,
         scratch: &ConfinedPath,
     ) -> Result<Self, Diagnostic> {
         let archive = scratch.join("module.zip");

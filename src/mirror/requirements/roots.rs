@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use provender_configuration::lockfile::Locks;
+use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, with_causes,
@@ -81,7 +81,7 @@ impl<'g> MirrorRequirements<'g> {
     ) {
         let by = display_path_in_repository(&root.module.dir);
         let policy = context.policy();
-        let mut locks = Locks::default();
+        let mut locks = ProviderLocks::default();
 
         for provider in &required_packages.providers {
             let locked = provider.lock.as_ref().map(|lock| &lock.version);
@@ -114,7 +114,7 @@ impl<'g> MirrorRequirements<'g> {
     ) -> Result<(), Diagnostic> {
         let written = read_lock_file(&file.path, file.read_root.as_ref(), context.tool)?;
         let policy = context.policy();
-        let mut locks = Locks::default();
+        let mut locks = ProviderLocks::default();
 
         for (locked, lock) in &written.providers {
             let moved =

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
-use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
@@ -189,7 +189,7 @@ impl ModuleMirror for MirrorModules {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(MirroredRelease, PackageDir), ModuleDownloadError> {
+    ) -> Result<(MirroredRelease, PackageSubdir), ModuleDownloadError> {
         let (ModulePackage { sha256, subdir, .. }, _) = self.package(addr, version).await?;
         let release = MirroredRelease { addr: addr.clone(), version: version.clone(), sha256 };
         Ok((release, subdir.unwrap_or_default().parse()?))

@@ -10,7 +10,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
+use provender_foundation::address::{ModuleAddr, PackageSubdir, Tool};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
@@ -29,7 +29,7 @@ pub(crate) struct CachedRelease {
     /// The package's source as shown in messages.
     pub(crate) source: String,
     /// The module's directory in the package, according to the registry.
-    pub(crate) subdir: PackageDir,
+    pub(crate) subdir: PackageSubdir,
 }
 
 /// An index on disk from module address, tool and version to a `CachedRelease`.

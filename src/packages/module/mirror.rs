@@ -6,7 +6,7 @@ use std::fmt;
 use async_trait::async_trait;
 use jiff::Timestamp;
 
-use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::{Diagnostic, Hint};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
@@ -103,7 +103,7 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(MirroredRelease, PackageDir), ModuleDownloadError>;
+    ) -> Result<(MirroredRelease, PackageSubdir), ModuleDownloadError>;
 
     /// Writes the package of a version to the empty directory `dest`.
     ///

@@ -47,7 +47,7 @@ pub use lock::entries::{
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
 pub use lock::verify::{UnverifiedModule, check_directory, check_downloaded, is_locked_package};
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, UncatalogedModules};
-pub use resolve::releases::{MirroredVersions, OfflineVersions};
+pub use resolve::releases::{OfflineVersions, VersionListingMirror};
 pub(crate) use resolve::resolver::ModuleVersionCache;
 pub use resolve::resolver::{FetchedRelease, ModuleResolver, prerelease_syntax};
 pub use resolve::tags::{GitModule, RefsCache};

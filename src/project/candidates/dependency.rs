@@ -10,7 +10,7 @@ use provender_foundation::version::{
 use provender_packages::module::prerelease_syntax;
 
 use crate::candidates::files::VersionSpans;
-use crate::candidates::release::{Release, ReleaseKind, VersionedSource};
+use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
 use crate::candidates::rewrite::{UpperBounds, lower_bound, rewrite_constraint};
 
 /// Identifies a dependency within its root module.
@@ -96,7 +96,7 @@ impl Constraint {
 #[derive(Debug, Clone)]
 pub(crate) struct Dependency {
     pub(super) id: DependencyId,
-    pub(super) package: VersionedSource,
+    pub(super) package: DependencyAddr,
     pub(super) tool: Tool,
     /// Whether the dependency is a module call in the user's files, not in a downloaded module.
     pub(super) is_own: bool,
@@ -159,7 +159,7 @@ impl Requirement {
 
 impl Dependency {
     /// A selected dependency of which nothing is known yet.
-    pub(super) fn new(id: DependencyId, package: VersionedSource, tool: Tool) -> Self {
+    pub(super) fn new(id: DependencyId, package: DependencyAddr, tool: Tool) -> Self {
         Self {
             id,
             package,
@@ -188,7 +188,7 @@ impl Dependency {
         let mut texts = texts.into_iter().filter(|text| !text.as_ref().is_empty());
 
         match &self.package {
-            VersionedSource::Provider(_) => {
+            DependencyAddr::Provider(_) => {
                 let mut all = VersionConstraints::default();
                 for text in texts {
                     let Ok(parsed) = text.as_ref().parse() else { return Requirement::Invalid };
@@ -196,7 +196,7 @@ impl Dependency {
                 }
                 Requirement::Provider(all)
             }
-            VersionedSource::Module(_) => {
+            DependencyAddr::Module(_) => {
                 match texts.next().map(|text| text.as_ref().parse()).transpose() {
                     Ok(parsed) => Requirement::Module(
                         parsed.unwrap_or_default(),
@@ -205,7 +205,7 @@ impl Dependency {
                     Err(_) => Requirement::Invalid,
                 }
             }
-            VersionedSource::Remote(_) => {
+            DependencyAddr::Remote(_) => {
                 Requirement::Tag(texts.next().map(|text| text.as_ref().to_owned()))
             }
         }

@@ -6,7 +6,7 @@ use provender_foundation::address::{
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 
 use crate::candidates::dependency::{Dependency, DependencyId, UpgradeGoal, UpgradeRule};
-use crate::candidates::release::VersionedSource;
+use crate::candidates::release::DependencyAddr;
 use crate::resolve::ModuleSelector;
 
 /// What to upgrade, and how far. An address names a provider, a registry module, a repository or a
@@ -75,16 +75,16 @@ fn names(address: &str, dependency: &Dependency) -> bool {
 
 /// Whether the user's `address` refers to `package`. A repository matches in any spelling. An
 /// address without a subdirectory matches all modules in the repository.
-fn names_package(address: &str, package: &VersionedSource, tool: Tool) -> bool {
+fn names_package(address: &str, package: &DependencyAddr, tool: Tool) -> bool {
     let parsed =
-        || ModuleSource::parse(address, tool).map(|source| VersionedSource::from_source(&source));
+        || ModuleSource::parse(address, tool).map(|source| DependencyAddr::from_source(&source));
 
     match package {
-        VersionedSource::Provider(addr) => {
+        DependencyAddr::Provider(addr) => {
             ProviderAddr::parse(address, tool).is_ok_and(|own| own == *addr)
         }
-        VersionedSource::Module(_) => parsed().is_ok_and(|named| named == *package),
-        VersionedSource::Remote(source) => {
+        DependencyAddr::Module(_) => parsed().is_ok_and(|named| named == *package),
+        DependencyAddr::Remote(source) => {
             let is_same = |named: &str| {
                 let dir = split_subdir(named).subdir;
                 short_repository(named) == short_repository(source)
@@ -125,7 +125,7 @@ mod tests {
             ("example.com/acme/al", git, false),
         ] {
             let package =
-                VersionedSource::from_source(&ModuleSource::parse(source, Tool::Tofu).unwrap());
+                DependencyAddr::from_source(&ModuleSource::parse(source, Tool::Tofu).unwrap());
             assert_eq!(names_package(address, &package, Tool::Tofu), expected, "{address}");
         }
     }

@@ -35,7 +35,7 @@ pub use dependency::UpgradeGoal;
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;
 pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
-pub use release::{Release, VersionedSource};
+pub use release::{DependencyAddr, Release};
 pub(crate) use report::ResolvedReleases;
 pub use report::UpgradeCandidates;
 pub(crate) use sources::ReleaseLists;

@@ -12,14 +12,14 @@ use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionT
 /// A provider, a registry module or another module source, without a version. `Display` prints its
 /// short spelling.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum VersionedSource {
+pub enum DependencyAddr {
     Provider(ProviderAddr),
     Module(ModuleAddr),
     /// The source of any other module, without its query and without secrets.
     Remote(String),
 }
 
-impl VersionedSource {
+impl DependencyAddr {
     pub(crate) fn from_source(source: &ModuleSource) -> Self {
         match source {
             ModuleSource::Registry(module) => Self::Module(module.addr.clone()),
@@ -38,7 +38,7 @@ impl VersionedSource {
     }
 }
 
-impl fmt::Display for VersionedSource {
+impl fmt::Display for DependencyAddr {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Provider(addr) => addr.fmt(f),

@@ -11,14 +11,14 @@ use crate::candidates::dependency::{
     Constraint, Dependency, DependencyId, Requirement, UpgradeGoal,
 };
 use crate::candidates::planner::UpgradePlan;
-use crate::candidates::release::{Release, ReleaseKind, VersionedSource};
+use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
 use crate::candidates::rewrite::lower_bound;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 
 /// The versions of a provider or a module call in one root module.
 #[derive(Debug)]
 pub struct UpgradeCandidates {
-    pub package: VersionedSource,
+    pub package: DependencyAddr,
     pub id: DependencyId,
     /// The name of the root module; `None` if the run has only one.
     pub root: Option<String>,
@@ -63,7 +63,7 @@ impl UpgradeCandidates {
 }
 
 /// The release of each dependency in one resolution of a root module; `None` if it has none.
-pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, VersionedSource), Option<Release>>;
+pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, DependencyAddr), Option<Release>>;
 
 impl UpgradePlan<'_> {
     /// A row for each dependency that is selected, or that has to move with one.
@@ -149,14 +149,14 @@ impl UpgradePlan<'_> {
         let mut releases = ResolvedReleases::new();
         for addr in resolved.required().requirements.keys() {
             let key =
-                (DependencyId::Provider(addr.clone()), VersionedSource::Provider(addr.clone()));
+                (DependencyId::Provider(addr.clone()), DependencyAddr::Provider(addr.clone()));
             releases.insert(key, resolved.provider_version(addr).map(Release::from_provider));
         }
 
         for (key, called) in resolved.calls() {
             let id = DependencyId::Call(key.clone());
             let chosen = self.choices.get(&id).and_then(|choice| choice.release.as_ref());
-            let package = VersionedSource::from_source(&called.call.source);
+            let package = DependencyAddr::from_source(&called.call.source);
             releases.insert((id, package), resolved_release(called, chosen));
         }
 

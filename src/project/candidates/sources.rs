@@ -20,13 +20,13 @@ use provender_protocols::registry::AvailableVersions;
 use provender_settings::BlockedRelease;
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
-use crate::candidates::release::{Release, VersionedSource};
+use crate::candidates::release::{DependencyAddr, Release};
 use crate::roots::{ConfiguredRoot, SourceId};
 
 /// Releases, newest first.
 type ReleaseList = Result<Rc<[Release]>, Diagnostic>;
 
-type ListKey = (VersionedSource, SourceId);
+type ListKey = (DependencyAddr, SourceId);
 
 /// The releases of providers and registry modules. Each source is asked once for a package, even
 /// if that fails.
@@ -37,7 +37,7 @@ impl ReleaseLists {
     pub(super) async fn get(
         &self,
         root: &ConfiguredRoot<'_>,
-        package: &VersionedSource,
+        package: &DependencyAddr,
     ) -> ReleaseList {
         let key = (package.clone(), root.source_id);
         let cell = Rc::clone(self.0.borrow_mut().entry(key).or_default());
@@ -51,7 +51,7 @@ impl ReleaseLists {
     pub(crate) async fn newer_release(
         &self,
         root: &ConfiguredRoot<'_>,
-        package: &VersionedSource,
+        package: &DependencyAddr,
         current: Option<&Release>,
     ) -> Result<Option<Release>, Diagnostic> {
         let releases = self.get(root, package).await?;
@@ -61,10 +61,10 @@ impl ReleaseLists {
     }
 }
 
-async fn list_releases(root: &ConfiguredRoot<'_>, package: &VersionedSource) -> ReleaseList {
+async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> ReleaseList {
     let mut releases = Vec::new();
     match package {
-        VersionedSource::Provider(addr) => {
+        DependencyAddr::Provider(addr) => {
             let listed = root.source.available_versions(addr).await;
             let listed = listed.map_err(|error| versions_error(addr, error))?;
             report_registry_warnings(addr, &listed);
@@ -74,7 +74,7 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &VersionedSource) -> 
                 releases.push(Release { deprecation: entry.deprecation.clone(), ..release });
             }
         }
-        VersionedSource::Module(addr) => {
+        DependencyAddr::Module(addr) => {
             let resolver = root.module_resolver;
             if resolver.is_offline_for(addr) {
                 return Err(module_versions_error(addr, ModuleDownloadError::Offline.into()));
@@ -89,7 +89,7 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &VersionedSource) -> 
                 releases.push(Release { deprecation, ..Release::from_module(version) });
             }
         }
-        VersionedSource::Remote(_) => {}
+        DependencyAddr::Remote(_) => {}
     }
 
     for release in &mut releases {
@@ -104,41 +104,41 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &VersionedSource) -> 
 /// The reason of the `deprecate` block that matches `release`, if any.
 fn deprecation<'r>(
     root: &'r ConfiguredRoot<'_>,
-    package: &VersionedSource,
+    package: &DependencyAddr,
     release: &Release,
 ) -> Option<&'r str> {
     match package {
-        VersionedSource::Provider(addr) => {
+        DependencyAddr::Provider(addr) => {
             root.source.policy().rules.provider_deprecation(addr, release.provider_version()?)
         }
-        VersionedSource::Module(addr) => {
+        DependencyAddr::Module(addr) => {
             root.module_resolver.policy.rules.module_deprecation(addr, &release.version)
         }
-        VersionedSource::Remote(_) => None,
+        DependencyAddr::Remote(_) => None,
     }
 }
 
 /// The `deny` block that matches `release`, if any.
 pub(super) fn denial(
     root: &ConfiguredRoot<'_>,
-    package: &VersionedSource,
+    package: &DependencyAddr,
     release: &Release,
 ) -> Option<Box<BlockedRelease>> {
     match package {
-        VersionedSource::Provider(addr) => {
+        DependencyAddr::Provider(addr) => {
             root.source.policy().rules.check_provider(addr, release.provider_version()?).err()
         }
-        VersionedSource::Module(addr) => {
+        DependencyAddr::Module(addr) => {
             root.module_resolver.policy.rules.check_module(addr, &release.version).err()
         }
-        VersionedSource::Remote(_) => None,
+        DependencyAddr::Remote(_) => None,
     }
 }
 
 /// The release policy of a root module for one package. It has no rules for git sources.
 pub(super) struct ReleaseFilter<'p> {
     root: &'p ConfiguredRoot<'p>,
-    package: &'p VersionedSource,
+    package: &'p DependencyAddr,
     /// The current release, which is exempt from the minimum age.
     current: Option<&'p Release>,
 }
@@ -156,19 +156,19 @@ impl<'p> ReleaseFilter<'p> {
         let is_current = self.current == Some(release);
 
         match (self.package, release.provider_version()) {
-            (VersionedSource::Provider(addr), Some(version)) => {
+            (DependencyAddr::Provider(addr), Some(version)) => {
                 let available = AvailableVersions::default();
                 let exempt = is_current.then_some(version);
                 let candidates = VersionCandidates::new(self.root.source, addr, &available, exempt);
                 candidates.check_release(version).await
             }
-            (VersionedSource::Module(addr), _) => {
+            (DependencyAddr::Module(addr), _) => {
                 let exempt = is_current.then_some(&release.version);
                 let resolver = self.root.module_resolver;
                 let blocked = resolver.check_release(addr, &release.version, exempt).await;
                 blocked.map_err(|error| module_versions_error(addr, error))
             }
-            (VersionedSource::Provider(_) | VersionedSource::Remote(_), _) => Ok(None),
+            (DependencyAddr::Provider(_) | DependencyAddr::Remote(_), _) => Ok(None),
         }
     }
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{LockedModule, Locks, ModuleLock, ProviderLock};
+use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
 use provender_configuration::{RootModule, find_backend_host};
 use provender_foundation::address::{
     CallKey, ModuleSource, PackageId, Platform, ProviderAddr, Tool,
@@ -94,7 +94,7 @@ impl DependencySnapshot {
         let manifest = ModulesDir::for_root(root).read_manifest(root.tool);
         let error = locks.as_ref().err().or(manifest.as_ref().err()).cloned();
 
-        let Locks { providers, .. } = locks.unwrap_or_default();
+        let ProviderLocks { providers, .. } = locks.unwrap_or_default();
         let mut modules = manifest.unwrap_or_default().all_records();
         modules.retain(|_, record| {
             !record.source.is_empty() && !ModuleSource::is_local(&record.source)

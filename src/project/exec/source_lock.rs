@@ -8,7 +8,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLocks};
 use provender_configuration::{RootModule, has_unit_file};
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint, with_causes};
@@ -94,7 +94,7 @@ pub(super) async fn accept_source_lock(
     };
     let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
 
-    let mut accepted = Locks::default();
+    let mut accepted = ProviderLocks::default();
     for (addr, mut lock) in read_locks_leniently(root)?.providers {
         let id = PackageId { addr, version: lock.version.clone(), platform: Platform::current() };
         let installed = providers_dir.hash(&id, cache.as_ref())?;

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_configuration::lockfile::{Locks, MODULE_LOCK_NAME, ProviderLock};
+use provender_configuration::lockfile::{MODULE_LOCK_NAME, ProviderLock, ProviderLocks};
 use provender_configuration::{RootModule, is_override_file};
 use provender_foundation::fs;
 use provender_foundation::hash::HashScheme;
@@ -162,7 +162,7 @@ pub(super) async fn update_module_lock(state: &LockingState<'_>, diff: &LockDiff
 
 /// Whether `locks` may lack a required provider or platform. To avoid requests, this only counts
 /// hashes, so an unpublished platform can look like a missing one.
-pub(super) fn is_incomplete(state: &LockingState<'_>, locks: &Locks) -> bool {
+pub(super) fn is_incomplete(state: &LockingState<'_>, locks: &ProviderLocks) -> bool {
     let has_all_platforms = |lock: &ProviderLock| {
         let count = |scheme| lock.hashes.iter().filter(|hash| hash.scheme() == scheme).count();
         let locked = count(HashScheme::H1);

@@ -15,7 +15,7 @@ use provender_packages::report::SilentReporter;
 use crate::install::lock_update::LockUpdate;
 use crate::install::request::InstallRequest;
 use crate::resolve::{
-    Batch, LoadedLocks, LockDiff, ModuleFiles, ParsedRoot, ResolveOptions, ResolvedCall,
+    Batch, LoadedLocks, LockDiff, ModuleReadMode, ParsedRoot, ResolveOptions, ResolvedCall,
     ResolvedRoot, Resolver, UnusedEntries,
 };
 use crate::roots::{ConfiguredRoot, DependencyScope, SourceId};
@@ -101,7 +101,7 @@ impl<'a> BatchInstaller<'a> {
         let options = ResolveOptions {
             verb: request.write_mode.verb("install"),
             scope: DependencyScope::Modules,
-            files: ModuleFiles::ChangedPackages,
+            files: ModuleReadMode::ChangedPackages,
             cache: downloader.cache,
             reporter: &SilentReporter,
             jobs: request.jobs,

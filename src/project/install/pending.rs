@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLocks};
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{
@@ -218,7 +218,7 @@ impl<'a> PendingInstall<'a> {
     }
 
     /// Removes the directories that the lock file would not cover, and writes the `new` locks.
-    async fn write_lock_file(&self, new: Option<&Locks>) {
+    async fn write_lock_file(&self, new: Option<&ProviderLocks>) {
         let text = new.map(|new| self.state.render(new));
         let providers_dir = self.providers_dir.clone();
         let path = self.state.root.module.lock_files.providers.own.clone();

@@ -18,7 +18,7 @@ use crate::install::lock_update::LockUpdate;
 use crate::install::pending::difference;
 use crate::install::request::InstallRequest;
 use crate::install::roots::{ensure_separate_data_dirs, install_roots};
-use crate::lock::LockDifference;
+use crate::lock::OutdatedFile;
 use crate::resolve::UnusedEntries;
 use crate::roots::{
     ConfiguredRoot, DependencyScope, RunSummary, SearchMode, SelectedRoots, explain_other_tool,
@@ -64,7 +64,7 @@ pub struct InstallReport {
     /// The files that `install` would change in root modules that lack no package. Only a dry run
     /// fills this.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub differences: Vec<LockDifference>,
+    pub differences: Vec<OutdatedFile>,
     #[serde(skip)]
     pub duration: Duration,
     #[serde(skip)]
@@ -117,7 +117,7 @@ pub async fn preview_install(
                 let hint = hint!("run ").command(Suggestion::InstallMissing);
                 summary.failures.push(difference.hint(hint).in_root("check", name));
             } else if !lacks_packages {
-                report.differences.push(LockDifference {
+                report.differences.push(OutdatedFile {
                     root: root.name.clone(),
                     message: difference.to_string(),
                 });

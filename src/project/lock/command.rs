@@ -48,7 +48,7 @@ pub struct LockReport {
     #[serde(flatten)]
     pub roots: RunSummary,
     /// The lock files that would change; empty unless the run is a preview.
-    pub differences: Vec<LockDifference>,
+    pub differences: Vec<OutdatedFile>,
     #[serde(skip)]
     pub write_mode: WriteMode,
     /// Whether the differences are also reported as errors.
@@ -61,7 +61,7 @@ pub struct LockReport {
 
 /// How a lock file, or another file that `install` writes, would change.
 #[derive(Debug, Serialize)]
-pub struct LockDifference {
+pub struct OutdatedFile {
     /// Empty if the run has only one root module.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub root: String,
@@ -72,7 +72,7 @@ impl LockReport {
     fn new(roots: RunSummary, options: &LockOptions, may_be_stale: bool) -> Self {
         let mut differences = Vec::new();
         for root in &roots.roots {
-            differences.extend(root.summary.differences.iter().map(|difference| LockDifference {
+            differences.extend(root.summary.differences.iter().map(|difference| OutdatedFile {
                 root: root.name.clone(),
                 message: difference.to_string(),
             }));

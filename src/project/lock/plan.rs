@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, Locks};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, ProviderLocks};
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ReasonDetail};
 use provender_foundation::fs;
@@ -145,7 +145,7 @@ impl<'r> LockPlan<'r> {
     }
 
     /// Whether the file of the unit's source has the selected versions, with all hashes in `new`.
-    fn is_covered_by_source(&self, new: &Locks) -> Result<bool, Diagnostic> {
+    fn is_covered_by_source(&self, new: &ProviderLocks) -> Result<bool, Diagnostic> {
         let of_source = read_locks_leniently(&self.state.root.module)?.providers;
         let mut selected =
             self.state.providers().filter_map(|(addr, _)| new.providers.get_key_value(addr));

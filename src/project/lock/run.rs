@@ -18,7 +18,7 @@ use crate::lock::request::LockRequest;
 use crate::lock::tolerated::ToleratedFailures;
 use crate::lock::unpinned::warn_about_moving_sources;
 use crate::resolve::{
-    ModuleFiles, ModuleSelector, ProviderConstraints, ResolveOptions, ResolvedRoot, Resolver,
+    ModuleReadMode, ModuleSelector, ProviderConstraints, ResolveOptions, ResolvedRoot, Resolver,
     UnusedEntries,
 };
 use crate::roots::{
@@ -99,7 +99,7 @@ async fn resolve(
     let options = ResolveOptions {
         verb: request.options.write_mode.verb("lock"),
         scope: request.scope,
-        files: ModuleFiles::Packages,
+        files: ModuleReadMode::Packages,
         cache: downloader.cache,
         reporter: downloader.reporter,
         jobs: request.options.jobs,

@@ -36,7 +36,7 @@ pub(crate) use driver::{Batch, RootBatcher};
 pub use loader::{CachedPackageLoader, LoadedPackage, PackageLoader};
 pub(crate) use module_selector::ModuleSelector;
 pub use modules::ModuleReadOptions;
-pub use options::ModuleFiles;
+pub use options::ModuleReadMode;
 pub(crate) use options::ResolveOptions;
 pub(crate) use overrides::{RejectedVersions, UnlockedDependencies, VersionOverrides};
 pub(crate) use parsed_root::{ParsePurpose, ParsedRoot};

@@ -27,7 +27,7 @@ use provender_protocols::git::CommitScope;
 
 use crate::resolve::loader::PackageLoader;
 use crate::resolve::old_entry::OldEntry;
-use crate::resolve::options::ModuleFiles;
+use crate::resolve::options::ModuleReadMode;
 use crate::resolve::overrides::VersionOverrides;
 use crate::resolve::parsed_root::ParsedRoot;
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
@@ -37,7 +37,7 @@ use crate::roots::{ConfigRequirements, DependencyScope};
 #[derive(Clone, Copy)]
 pub struct ModuleReadOptions<'r> {
     pub loader: &'r dyn PackageLoader,
-    pub files: ModuleFiles,
+    pub files: ModuleReadMode,
     /// The verb in "cannot VERB module `KEY`".
     pub verb: &'static str,
     /// How many packages are in progress at once.
@@ -88,7 +88,7 @@ fn group_trees<'v, 't>(
     trees: &'v mut [Result<ModuleTree<'t>, Diagnostic>],
 ) -> Vec<ModuleTrees<'v, 't>> {
     if let Some(reading) = trees.iter().flatten().map(|tree| tree.reading).next()
-        && reading.files == ModuleFiles::Mirrored
+        && reading.files == ModuleReadMode::Mirrored
     {
         return vec![ModuleTrees { trees, reading }];
     }
@@ -150,7 +150,7 @@ impl<'t> ModuleTree<'t> {
 
         let modules_dir = ModulesDir::for_root(root);
         let mut manifest = ModulesManifest::default();
-        if reading.files != ModuleFiles::Published {
+        if reading.files != ModuleReadMode::Published {
             match modules_dir.read_manifest(root.tool) {
                 Ok(read) => manifest = read,
                 Err(error) => tracing::info!("ignoring the installed modules: {error}"),
@@ -212,7 +212,7 @@ impl<'t> ModuleTree<'t> {
             return Some(ModuleJob { previous, ..ModuleJob::new(call, None) });
         }
 
-        if self.reading.files == ModuleFiles::ChangedPackages
+        if self.reading.files == ModuleReadMode::ChangedPackages
             && locked.is_some_and(|locked| pins_package(locked, &call.source))
         {
             self.walk.skip_call(&call.key);
@@ -224,7 +224,7 @@ impl<'t> ModuleTree<'t> {
         let locked = locked.or_else(|| find_entry_of_source(lock?, &call, &self.walk, rules));
         if locked.is_some() {
             let mut job = ModuleJob::new(call, locked.cloned());
-            if self.reading.files == ModuleFiles::Published {
+            if self.reading.files == ModuleReadMode::Published {
                 job.commit_scope = CommitScope::Branch;
             }
             return Some(job);
@@ -235,7 +235,7 @@ impl<'t> ModuleTree<'t> {
             let rejected = old.and_then(|old| old.version.clone());
             return Some(ModuleJob { rejected, ..ModuleJob::new(call, None) });
         };
-        if self.reading.files != ModuleFiles::PackagesOrInstalled {
+        if self.reading.files != ModuleReadMode::PackagesOrInstalled {
             return Some(ModuleJob { preferred: record.version, ..ModuleJob::new(call, None) });
         }
 
@@ -281,8 +281,10 @@ impl<'t> ModuleTree<'t> {
     fn missing_package(&self, job: &ModuleJob, error: ModuleInstallError) -> CallPackage {
         let call = &job.call;
 
-        let uses_cache =
-            matches!(self.reading.files, ModuleFiles::Packages | ModuleFiles::PackagesOrInstalled);
+        let uses_cache = matches!(
+            self.reading.files,
+            ModuleReadMode::Packages | ModuleReadMode::PackagesOrInstalled
+        );
         if error.is_offline() && job.locked.is_some() && uses_cache {
             tracing::warn!(
                 "module `{}` from `{}` was not read, so the locks of what it requires are kept unchecked: {} ({})",

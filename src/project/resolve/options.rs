@@ -14,7 +14,7 @@ pub(crate) struct ResolveOptions<'r> {
     pub(crate) verb: &'static str,
     /// With only providers in scope, all modules have to be installed, and none is fetched.
     pub(crate) scope: DependencyScope,
-    pub(crate) files: ModuleFiles,
+    pub(crate) files: ModuleReadMode,
     pub(crate) cache: Option<&'r PackageCache>,
     pub(crate) reporter: &'r dyn Reporter,
     /// How many requests and packages are in progress at once.
@@ -25,7 +25,7 @@ pub(crate) struct ResolveOptions<'r> {
 
 /// Where the files of modules are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ModuleFiles {
+pub enum ModuleReadMode {
     /// Read each module from its package, so that every call gets an entry for the module lock.
     Packages,
     /// Like `Packages`, but skip a call that keeps its lock entry. `install` reads that module

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use provender_configuration::lockfile::{LockedModule, Locks, ModuleLock};
+use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
 use provender_configuration::{DependencyGraph, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
@@ -49,9 +49,9 @@ pub(crate) struct SelectedProviders {
 #[derive(Debug, Default)]
 pub(crate) struct LoadedLocks {
     /// The providers as they are in the file; none if there is no file.
-    pub(crate) on_disk: Locks,
+    pub(crate) on_disk: ProviderLocks,
     /// `on_disk` plus the locks that OpenTofu adopts from Terraform (facts/providers 5.12).
-    pub(crate) usable: Locks,
+    pub(crate) usable: ProviderLocks,
     /// `None` if there is no module lock.
     pub(crate) modules: Option<ModuleLock>,
     /// Whether the dependency lock file belongs to the source of this unit.

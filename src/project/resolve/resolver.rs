@@ -11,7 +11,7 @@ use provender_packages::report::WarningMode;
 use crate::resolve::driver::{Batch, RootBatcher};
 use crate::resolve::loader::CachedPackageLoader;
 use crate::resolve::modules::{ModuleReadOptions, ModuleTree, resolve_trees};
-use crate::resolve::options::{ModuleFiles, ResolveOptions};
+use crate::resolve::options::{ModuleReadMode, ResolveOptions};
 use crate::resolve::overrides::VersionOverrides;
 use crate::resolve::parsed_root::ParsePurpose;
 use crate::resolve::providers::{ProviderSelection, select_providers};
@@ -151,7 +151,7 @@ fn read_installed(root: &RootModule, locks: LoadedLocks) -> Result<ResolvedRoot,
 pub(crate) async fn resolve_for_display(
     context: &RunContext<'_>,
     roots: &[ConfiguredRoot<'_>],
-    files: ModuleFiles,
+    files: ModuleReadMode,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let reporter = context.reporter();
     let cache = context.writable_cache();

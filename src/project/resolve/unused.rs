@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use provender_configuration::lockfile::Locks;
+use provender_configuration::lockfile::ProviderLocks;
 use provender_configuration::{RootModule, has_unread_tests, read_workspace_providers};
 use provender_foundation::address::ProviderAddr;
 
@@ -44,7 +44,11 @@ pub(super) enum OtherProviderUsers {
 
 impl OtherProviderUsers {
     /// Looks for the other users of `locks`. Reads nothing if all entries are required. Blocks.
-    pub(super) fn find(root: &RootModule, required: &ConfigRequirements, locks: &Locks) -> Self {
+    pub(super) fn find(
+        root: &RootModule,
+        required: &ConfigRequirements,
+        locks: &ProviderLocks,
+    ) -> Self {
         if required.unresolved.may_need_providers() {
             return Self::Unknown(KeepReason::UnresolvedConfig);
         }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_configuration::RootModule;
-use provender_configuration::lockfile::Locks;
+use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_packages::context::{Clients, DevOverride};
 use provender_packages::module::ModuleResolver;
@@ -74,7 +74,7 @@ impl<'s> ConfiguredRoot<'s> {
     /// Tells the package sources which hosts only third-party modules name, so that such a module
     /// cannot use the user's private access (promise 6). Also records the locked releases, which
     /// are exempt from the minimum age.
-    pub(crate) fn register(&self, required: &ConfigRequirements, locks: &Locks) {
+    pub(crate) fn register(&self, required: &ConfigRequirements, locks: &ProviderLocks) {
         self.module_resolver.register_third_party_hosts(&required.third_party_hosts);
 
         if self.module.is_first_party {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{
-    LockFileError, LockFileText, Locks, NonCanonicalConstraints, UnknownLockBlocks,
+    LockFileError, LockFileText, NonCanonicalConstraints, ProviderLocks, UnknownLockBlocks,
 };
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
@@ -13,12 +13,12 @@ use provender_foundation::fs::{ConfinedPath, DiskError, Durability, ReadRoot};
 use provender_packages::report::{WarningMode, WriteMode};
 
 /// Reads the lock file of a root module. A missing file means no locks.
-pub(crate) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
+pub(crate) fn read_locks(root: &RootModule) -> Result<ProviderLocks, Diagnostic> {
     read_locks_with(root, NonCanonicalConstraints::Reject)
 }
 
 /// Like [`read_locks`], for callers that do not depend on the form of `constraints`.
-pub(crate) fn read_locks_leniently(root: &RootModule) -> Result<Locks, Diagnostic> {
+pub(crate) fn read_locks_leniently(root: &RootModule) -> Result<ProviderLocks, Diagnostic> {
     read_locks_with(root, NonCanonicalConstraints::Accept)
 }
 
@@ -26,7 +26,7 @@ pub(crate) fn read_locks_leniently(root: &RootModule) -> Result<Locks, Diagnosti
 pub(crate) fn read_locks_with(
     root: &RootModule,
     constraint_policy: NonCanonicalConstraints,
-) -> Result<Locks, Diagnostic> {
+) -> Result<ProviderLocks, Diagnostic> {
     let path = &root.lock_files.providers.current;
     Ok(read(path, Some(&root.repository), root.tool, constraint_policy)?)
 }
@@ -40,7 +40,7 @@ pub fn read_lock_file(
     path: &Path,
     read_root: Option<&ReadRoot>,
     tool: Tool,
-) -> Result<Locks, LockFileError> {
+) -> Result<ProviderLocks, LockFileError> {
     read(path, read_root, tool, NonCanonicalConstraints::Reject)
 }
 
@@ -49,12 +49,12 @@ fn read(
     read_root: Option<&ReadRoot>,
     tool: Tool,
     constraint_policy: NonCanonicalConstraints,
-) -> Result<Locks, LockFileError> {
+) -> Result<ProviderLocks, LockFileError> {
     let Some(file) = LockFileText::read(path, read_root)? else {
-        return Ok(Locks::default());
+        return Ok(ProviderLocks::default());
     };
 
-    let mut locks = match Locks::parse_with(&file.text, tool, constraint_policy) {
+    let mut locks = match ProviderLocks::parse_with(&file.text, tool, constraint_policy) {
         Ok(locks) => locks,
         Err(error) => return Err(file.redact_error("lock file", path, error)),
     };
@@ -72,7 +72,11 @@ fn read(
 
 /// The locks that `tool` uses. OpenTofu adopts locks for `registry.terraform.io/hashicorp` for its
 /// own registry, without hashes (facts/providers 5.12).
-pub(crate) fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: WarningMode) -> Locks {
+pub(crate) fn adopt_terraform_locks(
+    mut locks: ProviderLocks,
+    tool: Tool,
+    warnings: WarningMode,
+) -> ProviderLocks {
     if tool == Tool::Tofu {
         for lock in locks.migrate_terraform_locks() {
             warnings.log(&format!(

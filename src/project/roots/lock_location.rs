@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::{
-    LOCK_FILE_NAME, LockFilePath, LockFileText, LockFiles, LockOwner, Locks,
+    LOCK_FILE_NAME, LockFilePath, LockFileText, LockFiles, LockOwner, ProviderLocks,
 };
 use provender_configuration::{ModuleWalk, RootModule, RootModuleKind, UnitSource, stack_lock_dir};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay, with_causes};
@@ -168,7 +168,7 @@ fn can_share(unit: &RootModule, source: &RootModule) -> bool {
 /// of the source. `None` if the unit or the source cannot be read.
 fn covers_providers(source: &RootModule, unit: &RootModule, unit_lock: &Path) -> Option<bool> {
     let inherited = read_local_modules(source)?.requirements();
-    let Locks { providers: locked, .. } = read_locks_leniently(source).ok()?;
+    let ProviderLocks { providers: locked, .. } = read_locks_leniently(source).ok()?;
 
     let walk = read_local_modules(unit)?;
     let mut required = walk.requirements();

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use provender_configuration::RootModuleKind;
-use provender_configuration::lockfile::{LOCK_FILE_NAME, Locks, ProviderLock};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLock, ProviderLocks};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorScope, Hint, LockSuggestion, Suggestion, hint,
@@ -71,7 +71,7 @@ pub(crate) struct LockingState<'r> {
 /// The results so far.
 struct LockingResults {
     summary: Summary,
-    locks: Locks,
+    locks: ProviderLocks,
     /// The number of unfinished packages.
     pending: usize,
     /// Whether a failure keeps the lock file from being written.
@@ -180,7 +180,7 @@ impl<'r> LockingState<'r> {
     }
 
     /// The text of its lock file with these locks.
-    pub(crate) fn render(&self, locks: &Locks) -> String {
+    pub(crate) fn render(&self, locks: &ProviderLocks) -> String {
         if self.root.module.kind == RootModuleKind::Stack {
             locks.render_for_stack()
         } else {
@@ -283,7 +283,7 @@ impl<'r> LockingState<'r> {
     }
 
     /// Removes and returns the new locks, unless something failed or is unfinished.
-    pub(crate) fn take_locks(&self, write_mode: WriteMode) -> Option<Locks> {
+    pub(crate) fn take_locks(&self, write_mode: WriteMode) -> Option<ProviderLocks> {
         let mut results = self.results.borrow_mut();
         if results.pending > 0 || results.has_failed {
             return None;
@@ -302,7 +302,7 @@ impl<'r> LockingState<'r> {
     fn concurrently_added_locks(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
         let current = read_locks_leniently(&self.root.module).unwrap_or_else(|error| {
             tracing::info!("cannot read the lock file again: {error}");
-            Locks::default()
+            ProviderLocks::default()
         });
 
         let mut current = current.providers;
@@ -367,7 +367,7 @@ impl<'r> LockingState<'r> {
     }
 
     /// Records what [`warn_about_written_locks`] needs to know about the `new` locks.
-    pub(crate) fn record_written_locks(&self, new: &Locks) {
+    pub(crate) fn record_written_locks(&self, new: &ProviderLocks) {
         let platforms = |lock: &ProviderLock| {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };

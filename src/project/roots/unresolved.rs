@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_configuration::lockfile::{Locks, ModuleLock};
+use provender_configuration::lockfile::{ModuleLock, ProviderLocks};
 use provender_configuration::{
     DependencyGraph, ModuleWalk, UnresolvedPart, UnresolvedPartKind, UnresolvedUnitPart,
 };
@@ -123,7 +123,7 @@ impl UnresolvedConfig {
 
     /// The unresolved provider requirements that have no entry in `locks`. If a requirement's
     /// provider is unknown, any entry counts.
-    pub(crate) fn unlocked_requirements(&self, locks: &Locks) -> Vec<&UnresolvedPart> {
+    pub(crate) fn unlocked_requirements(&self, locks: &ProviderLocks) -> Vec<&UnresolvedPart> {
         let is_unlocked = |part: &&UnresolvedPart| match &part.kind {
             UnresolvedPartKind::Requirement(Some(addr)) => !locks.providers.contains_key(addr),
             UnresolvedPartKind::Requirement(None) => locks.providers.is_empty(),
@@ -133,7 +133,7 @@ impl UnresolvedConfig {
     }
 
     /// The errors for those [`Self::unlocked_requirements`] that are not understood.
-    pub(crate) fn unlocked_providers(&self, locks: &Locks) -> Vec<Diagnostic> {
+    pub(crate) fn unlocked_providers(&self, locks: &ProviderLocks) -> Vec<Diagnostic> {
         let parts = self.unlocked_requirements(locks).into_iter();
         let parts = parts.filter(|part| part.is_unsupported());
         parts.map(|part| unlocked_provider_error(None, part.to_diagnostic())).collect()

@@ -7,7 +7,7 @@ use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool, s
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::version::Prereleases;
 
-use crate::candidates::{Release, ReleaseLists, VersionedSource};
+use crate::candidates::{DependencyAddr, Release, ReleaseLists};
 use crate::roots::ConfiguredRoot;
 use crate::tree::dependency::{DependencyEdge, NewerVersion, ProviderVersions};
 
@@ -25,7 +25,7 @@ pub(super) async fn dependencies_on(
         for (key, provider) in graph.dependents(&addr) {
             let selected = versions.get(&addr).map(Release::from_provider);
             let newer =
-                newer_release(lists, root, VersionedSource::Provider(addr.clone()), selected).await;
+                newer_release(lists, root, DependencyAddr::Provider(addr.clone()), selected).await;
             let newer =
                 newer.as_ref().and_then(Release::provider_version).map(|version| NewerVersion {
                     is_excluded: !provider.constraints.allows(version, Prereleases::ExactOnly),
@@ -41,7 +41,7 @@ pub(super) async fn dependencies_on(
     for (key, module, call) in targets {
         let selected = module.version.as_ref().map(Release::from_module);
         let newer =
-            newer_release(lists, root, VersionedSource::from_source(&call.source), selected).await;
+            newer_release(lists, root, DependencyAddr::from_source(&call.source), selected).await;
         let newer = newer.map(|Release { name, version, .. }| NewerVersion {
             is_excluded: call.constraints.as_ref().is_some_and(|allowed| !allowed.allows(&version)),
             version: name,
@@ -93,7 +93,7 @@ fn names(address: &str, source: &ModuleSource, tool: Tool) -> bool {
 async fn newer_release(
     lists: &ReleaseLists,
     root: &ConfiguredRoot<'_>,
-    package: VersionedSource,
+    package: DependencyAddr,
     selected: Option<Release>,
 ) -> Option<Release> {
     lists.newer_release(root, &package, selected.as_ref()).await.unwrap_or_else(|error| {

@@ -9,7 +9,9 @@ use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::ModulesDir;
 
 use crate::candidates::ReleaseLists;
-use crate::resolve::{CallPackage, ModuleFiles, ResolvedCall, ResolvedRoot, resolve_for_display};
+use crate::resolve::{
+    CallPackage, ModuleReadMode, ResolvedCall, ResolvedRoot, resolve_for_display,
+};
 use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots};
 use crate::tree::dependency::{DependencyTree, ProviderVersions, all_dependencies};
 use crate::tree::invert::dependencies_on;
@@ -44,7 +46,7 @@ pub async fn tree(
     let found = SelectedRoots::find(context, SearchMode::Lenient, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context).await;
 
-    let results = resolve_for_display(context, &roots, ModuleFiles::PackagesOrInstalled).await;
+    let results = resolve_for_display(context, &roots, ModuleReadMode::PackagesOrInstalled).await;
 
     Ok(Box::pin(build_trees(&roots, results, request)).await)
 }

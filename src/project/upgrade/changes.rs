@@ -10,13 +10,13 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
-use crate::candidates::{Release, ResolvedReleases, VersionedSource};
+use crate::candidates::{DependencyAddr, Release, ResolvedReleases};
 use crate::roots::ConfiguredRoot;
 
 /// A package that an upgrade adds, drops or moves to another release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VersionChange {
-    pub package: VersionedSource,
+    pub package: DependencyAddr,
     /// `None` if a new module version adds the dependency.
     pub old: Option<Release>,
     /// `None` if a new module version drops it.
@@ -92,11 +92,11 @@ impl ChangeDetails {
     ) -> Result<(), Diagnostic> {
         let Some(new) = &change.new else { return Ok(()) };
 
-        if let VersionedSource::Module(addr) = &change.package {
+        if let DependencyAddr::Module(addr) = &change.package {
             self.released = root.module_resolver.release_date(addr, &new.version).await?;
         }
 
-        if let (VersionedSource::Provider(addr), Some(new)) =
+        if let (DependencyAddr::Provider(addr), Some(new)) =
             (&change.package, new.provider_version())
         {
             self.released = root.source.release_date(addr, new).await?;

@@ -12,7 +12,7 @@ use provender_packages::report::{Summary, WriteMode};
 
 use crate::candidates::{UpgradeGoals, UpgradePlanner, UpgradeRequest};
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
-use crate::resolve::{ModuleFiles, UnusedEntries};
+use crate::resolve::{ModuleReadMode, UnusedEntries};
 use crate::roots::{
     HashCommand, LockingCommand, LockingSettings, RunSummary, SearchMode, SelectedRoots,
     find_other_roots, update_copies, warn_about_written_locks,
@@ -79,7 +79,7 @@ async fn upgrade_roots(
     request: &UpgradeRequest<'_>,
     dir: &Path,
 ) -> Result<UpgradeReport, Diagnostic> {
-    let mut planner = UpgradePlanner::new(downloader, request, ModuleFiles::Packages).await?;
+    let mut planner = UpgradePlanner::new(downloader, request, ModuleReadMode::Packages).await?;
     let mut locks = loop {
         planner.plan().await;
 

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
-use provender_configuration::lockfile::{Locks, ProviderLock};
+use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{
@@ -180,7 +180,7 @@ impl RequiredProviders {
     }
 
     /// Fails if the constraints exclude a locked version, which the tools then refuse to run.
-    fn check(&self, locks: &Locks) -> Result<(), Diagnostic> {
+    fn check(&self, locks: &ProviderLocks) -> Result<(), Diagnostic> {
         let mut problems = Vec::new();
         let mut facts = Vec::new();
         let mut needs_downgrade = false;

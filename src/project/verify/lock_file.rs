@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::{
-    LOCK_FILE_NAME, LockFileError, Locks, ProviderLock, no_lock_file,
+    LOCK_FILE_NAME, LockFileError, ProviderLock, ProviderLocks, no_lock_file,
 };
 use provender_configuration::{RootModule, has_configuration};
 use provender_foundation::address::{PackageId, Platform, Tool};
@@ -58,7 +58,7 @@ impl LockFileLocation {
 pub struct ParsedLockFile {
     pub location: LockFileLocation,
     /// `None` if the file cannot be parsed.
-    pub locks: Option<Locks>,
+    pub locks: Option<ProviderLocks>,
     /// The syntax errors, if the file cannot be parsed.
     pub(crate) findings: Vec<Finding>,
 }
@@ -97,7 +97,7 @@ impl ParsedLockFile {
     }
 
     /// A lock file that has been read already, reduced to `locks`.
-    pub fn from_locks(location: LockFileLocation, locks: Locks) -> Self {
+    pub fn from_locks(location: LockFileLocation, locks: ProviderLocks) -> Self {
         Self { location, locks: Some(locks), findings: Vec::new() }
     }
 
@@ -138,7 +138,7 @@ pub(crate) fn parse_finding(problem: &HclProblem, path: &Path) -> Finding {
 }
 
 /// Finds hashes and orderings that the tools accept, but would never write.
-fn lint_locks(locks: &Locks, path: &Path) -> Vec<Finding> {
+fn lint_locks(locks: &ProviderLocks, path: &Path) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (addr, lock) in &locks.providers {
         let subject = || FindingSubject::version(addr, &lock.version);

@@ -17,7 +17,7 @@ use provender_packages::report::{
 };
 
 use crate::resolve::{
-    CallPackage, LockDiff, ModuleChange, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver,
+    CallPackage, LockDiff, ModuleChange, ModuleReadMode, ResolveOptions, ResolvedRoot, Resolver,
     UnusedEntries,
 };
 use crate::roots::{
@@ -34,7 +34,7 @@ pub(crate) async fn verify_published_modules(
     let options = ResolveOptions {
         verb: "verify",
         scope: DependencyScope::Modules,
-        files: ModuleFiles::Published,
+        files: ModuleReadMode::Published,
         cache: None,
         reporter: &SilentReporter,
         jobs,

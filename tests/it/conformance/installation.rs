@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use provender_configuration::lockfile::Locks;
+use provender_configuration::lockfile::ProviderLocks;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::archive::ModuleLimits;
@@ -177,7 +177,7 @@ impl InstalledProvider {
     pub(super) fn lock(&self) -> (String, Vec<String>) {
         let text = fs::read_to_string(self.root.path().join(".terraform.lock.hcl"));
         let text = text.expect("a lock file was written");
-        let locks = Locks::parse(&text, Tool::Terraform).expect("it can be read");
+        let locks = ProviderLocks::parse(&text, Tool::Terraform).expect("it can be read");
         let lock = &locks.providers[&self.provider];
         let hashes = lock.hashes.iter().map(ToString::to_string).collect();
         (lock.version.to_string(), hashes)

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{Locks, ProviderLock};
+use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::hcl::HclFileError;
 use provender_test_support::vectors::cases;
@@ -55,7 +55,7 @@ fn tool(case: &Value) -> Tool {
 }
 
 fn migrate(input: &str, case: &Value) -> Result<(), String> {
-    let mut locks = Locks::parse(input, tool(case)).map_err(|error| error.to_string())?;
+    let mut locks = ProviderLocks::parse(input, tool(case)).map_err(|error| error.to_string())?;
 
     let adopted = locks.migrate_terraform_locks();
     let changes: Value = adopted
@@ -79,7 +79,7 @@ fn migrate(input: &str, case: &Value) -> Result<(), String> {
 }
 
 fn load(input: &str, case: &Value) -> Result<(), String> {
-    let locks = match Locks::parse(input, tool(case)) {
+    let locks = match ProviderLocks::parse(input, tool(case)) {
         Ok(locks) if flag(case, "ok") => locks,
         Ok(locks) => return Err(format!("got {locks:?}, expected a refusal")),
         Err(error) if flag(case, "ok") => return Err(format!("refused: {error}")),
@@ -95,7 +95,7 @@ fn load(input: &str, case: &Value) -> Result<(), String> {
     }
 }
 
-fn as_json(locks: &Locks) -> Value {
+fn as_json(locks: &ProviderLocks) -> Value {
     let lock = |(addr, lock): (&ProviderAddr, &Arc<ProviderLock>)| {
         let hashes: Vec<&str> = lock.sorted_hashes().iter().map(|hash| hash.as_str()).collect();
         json!({

@@ -1,6 +1,6 @@
 //! `lockfile-save.json`: locks to the exact text that the tools write.
 
-use provender_configuration::lockfile::{Locks, ProviderLock};
+use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
 use provender_foundation::address::Tool;
 use provender_test_support::vectors::cases;
 use serde_json::Value;
@@ -23,7 +23,7 @@ fn save(case: &Value) -> Result<(), String> {
         _ => Tool::Terraform,
     };
 
-    let mut locks = Locks::default();
+    let mut locks = ProviderLocks::default();
     for lock in case["locks"].as_array().unwrap() {
         let hashes = texts(lock, "hashes");
         let provider = ProviderLock {
@@ -37,6 +37,6 @@ fn save(case: &Value) -> Result<(), String> {
     let written = locks.render(tool);
     check_eq(&written.as_str(), &text_at(case, "text"))?;
 
-    let read = Locks::parse(&written, tool).map_err(|error| error.to_string())?;
+    let read = ProviderLocks::parse(&written, tool).map_err(|error| error.to_string())?;
     check_eq(&read.render(tool), &written)
 }

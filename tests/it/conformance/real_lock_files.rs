@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_configuration::lockfile::{Locks, parse_header_tool};
+use provender_configuration::lockfile::{ProviderLocks, parse_header_tool};
 use provender_foundation::address::Tool;
 use provender_test_support::vectors::data_dir;
 
@@ -38,7 +38,7 @@ fn read(path: &Path) -> Result<(), String> {
     let text = String::from_utf8_lossy(&bytes);
     let tool = parse_header_tool(&text).unwrap_or_default();
 
-    match Locks::parse(&text, tool) {
+    match ProviderLocks::parse(&text, tool) {
         Ok(locks) => round_trip(&name, &locks, tool, &text),
         Err(error) => {
             println!("  {name} is refused: {error}");
@@ -53,14 +53,14 @@ fn read(path: &Path) -> Result<(), String> {
     }
 }
 
-fn round_trip(name: &str, locks: &Locks, tool: Tool, text: &str) -> Result<(), String> {
+fn round_trip(name: &str, locks: &ProviderLocks, tool: Tool, text: &str) -> Result<(), String> {
     let written = locks.render(tool);
     let read = text.replace("\r\n", "\n");
     if let Some(line) = first_difference(&read, &written) {
         println!("  {name} would be written otherwise, from line {line} on");
     }
 
-    let again = Locks::parse(&written, tool).map_err(|error| error.to_string())?;
+    let again = ProviderLocks::parse(&written, tool).map_err(|error| error.to_string())?;
     let survives = again.render(tool) == written && again.providers.len() == locks.providers.len();
     check_eq(&survives, &true)
 }

@@ -8,7 +8,7 @@
 use std::fs;
 use std::path::Path;
 
-use provender_configuration::lockfile::Locks;
+use provender_configuration::lockfile::ProviderLocks;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
@@ -208,7 +208,8 @@ fn succeeded(expect: &Value, server: &TestServer, installed: &Installed) -> Resu
     check_eq(&verdict, &Some(signed))?;
 
     let lock_file = installed.lock_file.as_deref().ok_or("no lock file")?;
-    let locks = Locks::parse(lock_file, Tool::Terraform).map_err(|error| error.to_string())?;
+    let locks =
+        ProviderLocks::parse(lock_file, Tool::Terraform).map_err(|error| error.to_string())?;
     let lock = &locks.providers[&demo_provider(server)];
     check_eq(&lock.version.to_string().as_str(), &text_at(expect, "version"))?;
     let hashes: Vec<String> = lock.hashes.iter().map(ToString::to_string).collect();

@@ -2,7 +2,7 @@
 
 use std::os::unix::fs::symlink;
 
-use provender_configuration::lockfile::Locks;
+use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::Tool;
 use provender_test_support::archive::archive_file;
 use provender_test_support::fixtures::names::{HOST, REAL_PROVIDERS};
@@ -242,7 +242,7 @@ fn init_leaves_the_same_versions_and_exit_code_as_the_tool_alone() {
                     fixture.context.run(["exec", "-C", &dir, tool.name].into_iter().chain(args))
                 };
 
-                let locks = Locks::parse(&fixture.lock(&dir), Tool::Terraform).unwrap();
+                let locks = ProviderLocks::parse(&fixture.lock(&dir), Tool::Terraform).unwrap();
                 let versions = locks.providers.values().map(|lock| lock.version.to_string());
                 (outcome.code, versions.collect::<Vec<_>>())
             });

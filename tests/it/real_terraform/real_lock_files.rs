@@ -5,7 +5,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use provender_configuration::lockfile::{Locks, parse_header_tool};
+use provender_configuration::lockfile::{ProviderLocks, parse_header_tool};
 use provender_foundation::address::Tool;
 use provender_test_support::fixtures::real_tool::RealToolFixture;
 use provender_test_support::vectors::data_dir;
@@ -42,7 +42,7 @@ fn real_lock_files_are_rewritten_alike() {
     for (path, text) in sample(&directory) {
         fs::write(fixture.lock_path("a"), &text).expect("the directory is there");
         let outcome = fixture.terraform("a", &["providers", "lock", "-no-color"]);
-        let locks = Locks::parse(&text, Tool::Terraform);
+        let locks = ProviderLocks::parse(&text, Tool::Terraform);
 
         assert_eq!(locks.is_ok(), outcome.code == 0, "{}: {outcome}", path.display());
         if let Ok(locks) = locks {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
-use provender_configuration::lockfile::{Locks, parse_header_tool};
+use provender_configuration::lockfile::{ProviderLocks, parse_header_tool};
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::json::JsonError;
 use provender_foundation::version::Version;
@@ -129,13 +129,13 @@ pub(super) fn lock_file(input: &[u8]) {
     let _ = parse_header_tool(&text);
 
     for tool in [Tool::Terraform, Tool::Tofu] {
-        let Some(locks) = ok_or_render(Locks::parse(&text, tool)) else {
+        let Some(locks) = ok_or_render(ProviderLocks::parse(&text, tool)) else {
             continue;
         };
         let _ = locks.clone().migrate_terraform_locks();
 
         let written = locks.render(tool);
-        let again = Locks::parse(&written, tool).expect("what was written is a lock file");
+        let again = ProviderLocks::parse(&written, tool).expect("what was written is a lock file");
         assert!(!again.is_outdated_by(&again), "{written}");
         assert_eq!(again.render(tool), written);
         assert_eq!(again.other_blocks, locks.other_blocks);

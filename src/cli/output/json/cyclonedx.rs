@@ -10,7 +10,8 @@ use url::Url;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::{
-    CallKey, Getter, ModuleSource, PackageDir, ProviderAddr, RemoteModule, Tool, escape_component,
+    CallKey, Getter, ModuleSource, PackageSubdir, ProviderAddr, RemoteModule, Tool,
+    escape_component,
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
@@ -278,7 +279,7 @@ fn module_id(locked: &LockedModule) -> String {
 
 /// The package URL of a directory in a repository. The specification has no type for the providers
 /// and modules of registries, so they have no package URL.
-fn git_purl(url: &Url, commit: &CommitId, dir: &PackageDir) -> Option<String> {
+fn git_purl(url: &Url, commit: &CommitId, dir: &PackageSubdir) -> Option<String> {
     let encode = |part: &str| escape_component(part.as_bytes());
     let path =
         percent_encoding::percent_decode_str(url.path().trim_matches('/')).decode_utf8_lossy();

@@ -2,7 +2,7 @@
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{Action, Summary, WriteMode};
-use provender_project::{InstallReport, LockDifference, LockReport, RunSummary};
+use provender_project::{InstallReport, LockReport, OutdatedFile, RunSummary};
 
 use crate::output::reasons::{fact_lines, in_roots};
 use crate::output::text::summary::SummaryFormat;
@@ -41,7 +41,7 @@ impl Report for InstallReport {
     }
 
     fn print_text(&self, printer: &Printer) {
-        for LockDifference { root, message } in &self.differences {
+        for OutdatedFile { root, message } in &self.differences {
             let prefix = if root.is_empty() { String::new() } else { format!("in `{root}`, ") };
             printer.result(format!("{prefix}{message}"));
         }

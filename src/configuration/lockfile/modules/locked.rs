@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use provender_foundation::address::{CallKey, ModuleSourceId, PackageDir};
+use provender_foundation::address::{CallKey, ModuleSourceId, PackageSubdir};
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 use provender_foundation::version::ModuleVersion;
 
@@ -28,7 +28,7 @@ pub struct LockedModule {
     pub hash: ModuleHash,
     /// The module's directory in the package. The lock file records it only if it differs from the
     /// source's `//SUBDIR`: a registry may choose the directory, and a source may have a pattern.
-    pub directory: PackageDir,
+    pub directory: PackageSubdir,
 }
 
 impl LockedModule {

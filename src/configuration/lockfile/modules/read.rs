@@ -15,7 +15,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::address::{CallKey, ModuleSourceId, OutsidePackageError, PackageDir};
+use provender_foundation::address::{CallKey, ModuleSourceId, OutsidePackageError, PackageSubdir};
 use provender_foundation::hash::{
     CommitIdError, HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
 };
@@ -68,7 +68,7 @@ struct ModuleArguments {
     archive: Option<PackageIdentity>,
     hash: Option<PackageHash>,
     with_hidden: Option<PackageHash>,
-    directory: Option<PackageDir>,
+    directory: Option<PackageSubdir>,
 }
 
 impl LockReader<'_> {
@@ -172,7 +172,7 @@ impl LockReader<'_> {
         let source = arguments.source?;
         let visible = arguments.hash?;
         let directory =
-            match arguments.directory.map_or_else(|| PackageDir::from_source(&source), Ok) {
+            match arguments.directory.map_or_else(|| PackageSubdir::from_source(&source), Ok) {
                 Ok(directory) => directory,
                 Err(OutsidePackageError(text)) => {
                     self.problems.add(block.offset, invalid_directory_message(&text));
@@ -221,7 +221,7 @@ fn read_archive(text: &str) -> Result<PackageIdentity, String> {
     }
 }
 
-fn read_directory(text: &str) -> Result<PackageDir, String> {
+fn read_directory(text: &str) -> Result<PackageSubdir, String> {
     if text.is_empty() || text.starts_with('/') {
         return Err(invalid_directory_message(text));
     }

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use provender_foundation::address::PackageDir;
+use provender_foundation::address::PackageSubdir;
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
@@ -58,7 +58,7 @@ fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
         arguments.push(("hash_with_hidden", all.to_string()));
     }
 
-    if PackageDir::from_source(module.source.as_str()).as_ref() != Ok(&module.directory) {
+    if PackageSubdir::from_source(module.source.as_str()).as_ref() != Ok(&module.directory) {
         arguments.push(("directory", module.directory.to_string()));
     }
     arguments

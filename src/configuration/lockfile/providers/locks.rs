@@ -18,7 +18,7 @@ pub const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 ///
 /// ```
 /// use provender_foundation::address::{ProviderAddr, Tool};
-/// use provender_configuration::lockfile::Locks;
+/// use provender_configuration::lockfile::ProviderLocks;
 ///
 /// let text = r#"
 /// provider "registry.terraform.io/hashicorp/random" {
@@ -26,7 +26,7 @@ pub const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 ///   constraints = "~> 3.5"
 /// }
 /// "#;
-/// let locks = Locks::parse(text, Tool::Terraform)?;
+/// let locks = ProviderLocks::parse(text, Tool::Terraform)?;
 ///
 /// let random = ProviderAddr::parse_canonical("registry.terraform.io/hashicorp/random")?;
 /// assert_eq!(locks.providers[&random].version.to_string(), "3.6.0");
@@ -34,7 +34,7 @@ pub const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Locks {
+pub struct ProviderLocks {
     /// One entry for each `provider` block, by its label.
     pub providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     /// Text that is not interpreted, and is written back as it was read.
@@ -85,7 +85,7 @@ impl ProviderLock {
     }
 }
 
-impl Locks {
+impl ProviderLocks {
     /// Whether the tools would replace a lock file that contains these locks with `next` (facts
     /// 5.9).
     ///
@@ -113,11 +113,11 @@ mod tests {
 
     use super::*;
 
-    fn locks(version: &str, constraints: &str, hashes: &str) -> Locks {
+    fn locks(version: &str, constraints: &str, hashes: &str) -> ProviderLocks {
         let text = format!(
             "provider \"a.b/c/d\" {{\n version = \"{version}\"\n constraints = \"{constraints}\"\n hashes = [{hashes}]\n}}\n"
         );
-        Locks::parse(&text, Tool::Terraform).unwrap()
+        ProviderLocks::parse(&text, Tool::Terraform).unwrap()
     }
 
     #[test]
@@ -128,7 +128,7 @@ mod tests {
             (locks("1.0.0", ">= 1.0.0", "\"h1:b\", \"h1:a\""), false),
             (locks("1.0.1", "~> 1.0", "\"h1:a\", \"h1:b\""), true),
             (locks("1.0.0", "~> 1.0", "\"h1:a\""), true),
-            (Locks::default(), true),
+            (ProviderLocks::default(), true),
         ];
 
         for (next, outdated) in cases {

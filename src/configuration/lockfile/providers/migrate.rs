@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use provender_foundation::address::{ProviderAddr, Tool};
 
-use crate::lockfile::providers::locks::{Locks, ProviderLock};
+use crate::lockfile::providers::locks::{ProviderLock, ProviderLocks};
 
 const NAMESPACE: &str = "hashicorp";
 
@@ -17,7 +17,7 @@ pub struct MigratedLock {
     pub to: ProviderAddr,
 }
 
-impl Locks {
+impl ProviderLocks {
     /// Locks the OpenTofu counterpart of each provider in Terraform's default host and namespace,
     /// unless it is already locked. It gets the same version and constraints, but no hashes,
     /// because its packages differ.
@@ -61,7 +61,7 @@ mod tests {
     #[test]
     fn migration_is_idempotent() {
         let text = "provider \"registry.terraform.io/hashicorp/a\" {\n  version = \"1.0.0\"\n}\n";
-        let mut locks = Locks::parse(text, Tool::Tofu).unwrap();
+        let mut locks = ProviderLocks::parse(text, Tool::Tofu).unwrap();
 
         assert_eq!(locks.migrate_terraform_locks().len(), 1);
         assert_eq!(locks.providers.len(), 2);

@@ -9,7 +9,7 @@ mod migrate;
 mod read;
 mod render;
 
-pub use locks::{LOCK_FILE_NAME, Locks, ProviderLock, UnknownLockBlocks};
+pub use locks::{LOCK_FILE_NAME, ProviderLock, ProviderLocks, UnknownLockBlocks};
 pub use read::NonCanonicalConstraints;
 pub(crate) use render::HclString;
 pub use render::parse_header_tool;

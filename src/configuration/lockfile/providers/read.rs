@@ -20,7 +20,7 @@ use provender_foundation::hcl::{
 use provender_foundation::version::{Version, VersionConstraints};
 
 use crate::lockfile::file::conflict_hint;
-use crate::lockfile::providers::locks::{Locks, ProviderLock};
+use crate::lockfile::providers::locks::{ProviderLock, ProviderLocks};
 
 /// How to read `constraints` that are invalid or not in canonical form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub enum NonCanonicalConstraints {
     Accept,
 }
 
-impl Locks {
+impl ProviderLocks {
     /// Reads the text of a lock file by the rules of `tool`.
     ///
     /// Invalid UTF-8 is only allowed in comments, and the caller may replace it beforehand.
@@ -73,7 +73,7 @@ impl Locks {
 struct LockReader<'r> {
     tool: Tool,
     non_canonical: NonCanonicalConstraints,
-    locks: Locks,
+    locks: ProviderLocks,
     problems: &'r mut HclDecoder,
 }
 
@@ -98,7 +98,7 @@ impl LockReader<'_> {
     /// Saves the text of a block of an unknown type, which a newer release of the tools may have
     /// written.
     fn keep_block(&mut self, block: &Block<'_>) {
-        let Locks { providers, other_blocks } = &mut self.locks;
+        let ProviderLocks { providers, other_blocks } = &mut self.locks;
         let side =
             if providers.is_empty() { &mut other_blocks.before } else { &mut other_blocks.after };
         side.extend(["\n", block.text, "\n"]);

@@ -4,9 +4,9 @@ use std::fmt::{self, Display, Formatter, Write};
 
 use provender_foundation::address::{ProviderAddr, Tool};
 
-use crate::lockfile::providers::locks::{Locks, ProviderLock};
+use crate::lockfile::providers::locks::{ProviderLock, ProviderLocks};
 
-impl Locks {
+impl ProviderLocks {
     /// The exact text that `tool` would write, with the other blocks as they were read.
     pub fn render(&self, tool: Tool) -> String {
         self.render_with_header(header(tool))
@@ -136,7 +136,7 @@ mod tests {
     #[test]
     fn header_identifies_the_tool() {
         for tool in [Tool::Terraform, Tool::Tofu] {
-            assert_eq!(parse_header_tool(&Locks::default().render(tool)), Some(tool));
+            assert_eq!(parse_header_tool(&ProviderLocks::default().render(tool)), Some(tool));
         }
 
         assert_eq!(parse_header_tool("# by hand\n"), None);

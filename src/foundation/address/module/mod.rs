@@ -2,14 +2,14 @@
 //!
 //! `source` classifies a `source` argument. `registry` parses registry addresses, `remote`
 //! everything that a getter fetches, and `detect` expands shorthands such as `github.com/…`.
-//! `subdir` and `package_dir` handle `//SUBDIR`, and `call_key` names a module call. `source_id` is
+//! `subdir` and `package_subdir` handle `//SUBDIR`, and `call_key` names a module call. `source_id` is
 //! the identity of a source in the module lock.
 
 mod author;
 mod call_key;
 mod detect;
 mod getter;
-mod package_dir;
+mod package_subdir;
 mod pattern;
 mod registry;
 mod remote;
@@ -24,7 +24,7 @@ pub use author::SourceAuthor;
 pub(crate) use call_key::identifier_length;
 pub use call_key::{CallKey, is_identifier};
 pub use getter::Getter;
-pub use package_dir::{OutsidePackageError, PackageDir};
+pub use package_subdir::{OutsidePackageError, PackageSubdir};
 pub use pattern::ModulePattern;
 pub use registry::ModuleAddr;
 pub use remote::RemoteModule;

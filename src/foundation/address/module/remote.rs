@@ -10,7 +10,7 @@ use url::Url;
 
 use crate::address::go_url;
 use crate::address::go_url::query_pairs;
-use crate::address::module::package_dir::PackageDir;
+use crate::address::module::package_subdir::PackageSubdir;
 use crate::address::module::source_error::ModuleSourceError;
 use crate::address::module::subdir::SplitSource;
 use crate::address::module::{Getter, detect, subdir};
@@ -133,7 +133,7 @@ impl RemoteModule {
         if self.is_local_path() {
             return Some("it is a path on this machine");
         }
-        if self.subdir.parse::<PackageDir>().is_err() {
+        if self.subdir.parse::<PackageSubdir>().is_err() {
             return Some("its subdirectory is outside the package or in `.git`");
         }
 

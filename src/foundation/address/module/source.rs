@@ -1,12 +1,12 @@
 //! Module sources: local paths, registry addresses and everything else (facts/modules 1.1 to 1.6).
 //!
 //! The texts come from configurations, manifests and registries. Sources that could leave the
-//! package's directory are refused here or when they become a [`PackageDir`].
+//! package's directory are refused here or when they become a [`PackageSubdir`].
 
 use std::fmt;
 
 use crate::address::hostname::Hostname;
-use crate::address::module::package_dir::{OutsidePackageError, PackageDir};
+use crate::address::module::package_subdir::{OutsidePackageError, PackageSubdir};
 use crate::address::module::registry::ModuleAddr;
 use crate::address::module::remote::RemoteModule;
 use crate::address::module::source_error::ModuleSourceError;
@@ -129,9 +129,9 @@ impl ModuleSource {
     /// The module's directory in its package, which is the package itself for local modules.
     ///
     /// Fails if the subdirectory leaves the package.
-    pub fn directory(&self) -> Result<PackageDir, OutsidePackageError> {
+    pub fn directory(&self) -> Result<PackageSubdir, OutsidePackageError> {
         match self {
-            Self::Local(_) => Ok(PackageDir::root()),
+            Self::Local(_) => Ok(PackageSubdir::root()),
             Self::Registry(module) => module.subdir.parse(),
             Self::Remote(module) => module.subdir().parse(),
         }
@@ -139,7 +139,7 @@ impl ModuleSource {
 
     /// Whether the module can be in this directory of its package. A registry may choose the
     /// directories above the one that the source names.
-    pub fn matches_dir(&self, dir: &PackageDir) -> bool {
+    pub fn matches_dir(&self, dir: &PackageSubdir) -> bool {
         let Ok(source_dir) = self.directory() else {
             return false;
         };

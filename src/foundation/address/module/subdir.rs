@@ -4,7 +4,7 @@
 //! Sources come from configurations and registries. A source whose subdirectory leaves the package
 //! is refused when it is parsed. The exception is exactly `..`, which the tools accept: it stays a
 //! valid source, because manifests may contain it, but it is not a
-//! [`PackageDir`](crate::address::module::package_dir::PackageDir).
+//! [`PackageSubdir`](crate::address::module::package_subdir::PackageSubdir).
 
 /// A source split into the package with its query, and the cleaned subdirectory, which may be
 /// empty.

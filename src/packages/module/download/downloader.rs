@@ -10,7 +10,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::address::{Getter, PackageDir, RemoteModule, Tool};
+use provender_foundation::address::{Getter, PackageSubdir, RemoteModule, Tool};
 use provender_foundation::archive::{ModuleLimits, unpack_module};
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, TempDir, TempFile, move_entries};
@@ -84,13 +84,13 @@ impl ModuleDownloader {
         dest: &ConfinedPath,
     ) -> Result<ModuleDownload, ModuleDownloadError> {
         let mut module = module.without_subdir();
-        let mut subdirs: Vec<PackageDir> = Vec::new();
+        let mut subdirs: Vec<PackageSubdir> = Vec::new();
         for _ in 0..=MAX_REDIRECTS {
             let Some(next) = self.resolve_redirect(&module).await? else {
                 return Box::pin(self.fetch_subdir(&module, locked, &subdirs, dest)).await;
             };
 
-            let subdir: PackageDir = next.module.subdir().parse()?;
+            let subdir: PackageSubdir = next.module.subdir().parse()?;
             if !subdir.is_root() {
                 subdirs.insert(0, subdir);
             }
@@ -119,7 +119,7 @@ impl ModuleDownloader {
         &self,
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
-        subdirs: &[PackageDir],
+        subdirs: &[PackageSubdir],
         dest: &ConfinedPath,
     ) -> Result<ModuleDownload, ModuleDownloadError> {
         if subdirs.is_empty() {

@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::Path;
 
-use provender_foundation::address::{OutsidePackageError, PackageDir};
+use provender_foundation::address::{OutsidePackageError, PackageSubdir};
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::task::run_blocking;
@@ -26,16 +26,16 @@ const MAX_NAMES: usize = 20_000;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Subdir {
     /// The directory of a registry module, taken literally.
-    Literal(PackageDir),
+    Literal(PackageSubdir),
     /// The directory of any other source. It may contain wildcards, and must have exactly one
     /// match.
-    Pattern(PackageDir),
+    Pattern(PackageSubdir),
 }
 
 impl Subdir {
     /// This directory below `prefix`, the subdirectory that the registry returned.
     #[must_use]
-    pub fn with_prefix(&self, prefix: &PackageDir) -> Self {
+    pub fn with_prefix(&self, prefix: &PackageSubdir) -> Self {
         match self {
             Self::Literal(dir) => Self::Literal(prefix.join(dir)),
             Self::Pattern(pattern) => Self::Pattern(prefix.join(pattern)),
@@ -45,10 +45,10 @@ impl Subdir {
     /// Finds the directory in the package in `root`, on the blocking pool.
     ///
     /// Fails like [`Self::find`].
-    pub async fn locate(self, root: &Path) -> Result<PackageDir, ModuleDownloadError> {
+    pub async fn locate(self, root: &Path) -> Result<PackageSubdir, ModuleDownloadError> {
         let (Self::Literal(dir) | Self::Pattern(dir)) = &self;
         if dir.is_root() {
-            return Ok(PackageDir::root());
+            return Ok(PackageSubdir::root());
         }
 
         let root = root.to_owned();
@@ -59,7 +59,7 @@ impl Subdir {
     ///
     /// Fails with [`ModuleDownloadError::Subdir`] if no directory or more than one matches. Also
     /// fails if a symlink leads out of the package.
-    pub fn find(&self, root: &Path) -> Result<PackageDir, ModuleDownloadError> {
+    pub fn find(&self, root: &Path) -> Result<PackageSubdir, ModuleDownloadError> {
         match self {
             Self::Literal(dir) if dir.to_path(root).is_dir() => check_inside(root, dir.clone()),
             Self::Literal(dir) => Err(no_subdir(dir)),
@@ -68,7 +68,7 @@ impl Subdir {
     }
 }
 
-fn no_subdir(subdir: &PackageDir) -> ModuleDownloadError {
+fn no_subdir(subdir: &PackageSubdir) -> ModuleDownloadError {
     let message = format!("the package has no directory `{subdir}`");
     ModuleDownloadError::Subdir(ErrorKind::NotFound.error(message))
 }
@@ -77,7 +77,10 @@ fn no_subdir(subdir: &PackageDir) -> ModuleDownloadError {
 ///
 /// Fails with [`ModuleDownloadError::Subdir`] if no directory or more than one matches. Also fails
 /// if a symlink leads out of the package.
-pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, ModuleDownloadError> {
+pub fn find_subdir(
+    root: &Path,
+    pattern: &PackageSubdir,
+) -> Result<PackageSubdir, ModuleDownloadError> {
     let ambiguous = |count| {
         let message = format!("the package has {count} directories that match `{pattern}`");
         ModuleDownloadError::Subdir(ErrorKind::NotFound.error(message))
@@ -116,7 +119,7 @@ fn matching_entries(
         if dir.is_empty() { name.to_owned() } else { format!("{dir}/{name}") }
     };
 
-    if !part.contains(PackageDir::WILDCARDS) {
+    if !part.contains(PackageSubdir::WILDCARDS) {
         let path = join(part);
         let exists = root.join(&path).exists();
         return exists.then_some(path).into_iter().collect();
@@ -132,7 +135,7 @@ fn matching_entries(
 }
 
 /// Refuses a directory that is outside the package because of a link.
-fn check_inside(root: &Path, dir: PackageDir) -> Result<PackageDir, ModuleDownloadError> {
+fn check_inside(root: &Path, dir: PackageSubdir) -> Result<PackageSubdir, ModuleDownloadError> {
     match ReadRoot::new(root).resolve(&dir.to_path(root)) {
         Ok(_) => Ok(dir),
         Err(_) => Err(OutsidePackageError(dir.to_string()).into()),
@@ -213,7 +216,7 @@ mod tests {
 
         let literal = |subdir: &str| Subdir::Literal(subdir.parse().unwrap()).find(&root);
         assert!(literal("up").is_err());
-        let near: PackageDir = "near".parse().unwrap();
+        let near: PackageSubdir = "near".parse().unwrap();
         assert_eq!(find_subdir(&root, &near).unwrap(), near);
         assert!(literal("near").is_ok());
     }

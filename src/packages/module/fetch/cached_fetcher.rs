@@ -8,7 +8,7 @@ use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{ModuleAddr, PackageDir};
+use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, TempDir};
@@ -69,7 +69,7 @@ pub struct FetchedModulePackage {
 pub(crate) struct InstalledPackage {
     pub(crate) identity: PackageIdentity,
     /// The module's directory in the package.
-    pub(crate) subdir: PackageDir,
+    pub(crate) subdir: PackageSubdir,
 }
 
 /// Obtains module packages for all commands that use them on this machine. A locked package comes
@@ -223,7 +223,7 @@ impl<'g> CachedModuleFetcher<'g> {
             Some(_) | None => None,
         };
 
-        let is_locked_dir = |dir: &PackageDir| {
+        let is_locked_dir = |dir: &PackageSubdir| {
             locked.is_some_and(|locked| {
                 subdir.with_prefix(dir) == Subdir::Literal(locked.directory.clone())
             })
@@ -241,7 +241,7 @@ impl<'g> CachedModuleFetcher<'g> {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
+    ) -> Result<(ModulePackageSource, PackageSubdir), ModuleInstallError> {
         let (origin, registry_subdir) = self.resolver.locate(addr, version).await?;
         if let Some(releases) = &self.releases {
             let tool = self.resolver.tool();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use tracing::Instrument;
 
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{ModuleSource, PackageDir, RegistryModule};
+use provender_foundation::address::{ModuleSource, PackageSubdir, RegistryModule};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, UserDisplay};
 use provender_foundation::fs;
@@ -150,7 +150,7 @@ fn remove_stale_temps(staged: &Path) {
 fn extract_module(
     staged: &TempDir,
     package: &ConfinedPath,
-    subdir: &PackageDir,
+    subdir: &PackageSubdir,
     dir: &Path,
 ) -> Result<(), ModuleDownloadError> {
     let package = package.checked()?;

@@ -5,7 +5,7 @@ use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{RootModule, UnresolvedCall};
-use provender_foundation::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
+use provender_foundation::address::{CallKey, ModuleSource, PackageSubdir, Tool, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ResultExt, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock, ReadRoot, TempFile};
@@ -156,13 +156,18 @@ impl ModulesDir {
     }
 
     /// The name in the manifest for the directory `subdir` in the package of a call.
-    pub fn manifest_dir(&self, key: &CallKey, subdir: &PackageDir) -> String {
+    pub fn manifest_dir(&self, key: &CallKey, subdir: &PackageSubdir) -> String {
         clean_path(&format!("{}/{key}/{subdir}", self.manifest_prefix))
     }
 
     /// The package that contains `dir`, a directory in the manifest, if `dir` is the package's
     /// `subdir`. This is the call's own package, or a package that another program put elsewhere.
-    pub fn find_package(&self, key: &CallKey, dir: &str, subdir: &PackageDir) -> Option<PathBuf> {
+    pub fn find_package(
+        &self,
+        key: &CallKey,
+        dir: &str,
+        subdir: &PackageSubdir,
+    ) -> Option<PathBuf> {
         if self.is_in_own_package(key, dir) {
             if dir != self.manifest_dir(key, subdir) {
                 return None;
@@ -195,7 +200,7 @@ impl ModulesDir {
     }
 
     fn strip_own_package<'d>(&self, key: &CallKey, dir: &'d str) -> Option<&'d str> {
-        let relative = dir.strip_prefix(&self.manifest_dir(key, &PackageDir::root()));
+        let relative = dir.strip_prefix(&self.manifest_dir(key, &PackageSubdir::root()));
         relative.filter(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 

@@ -154,7 +154,7 @@ pub fn describe_identity(identity: &PackageIdentity) -> String {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::address::{ModuleSourceId, PackageDir};
+    use provender_foundation::address::{ModuleSourceId, PackageSubdir};
 
     use super::*;
 
@@ -164,7 +164,7 @@ mod tests {
             version: Some("1.0.0".parse().unwrap()),
             identity,
             hash: module_hash("h1:old"),
-            directory: PackageDir::root(),
+            directory: PackageSubdir::root(),
         }
     }
 

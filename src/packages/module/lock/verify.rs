@@ -12,7 +12,7 @@ use std::sync::Arc;
 use tokio::sync::OnceCell;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_foundation::address::PackageDir;
+use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
@@ -136,7 +136,7 @@ pub fn check_downloaded(
 /// Fails if the module's directory in the package is not the locked one.
 pub fn check_directory(
     locked: &LockedModule,
-    actual: &PackageDir,
+    actual: &PackageSubdir,
 ) -> Result<(), ModuleInstallError> {
     let LockedModule { source, directory: expected, .. } = locked;
     if actual == expected {

@@ -4,7 +4,7 @@
 use async_trait::async_trait;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{ModuleAddr, PackageDir, Tool};
+use provender_foundation::address::{ModuleAddr, PackageSubdir, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -22,7 +22,7 @@ pub(crate) async fn lookup_release(
     tool: Tool,
     locked: Option<&LockedModule>,
     is_offline: bool,
-) -> Option<(ModulePackageSource, PackageDir)> {
+) -> Option<(ModulePackageSource, PackageSubdir)> {
     let releases = releases.clone();
     let addr = addr.clone();
     let version = version.clone();
@@ -40,7 +40,7 @@ pub(crate) async fn lookup_release(
 
 /// A mirror that can list the versions of a module.
 #[async_trait]
-pub trait MirroredVersions: Sync {
+pub trait VersionListingMirror: Sync {
     /// The versions of `addr` whose packages the mirror has and offers.
     ///
     /// Fails with the text of a warning if the module's catalog cannot be read.
@@ -62,7 +62,7 @@ pub trait MirroredVersions: Sync {
 pub enum OfflineVersions<'r> {
     /// The package cache, if it is in use.
     Cache(Option<&'r ModuleReleaseIndex>),
-    Mirror(&'r dyn MirroredVersions),
+    Mirror(&'r dyn VersionListingMirror),
 }
 
 impl OfflineVersions<'_> {
@@ -93,7 +93,7 @@ pub(crate) async fn record_release(
     (addr, version): (&ModuleAddr, &ModuleVersion),
     tool: Tool,
     origin: &ModulePackageSource,
-    subdir: &PackageDir,
+    subdir: &PackageSubdir,
 ) {
     let release = CachedRelease {
         key: origin.cache_key(&ModulePackage::Release(addr.clone(), version.clone())),

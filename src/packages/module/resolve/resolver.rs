@@ -10,7 +10,7 @@ use url::Url;
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{
-    Getter, Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, SourceAuthor, Tool,
+    Getter, Hostname, ModuleAddr, ModuleSource, PackageSubdir, RegistryModule, SourceAuthor, Tool,
     short_repository,
 };
 use provender_foundation::archive::ModuleLimits;
@@ -70,7 +70,7 @@ pub struct FetchedRelease {
     pub module: ModuleDownload,
     /// The registry's new location if the first URL was refused, as [`ModuleResolver::locate`]
     /// returns it.
-    pub(crate) renewed: Option<(ModulePackageSource, PackageDir)>,
+    pub(crate) renewed: Option<(ModulePackageSource, PackageSubdir)>,
 }
 
 /// The versions of each module that a run can choose from, newest first. Of several equal ones, the
@@ -473,7 +473,7 @@ impl ModuleResolver {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
+    ) -> Result<(ModulePackageSource, PackageSubdir), ModuleInstallError> {
         if let Some(mirror) = self.supplying_mirror(addr).await? {
             let (release, dir) = mirror.locate(addr, version).await?;
             return Ok((ModulePackageSource::Mirrored(release), dir));
@@ -594,13 +594,13 @@ impl ModuleResolver {
 /// The package at a location, and the module's directory in it.
 fn split_location(
     location: &ModuleLocation,
-) -> Result<(ModulePackageSource, PackageDir), ModuleDownloadError> {
+) -> Result<(ModulePackageSource, PackageSubdir), ModuleDownloadError> {
     Ok(match location {
         ModuleLocation::Source(remote) => {
             (ModulePackageSource::Source(remote.without_subdir()), remote.module.subdir().parse()?)
         }
         ModuleLocation::Direct(archive) => {
-            (ModulePackageSource::Direct(archive.clone()), PackageDir::root())
+            (ModulePackageSource::Direct(archive.clone()), PackageSubdir::root())
         }
     })
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use provender_configuration::lockfile::Locks;
+use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::archive::hash_directory;
 use provender_foundation::fs;
@@ -124,7 +124,7 @@ impl ProvidersDir {
     /// would unpack over them. Blocks the thread.
     pub fn break_unlocked_links(
         &self,
-        locks: &Locks,
+        locks: &ProviderLocks,
         cache: Option<&PackageCache>,
     ) -> Result<(), DiskError> {
         if !self.root.exists_without_links() {

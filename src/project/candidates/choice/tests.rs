@@ -5,7 +5,7 @@ use provender_foundation::address::{ProviderAddr, Tool};
 use super::*;
 use crate::candidates::dependency::DependencyId;
 use crate::candidates::files::{TextSpan, VersionSpans};
-use crate::candidates::release::VersionedSource;
+use crate::candidates::release::DependencyAddr;
 
 const VERSIONS: &str =
     "3.1.0-rc1 3.0.0-rc2 3.0.0-rc1 2.1.0 2.0.0 1.10.0 1.9.0 1.2.0 1.0.0 0.9.0 0.3.4 0.3.0";
@@ -30,7 +30,7 @@ pub(crate) fn provider(current: &str, constraints: Vec<Constraint>) -> Dependenc
     let addr: ProviderAddr = "h.test/acme/net".parse().unwrap();
     let id = DependencyId::Provider(addr.clone());
 
-    let mut dependency = Dependency::new(id, VersionedSource::Provider(addr), Tool::Terraform);
+    let mut dependency = Dependency::new(id, DependencyAddr::Provider(addr), Tool::Terraform);
     dependency.constraints = constraints;
     dependency.current = Some(release(current));
     dependency.releases = VERSIONS.split(' ').map(release).collect();

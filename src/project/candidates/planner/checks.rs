@@ -6,7 +6,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
 use crate::candidates::dependency::Dependency;
 use crate::candidates::planner::root::{CheckedReleases, UpgradePlan};
-use crate::candidates::release::{Release, VersionedSource};
+use crate::candidates::release::{DependencyAddr, Release};
 use crate::candidates::sources::{ReleaseFilter, missing_platform, required_platforms};
 use crate::lock::PlatformDetector;
 
@@ -58,7 +58,7 @@ impl UpgradeVetter<'_> {
         dependency: &Dependency,
         release: &Release,
     ) -> Result<Option<Platform>, Diagnostic> {
-        let VersionedSource::Provider(addr) = &dependency.package else { return Ok(None) };
+        let DependencyAddr::Provider(addr) = &dependency.package else { return Ok(None) };
 
         let current = dependency.locked.as_ref().or(dependency.current.as_ref()).unwrap_or(release);
         let mut platforms = required_platforms(plan.root, addr, current, release).await;

@@ -24,7 +24,7 @@ use crate::candidates::planner::checks::UpgradeVetter;
 use crate::candidates::resolution::VersionLookup;
 use crate::candidates::unselected_roots::{ProtectedFiles, UnselectedRoots};
 use crate::lock::{LockOptions, PlatformDetector};
-use crate::resolve::{ModuleFiles, ResolveOptions, Resolver, VersionOverrides};
+use crate::resolve::{ModuleReadMode, ResolveOptions, Resolver, VersionOverrides};
 use crate::roots::{ConfiguredRoot, DependencyScope};
 
 pub(crate) use root::UpgradePlan;
@@ -61,7 +61,7 @@ impl<'r> UpgradePlanner<'r> {
     pub(crate) async fn new(
         downloader: &'r ProviderDownloader<'r>,
         request: &'r UpgradeRequest<'r>,
-        files: ModuleFiles,
+        files: ModuleReadMode,
     ) -> Result<Self, Diagnostic> {
         let options = ResolveOptions {
             verb: "read",

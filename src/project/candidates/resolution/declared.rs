@@ -17,7 +17,7 @@ use provender_packages::module::{GitModule, find_lock_entry};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
 use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::release::{Release, VersionedSource};
+use crate::candidates::release::{DependencyAddr, Release};
 use crate::candidates::resolution::ResolvedDependencies;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 
@@ -123,7 +123,7 @@ impl DependencyReader<'_> {
         let required = self.resolved.required();
         let id = DependencyId::Provider(addr.clone());
         let mut dependency =
-            Dependency::new(id, VersionedSource::Provider(addr.clone()), self.root.tool);
+            Dependency::new(id, DependencyAddr::Provider(addr.clone()), self.root.tool);
 
         dependency.locked =
             self.resolved.locks().provider_version(addr).map(Release::from_provider);
@@ -174,12 +174,12 @@ impl DependencyReader<'_> {
     fn call(&self, called: &ResolvedCall, written: &GraphCall) -> DeclaredDependency {
         let call = &called.call;
         let id = DependencyId::Call(call.key.clone());
-        let package = VersionedSource::from_source(&call.source);
+        let package = DependencyAddr::from_source(&call.source);
 
         let locked = self.resolved.locks().module(&call.key).filter(|entry| {
             let source = ModuleSource::parse(entry.source.as_str(), self.root.tool);
             entry.source == call.source.id()
-                || source.is_ok_and(|source| VersionedSource::from_source(&source) == package)
+                || source.is_ok_and(|source| DependencyAddr::from_source(&source) == package)
         });
 
         let mut dependency = Dependency::new(id, package, self.root.tool);

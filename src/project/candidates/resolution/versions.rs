@@ -11,7 +11,7 @@ use provender_packages::module::RefsCache;
 use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::Dependency;
-use crate::candidates::release::{Release, VersionedSource};
+use crate::candidates::release::{DependencyAddr, Release};
 use crate::candidates::resolution::declared::{DeclaredDependency, DeclaredGitSource};
 use crate::candidates::sources::{ReleaseLists, denial, newest_releases};
 use crate::list::installed_versions;
@@ -32,8 +32,7 @@ impl VersionLookup {
         root: &ConfiguredRoot<'_>,
         DeclaredDependency { dependency, git }: &mut DeclaredDependency,
     ) {
-        if let (VersionedSource::Provider(addr), None) = (&dependency.package, &dependency.current)
-        {
+        if let (DependencyAddr::Provider(addr), None) = (&dependency.package, &dependency.current) {
             dependency.current = installed_provider(&root.module, addr, dependency);
         }
         if let Some(current) = &mut dependency.current

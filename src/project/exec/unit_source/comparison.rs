@@ -6,7 +6,7 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
     DownloadedSource, RootModule, UnitDownload, UnresolvedCall, data_dir,
 };
-use provender_foundation::address::PackageDir;
+use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, with_causes,
@@ -123,7 +123,7 @@ impl UnitSourceVerifier<'_> {
         let Self { download, locked, .. } = *self;
         let dir = &self.downloaded.dir;
 
-        let subdir = self.call.source.directory().unwrap_or_else(|_| PackageDir::root());
+        let subdir = self.call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
         let module_dir = subdir.to_path(dir);
         let module_dir = fs::canonicalize(&module_dir).unwrap_or(module_dir);
         let data_dir = fs::normalize_path(&module_dir.join(data_dir(self.context.environment)));

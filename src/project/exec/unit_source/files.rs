@@ -10,7 +10,7 @@ use provender_configuration::{
     COPY_MANIFEST_FILE, GenerateEffect, SOURCE_VERSION_FILE, STATE_FILE, UnitDownload,
     has_configuration, is_configuration_file,
 };
-use provender_foundation::address::PackageDir;
+use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles, ModuleHashError};
 use provender_foundation::fs::{self, ConfinedPath, Durability};
 
@@ -55,7 +55,7 @@ pub(super) struct FileDifference {
 pub(super) struct UnitDownloadDiffer<'d> {
     pub(super) dir: &'d Path,
     /// The module's directory in `dir`, as the source names it.
-    pub(super) subdir: PackageDir,
+    pub(super) subdir: PackageSubdir,
     /// The same directory as a canonical path.
     pub(super) module_dir: PathBuf,
     pub(super) data_dir: PathBuf,

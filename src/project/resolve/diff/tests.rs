@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use provender_configuration::lockfile::{LockedModule, Locks, ModuleLock};
+use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
 use provender_configuration::{GraphCall, GraphModule, UnresolvedCall};
 use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
 
@@ -34,7 +34,7 @@ fn empty_root() -> ResolvedRoot {
 
 fn lock_provider(root: &mut ResolvedRoot, addr: &str, version: &str) {
     let text = format!("provider \"{addr}\" {{\n  version = \"{version}\"\n}}\n");
-    root.locks.on_disk.providers.extend(Locks::parse(&text, root.tool).unwrap().providers);
+    root.locks.on_disk.providers.extend(ProviderLocks::parse(&text, root.tool).unwrap().providers);
 }
 
 fn module_entry(version: &str) -> LockedModule {

@@ -43,7 +43,7 @@ impl NamedRoot {
 }
 
 /// Returns the required packages of each of `roots`, in their order, and asks the loader for every
-/// module among them. With `ModuleFiles::Mirrored`, `ModuleJob::tree_index` is the index of its
+/// module among them. With `ModuleReadMode::Mirrored`, `ModuleJob::tree_index` is the index of its
 /// root module. Makes no request for providers, and needs nothing to be installed.
 ///
 /// A root module that is invalid, or has an invalid lock file, has only

@@ -1,7 +1,7 @@
 //! Tables of resolutions and their needs.
 
 use provender_configuration::UnresolvedCall;
-use provender_configuration::lockfile::{Locks, ModuleLock};
+use provender_configuration::lockfile::{ModuleLock, ProviderLocks};
 use provender_foundation::address::{ModuleSource, ProviderAddr, SourceAuthor, Tool};
 use provender_foundation::diagnostic::ErrorKind;
 use provender_packages::provider::VersionChoice;
@@ -18,7 +18,7 @@ fn root(locked: Option<&str>, constraints: Option<&str>) -> ResolvedRoot {
     let tool = Tool::Terraform;
     let text =
         locked.map(|version| format!("provider \"{NET}\" {{\n version = \"{version}\"\n}}\n"));
-    let locks = Locks::parse(&text.unwrap_or_default(), tool).unwrap();
+    let locks = ProviderLocks::parse(&text.unwrap_or_default(), tool).unwrap();
 
     let mut required = ConfigRequirements::default();
     let addr = ProviderAddr::parse(NET, tool).unwrap();

@@ -5,7 +5,7 @@ use provender_foundation::diagnostic::Classify;
 use crate::lockfile::providers::read::*;
 
 fn parse_error(text: &str) -> HclFileError {
-    Locks::parse(text, Tool::Terraform).unwrap_err()
+    ProviderLocks::parse(text, Tool::Terraform).unwrap_err()
 }
 
 fn messages(text: &str) -> Vec<String> {
@@ -116,8 +116,12 @@ fn accepted_addresses_depend_on_the_tool() {
     ];
 
     for (address, terraform, tofu) in cases {
-        assert_eq!(Locks::parse(&lock(address), Tool::Terraform).is_ok(), terraform, "{address}");
-        assert_eq!(Locks::parse(&lock(address), Tool::Tofu).is_ok(), tofu, "{address}");
+        assert_eq!(
+            ProviderLocks::parse(&lock(address), Tool::Terraform).is_ok(),
+            terraform,
+            "{address}"
+        );
+        assert_eq!(ProviderLocks::parse(&lock(address), Tool::Tofu).is_ok(), tofu, "{address}");
     }
 }
 
@@ -138,12 +142,12 @@ fn unknown_blocks_are_kept_byte_for_byte() {
         (vec![empty, empty], vec![empty, empty]),
         (vec!["# a\nsymbols {} # b"], vec!["symbols {}"]),
     ] {
-        let read = Locks::parse(&file.join("\n"), Tool::Terraform).unwrap();
+        let read = ProviderLocks::parse(&file.join("\n"), Tool::Terraform).unwrap();
 
-        let header = Locks::default().render(Tool::Terraform);
+        let header = ProviderLocks::default().render(Tool::Terraform);
         let expected = header + "\n" + &blocks.join("\n\n") + "\n";
         assert_eq!(read.render(Tool::Terraform), expected);
-        assert_eq!(Locks::parse(&expected, Tool::Terraform).unwrap(), read);
+        assert_eq!(ProviderLocks::parse(&expected, Tool::Terraform).unwrap(), read);
     }
 }
 
@@ -151,7 +155,7 @@ fn unknown_blocks_are_kept_byte_for_byte() {
 fn provider_block_inside_an_unknown_block_locks_nothing() {
     let lock = "provider \"a.b/c/d\" {\n  version = \"1.0.0\"\n}\n";
     for text in [format!("module \"x\" {{\n{lock}}}\n"), format!("P{}", &lock[1..])] {
-        let locks = Locks::parse(&text, Tool::Terraform).unwrap();
+        let locks = ProviderLocks::parse(&text, Tool::Terraform).unwrap();
         assert!(locks.providers.is_empty(), "{text}");
     }
 }

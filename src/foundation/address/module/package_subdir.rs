@@ -15,14 +15,14 @@ use crate::serde_string::{deserialize_from_string, serialize_as_string};
 /// A directory in a package. `Display` separates its parts by `/`, and prints `.` for the package
 /// itself. A source may contain the wildcards `*` and `?` instead of a name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct PackageDir(String);
+pub struct PackageSubdir(String);
 
 /// A directory that is outside its package or in `.git`. Holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the directory `{}` is {}", .0, if contains_git_dir(.0) { "in `.git`, which no hash covers" } else { "outside the package" })]
 pub struct OutsidePackageError(pub String);
 
-impl PackageDir {
+impl PackageSubdir {
     /// The characters that have a meaning in a pattern.
     pub const WILDCARDS: [char; 4] = ['*', '?', '[', '\\'];
 
@@ -70,7 +70,7 @@ impl PackageDir {
     }
 }
 
-impl FromStr for PackageDir {
+impl FromStr for PackageSubdir {
     type Err = OutsidePackageError;
 
     /// Parses and normalises a directory. An empty text and `/` both mean the root of the package.
@@ -84,10 +84,10 @@ impl FromStr for PackageDir {
     }
 }
 
-serialize_as_string!(PackageDir);
-deserialize_from_string!(PackageDir);
+serialize_as_string!(PackageSubdir);
+deserialize_from_string!(PackageSubdir);
 
-impl fmt::Display for PackageDir {
+impl fmt::Display for PackageSubdir {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -107,7 +107,7 @@ mod tests {
             ("/a//b/", "a/b"),
             ("a..b/...", "a..b/..."),
         ] {
-            let dir: PackageDir = text.parse().unwrap();
+            let dir: PackageSubdir = text.parse().unwrap();
             assert_eq!(dir.as_str(), expected, "{text}");
             assert_eq!(dir.is_root(), expected == ".", "{text}");
         }
@@ -118,18 +118,18 @@ mod tests {
         for text in
             ["..", "/..", "../x", "a/../..", "..\\x", "a/..\\x", ".git", "a/.GIT/x", "git~1"]
         {
-            assert!(text.parse::<PackageDir>().is_err(), "{text}");
+            assert!(text.parse::<PackageSubdir>().is_err(), "{text}");
         }
-        assert!(PackageDir::from_source("https://h/a.zip//..?x=y").is_err());
+        assert!(PackageSubdir::from_source("https://h/a.zip//..?x=y").is_err());
     }
 
     #[test]
     fn directories_are_joined() {
-        let [root, a, b] = ["", "a", "b/c"].map(|text| text.parse::<PackageDir>().unwrap());
+        let [root, a, b] = ["", "a", "b/c"].map(|text| text.parse::<PackageSubdir>().unwrap());
         assert_eq!(a.join(&b).as_str(), "a/b/c");
         assert_eq!((root.join(&a), a.join(&root)), (a.clone(), a.clone()));
         assert_eq!(root.to_path(Path::new("x")), Path::new("x"));
         assert_eq!(b.to_path(Path::new("x")), Path::new("x/b/c"));
-        assert_eq!(PackageDir::from_source("a/b/c//b/c"), Ok(b));
+        assert_eq!(PackageSubdir::from_source("a/b/c//b/c"), Ok(b));
     }
 }
