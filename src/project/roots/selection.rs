@@ -17,6 +17,7 @@ use provender_packages::context::{FetchRules, RunContext, not_a_directory};
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, pluralize};
 
+use crate::NamedRoot;
 use crate::roots::sources::SourcePool;
 use crate::{ConfiguredRoot, discover_root_modules, locate_lock_files, warn_about_unknown_parts};
 
@@ -82,7 +83,7 @@ impl SelectedRoots {
     pub(crate) async fn with_sources(&self, context: &RunContext<'_>) -> Vec<ConfiguredRoot<'_>> {
         let modules = self.roots.iter().map(|root| {
             let name = context.settings.has_many_roots().then(|| root.name.clone());
-            (name, context.root_module(root.dir.clone(), root.tool))
+            NamedRoot { name, module: context.root_module(root.dir.clone(), root.tool) }
         });
 
         let mut configured = self.sources.attach(modules);

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_configuration::{
-    RootModule, ToolChoice, find_backend_host, find_declared_backend_host, plugin_dirs,
+    ToolChoice, find_backend_host, find_declared_backend_host, plugin_dirs,
 };
 use provender_foundation::address::{Hostname, Platform, Tool};
 use provender_foundation::diagnostic::Diagnostic;
@@ -15,7 +15,7 @@ use provender_packages::context::{Clients, FetchRules, IgnoredSettings, RunConte
 use provender_packages::provider::{ProviderDownloader, ReleasePolicy};
 use provender_packages::report::Reporter;
 
-use crate::{ConfiguredRoot, SourceId};
+use crate::{ConfiguredRoot, NamedRoot, SourceId};
 
 /// The clients and platforms for a list of root modules.
 pub(crate) struct SourcePool {
@@ -97,19 +97,20 @@ impl SourcePool {
         Ok(sources)
     }
 
-    /// Pairs the root modules with their sources. They come in the order of [`Self::new`], each
-    /// with its name in reports.
+    /// Pairs the root modules with their sources. They come in the order of [`Self::new`].
     pub(crate) fn attach(
         &self,
-        roots: impl IntoIterator<Item = (Option<String>, RootModule)>,
+        roots: impl IntoIterator<Item = NamedRoot>,
     ) -> Vec<ConfiguredRoot<'_>> {
         let configured =
-            roots.into_iter().zip(&self.roots).map(|((name, module), settings)| ConfiguredRoot {
-                name,
-                source_id: settings.source_id,
-                platforms: settings.platforms.clone(),
-                project_platforms: settings.project_platforms.as_ref(),
-                ..ConfiguredRoot::new(&self.clients[settings.source_id.0], module)
+            roots.into_iter().zip(&self.roots).map(|(NamedRoot { name, module }, settings)| {
+                ConfiguredRoot {
+                    name,
+                    source_id: settings.source_id,
+                    platforms: settings.platforms.clone(),
+                    project_platforms: settings.project_platforms.as_ref(),
+                    ..ConfiguredRoot::new(&self.clients[settings.source_id.0], module)
+                }
             });
         configured.collect()
     }

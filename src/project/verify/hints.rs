@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_packages::report::{Fixability, VerifyReport, update_locks_hint};
 
-use crate::verify::targets::RootToVerify;
+use crate::resolve::NamedRoot;
 
 /// The command to suggest for units, since only Terragrunt updates the configuration in a working
 /// copy.
@@ -33,7 +33,7 @@ pub(super) fn merge_missing_lock_files(report: &mut VerifyReport) {
 /// Adds the commands that repair an installation.
 pub(super) fn add_repair_hints(
     report: &mut VerifyReport,
-    roots: &[RootToVerify],
+    roots: &[NamedRoot],
     platforms: &BTreeSet<Platform>,
 ) {
     let install = |text| install_hint(text, report, roots, platforms);
@@ -77,18 +77,18 @@ fn unlocked_platform_hint(platform: &Platform) -> Hint {
 fn install_hint(
     text: &str,
     report: &VerifyReport,
-    roots: &[RootToVerify],
+    roots: &[NamedRoot],
     platforms: &BTreeSet<Platform>,
 ) -> Hint {
     let names = outdated_roots(report);
-    let outdated = roots.iter().filter(|(name, _)| names.contains(name));
-    let (units, others): (Vec<_>, Vec<_>) = outdated.partition(|(_, root)| root.is_unit());
+    let outdated = roots.iter().filter(|root| names.contains(&root.name));
+    let (units, others): (Vec<_>, Vec<_>) = outdated.partition(|root| root.module.is_unit());
     if others.is_empty() {
         return hint!("{text}{INIT_UNIT}");
     }
 
     // `install` takes one platform, and only fills the cache for a stack.
-    let needs_fix = platforms.len() > 1 || others.iter().any(|(_, root)| root.is_cache_only());
+    let needs_fix = platforms.len() > 1 || others.iter().any(|root| root.module.is_cache_only());
     let command = if needs_fix { Suggestion::RepairInstalled } else { Suggestion::InstallMissing };
 
     let hint = Hint::from(text).command(command);

@@ -12,14 +12,14 @@ use provender_packages::provider::LockMode;
 use provender_packages::report::{Finding, Fixability, Reporter, VerifyReport};
 
 use crate::install::{InstallOptions, ensure_separate_data_dirs, install_roots};
+use crate::resolve::NamedRoot;
 use crate::roots::{DependencyScope, RunSummary, SourcePool};
-use crate::verify::targets::RootToVerify;
 
 /// Reinstalls packages with findings.
 pub(super) struct Reinstaller<'a> {
     pub(crate) context: &'a RunContext<'a>,
     pub(crate) reporter: &'a dyn Reporter,
-    pub(crate) roots: &'a [RootToVerify],
+    pub(crate) roots: &'a [NamedRoot],
     pub(crate) platforms: &'a BTreeSet<Platform>,
 }
 
@@ -30,7 +30,7 @@ impl Reinstaller<'_> {
         mut report: VerifyReport,
         check: impl AsyncFn() -> Result<VerifyReport, Diagnostic>,
     ) -> Result<VerifyReport, Diagnostic> {
-        ensure_separate_data_dirs(self.roots.iter().map(|(_, root)| root))?;
+        ensure_separate_data_dirs(self.roots.iter().map(|root| &root.module))?;
 
         let is_module = |finding: &Finding| finding.subject.module.is_some();
         let is_fixable = |finding: &Finding| finding.fixability() == Fixability::Automatic;
@@ -55,7 +55,7 @@ impl Reinstaller<'_> {
 
     async fn repair_modules(&self, findings: &[Finding]) -> Result<Vec<Diagnostic>, Diagnostic> {
         let names: BTreeSet<_> = findings.iter().map(|finding| &finding.lock_name).collect();
-        let roots: Vec<_> = self.roots.iter().filter(|(name, _)| names.contains(name)).collect();
+        let roots: Vec<_> = self.roots.iter().filter(|root| names.contains(&root.name)).collect();
 
         // Modules are the same on all platforms. Those without a lock entry are already reported,
         // and must not stop the others.
@@ -76,7 +76,7 @@ impl Reinstaller<'_> {
             run_blocking(move || remove_damaged_packages(&cache, &damaged)).await?;
         }
 
-        let locked = self.roots.iter().filter(|(_, root)| root.lock_files.providers.exists());
+        let locked = self.roots.iter().filter(|root| root.module.lock_files.providers.exists());
         let runs = self.platforms.iter().map(|platform| InstallOptions {
             platform: platform.clone(),
             lock_mode: LockMode::Locked,
@@ -87,16 +87,16 @@ impl Reinstaller<'_> {
 
     async fn reinstall(
         &self,
-        roots: &[&RootToVerify],
+        roots: &[&NamedRoot],
         runs: &[InstallOptions],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         // A unit takes its settings from its own directory, not from its downloaded source.
         let mut dirs = Vec::new();
         let mut copies = Vec::new();
-        for (name, root) in roots {
+        for NamedRoot { name, module: root } in roots {
             if let Some(working_copy) = root.working_copy() {
                 dirs.push((root.dir.as_path(), root.tool));
-                copies.push((name.clone(), working_copy));
+                copies.push(NamedRoot { name: name.clone(), module: working_copy });
             }
         }
 

@@ -17,6 +17,7 @@ use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport, 
 use provender_protocols::registry::ModuleRegistryClient;
 
 use crate::exec::verify_unit_source;
+use crate::resolve::NamedRoot;
 use crate::roots::SourcePool;
 use crate::verify::hints::{add_repair_hints, merge_missing_lock_files};
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
@@ -24,7 +25,7 @@ use crate::verify::lock_file::LockFileLocation;
 use crate::verify::lock_file_set::VerifyLocksRequest;
 use crate::verify::registry::{RegistryVerifier, verify_published};
 use crate::verify::repair::Reinstaller;
-use crate::verify::targets::{PublishedTargets, RootToVerify, named_roots};
+use crate::verify::targets::{PublishedTargets, named_roots};
 
 /// The rules for comparing lock files with published packages. A pull request can change the
 /// configured mirror and other settings in the checkout, but not the command line (promise 3).
@@ -88,9 +89,9 @@ async fn check_and_fix(
     }
 
     // Check the sources of units after the repair, because only Terragrunt can download them again.
-    for (name, root) in &roots {
-        if let Err(error) = verify_unit_source(context, root).await {
-            report.summary.failures.push(error.in_root("verify", name.as_deref()));
+    for root in &roots {
+        if let Err(error) = verify_unit_source(context, &root.module).await {
+            report.summary.failures.push(root.error("verify", error));
         }
     }
 
@@ -102,7 +103,7 @@ async fn check_and_fix(
     Ok(report)
 }
 
-fn has_installed_packages((_, root): &RootToVerify) -> bool {
+fn has_installed_packages(NamedRoot { module: root, .. }: &NamedRoot) -> bool {
     if root.is_unit() {
         return root.working_copy().is_some();
     }
@@ -112,7 +113,7 @@ fn has_installed_packages((_, root): &RootToVerify) -> bool {
 
 async fn check_installed(
     context: &RunContext<'_>,
-    roots: &[RootToVerify],
+    roots: &[NamedRoot],
     platforms: &BTreeSet<Platform>,
     reporter: &dyn Reporter,
 ) -> Result<VerifyReport, Diagnostic> {
@@ -155,7 +156,7 @@ async fn check_published(
     }
 
     let lock_dirs = locks.iter().filter_map(|lock| Some((lock.path.parent()?, lock.tool)));
-    let root_dirs = roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool));
+    let root_dirs = roots.iter().map(|root| (root.module.dir.as_path(), root.module.tool));
     let has_saved_host = lock_dirs.chain(root_dirs).any(|(dir, tool)| {
         find_backend_host(dir, tool, context.environment).is_some_and(|host| {
             Some(host) != find_declared_backend_host(dir, tool, context.environment)
@@ -223,10 +224,10 @@ async fn check_published(
 /// The sources of `roots`, to be attached in the same order.
 fn source_pool(
     context: &RunContext<'_>,
-    roots: &[RootToVerify],
+    roots: &[NamedRoot],
     fetch_rules: FetchRules<'_>,
 ) -> Result<SourcePool, Diagnostic> {
-    let dirs = roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool));
+    let dirs = roots.iter().map(|root| (root.module.dir.as_path(), root.module.tool));
     SourcePool::new(context, dirs, fetch_rules)
 }
 

@@ -13,6 +13,7 @@ use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::context::RunContext;
 use provender_packages::module::start_walk;
 
+use crate::resolve::NamedRoot;
 use crate::roots::{
     SearchMode, discover_root_modules, has_entry, locate_lock_files, requires_providers,
     select_root_modules,
@@ -20,15 +21,12 @@ use crate::roots::{
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::unit_locks::{UnitLocks, may_use_any_lock_file, missing_unit_error};
 
-/// A root module, with its name in reports.
-pub(super) type RootToVerify = (Option<String>, RootModule);
-
 /// The lock files that `verify --registry` compares with the published packages.
 pub(super) struct PublishedTargets {
     /// The providers' lock files.
     pub(crate) locks: Vec<LockFileLocation>,
     /// The root modules that have a module lock.
-    pub(crate) roots: Vec<RootToVerify>,
+    pub(crate) roots: Vec<NamedRoot>,
     /// The names of the root modules that call remote modules, but have no module lock.
     pub(crate) unlocked_roots: Vec<String>,
     /// The errors for lock files that cannot be compared.
@@ -51,8 +49,8 @@ impl PublishedTargets {
 
         // The configuration comes from an unreviewed pull request, and could put the job's secrets
         // into a request (promise 5).
-        for (_, root) in &mut roots {
-            root.restrict_for_review();
+        for root in &mut roots {
+            root.module.restrict_for_review();
         }
 
         let mut locks = if lock_files.is_empty() {
@@ -63,14 +61,14 @@ impl PublishedTargets {
         locks.retain(|lock| !(lock.path.ends_with(MODULE_LOCK_NAME) && lock.path.exists()));
 
         let unlocked_roots = roots
-            .extract_if(.., |(_, root)| !has_entry(&root.lock_files.modules.current))
-            .filter(|(_, root)| has_remote_calls(root))
-            .map(|(name, root)| name.unwrap_or_else(|| root.dir.user_display().to_string()))
+            .extract_if(.., |root| !has_entry(&root.module.lock_files.modules.current))
+            .filter(|root| has_remote_calls(&root.module))
+            .map(|root| root.name.unwrap_or_else(|| root.module.dir.user_display().to_string()))
             .collect();
 
         let mut failures = Vec::new();
-        for (name, _) in roots.extract_if(.., |(_, root)| lacks_unit(root)) {
-            failures.push(missing_unit_error(name.as_deref().unwrap_or(".")));
+        for root in roots.extract_if(.., |root| lacks_unit(&root.module)) {
+            failures.push(missing_unit_error(root.name.as_deref().unwrap_or(".")));
         }
 
         Ok(Self { locks, roots, unlocked_roots, failures })
@@ -78,19 +76,16 @@ impl PublishedTargets {
 }
 
 /// The root modules of the run.
-pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<RootToVerify>, Diagnostic> {
+pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<NamedRoot>, Diagnostic> {
     let roots = select_root_modules(context, SearchMode::Strict).await?.into_iter().map(|root| {
         let name = context.settings.has_many_roots().then_some(root.name);
-        (name, context.root_module(root.dir, root.tool))
+        NamedRoot { name, module: context.root_module(root.dir, root.tool) }
     });
     Ok(with_lock_files(context, roots.collect()).await)
 }
 
-async fn with_lock_files(
-    context: &RunContext<'_>,
-    mut roots: Vec<RootToVerify>,
-) -> Vec<RootToVerify> {
-    locate_lock_files(context, roots.iter_mut().map(|(_, root)| root)).await;
+async fn with_lock_files(context: &RunContext<'_>, mut roots: Vec<NamedRoot>) -> Vec<NamedRoot> {
+    locate_lock_files(context, roots.iter_mut().map(|root| &mut root.module)).await;
     roots
 }
 
@@ -108,9 +103,9 @@ fn lacks_unit(root: &RootModule) -> bool {
     root.dir.iter().any(|name| name == STACK_LOCKS_DIR)
 }
 
-fn expected_lock_files(roots: &[RootToVerify]) -> Vec<LockFileLocation> {
+fn expected_lock_files(roots: &[NamedRoot]) -> Vec<LockFileLocation> {
     let mut locks = Vec::new();
-    for (name, root) in roots {
+    for NamedRoot { name, module: root } in roots {
         let file = &root.lock_files.providers;
         let location = LockFileLocation::for_root(name.clone(), root);
 
@@ -156,7 +151,7 @@ pub fn named_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec
     locations.collect()
 }
 
-fn roots_of_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<RootToVerify> {
+fn roots_of_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<NamedRoot> {
     let mut names = BTreeMap::new();
     for file in lock_files {
         let dir = context.resolve_path(file.parent().unwrap_or(file));
@@ -165,7 +160,7 @@ fn roots_of_lock_files(context: &RunContext<'_>, lock_files: &[PathBuf]) -> Vec<
 
     let roots = names.into_iter().map(|(dir, name)| {
         let tool = tool_in(context, &dir);
-        (name, context.root_module(dir, tool))
+        NamedRoot { name, module: context.root_module(dir, tool) }
     });
     roots.collect()
 }
@@ -186,8 +181,8 @@ fn tool_in(context: &RunContext<'_>, dir: &Path) -> ToolChoice {
 /// request could hide a lock file like this (promise 3).
 async fn find_hidden_roots(
     context: &RunContext<'_>,
-    discovered: &[RootToVerify],
-) -> Result<Vec<RootToVerify>, Diagnostic> {
+    discovered: &[NamedRoot],
+) -> Result<Vec<NamedRoot>, Diagnostic> {
     let settings = &context.settings;
     let excluded = if settings.project_files.is_in_checkout() {
         &settings.exclude_option
@@ -220,34 +215,34 @@ async fn find_hidden_roots(
     };
     let open = |(name, (dir, tool)): (String, (PathBuf, ToolChoice))| {
         let tool = tool.for_root_module(&dir);
-        (Some(name), context.root_module(dir, tool))
+        NamedRoot { name: Some(name), module: context.root_module(dir, tool) }
     };
 
     for (name, location) in unit_dirs.iter().map(|dir| locate(dir)) {
         dirs.entry(name).or_insert(location);
     }
-    for name in discovered.iter().filter_map(|(name, _)| name.as_ref()) {
+    for name in discovered.iter().filter_map(|root| root.name.as_ref()) {
         dirs.remove(name);
     }
 
     // Sort units last. A shared lock file is then verified with the source that owns it, and an
     // excluded unit is read only if it has further lock files.
     let mut hidden = with_lock_files(context, dirs.into_iter().map(open).collect()).await;
-    hidden.sort_by_key(|(_, root)| root.is_unit());
+    hidden.sort_by_key(|root| root.module.is_unit());
 
     let mut files = in_stacks;
-    if discovered.iter().chain(&hidden).any(|(_, root)| may_use_any_lock_file(root)) {
+    if discovered.iter().chain(&hidden).any(|root| may_use_any_lock_file(&root.module)) {
         files.extend(others);
     }
 
     let mut covered: BTreeSet<_> =
-        discovered.iter().flat_map(|(_, root)| existing_files(root)).collect();
+        discovered.iter().flat_map(|root| existing_files(&root.module)).collect();
     files.retain(|file| !covered.contains(&in_real_dir(&context.dir.join(file))));
     hidden.extend(files.iter().filter_map(|file| file.parent()).map(locate).map(open));
 
-    hidden.retain(|(_, root)| {
+    hidden.retain(|root| {
         let count = covered.len();
-        covered.extend(existing_files(root));
+        covered.extend(existing_files(&root.module));
         covered.len() > count
     });
     Ok(hidden)
