@@ -19,14 +19,14 @@ const HOSTNAME: &str = "hostname";
 const DEFAULT_HOST: &str = "app.terraform.io";
 
 /// The host of the `cloud` or `remote` backend of the root module in `dir`; `None` if the module
-/// has another backend, or no backend. Blocks.
+/// has another backend, or no backend. Blocks the thread.
 pub fn find_backend_host(dir: &Path, tool: Tool, environment: &Environment) -> Option<Hostname> {
     read_backend_host(dir, tool, environment, ReadPurpose::Use)
 }
 
 /// Like [`find_backend_host`], but ignores the host that `init` has saved in the data directory,
 /// since a pull request can commit that file to choose which registry its providers are checked
-/// against (promise 3). Blocks.
+/// against (promise 3). Blocks the thread.
 pub fn find_declared_backend_host(
     dir: &Path,
     tool: Tool,
@@ -51,7 +51,7 @@ fn read_backend_host(
 
 impl RootModule {
     /// The host of the backend that the root module declares as `state`, with the precedence that
-    /// `init` gives to its settings. Blocks.
+    /// `init` gives to its settings. Blocks the thread.
     pub(crate) fn backend_host(&self, state: Option<&StateLocation>) -> Option<Hostname> {
         let Some(StateLocation::Service(backend)) = state else { return None };
 

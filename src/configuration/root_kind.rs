@@ -46,7 +46,7 @@ impl RootModule {
         self.kind != RootModuleKind::Plain
     }
 
-    /// Reads the unit; `None` if the root module is not one. Blocks.
+    /// Reads the unit; `None` if the root module is not one. Blocks the thread.
     ///
     /// Fails if the unit's own file is unreadable or invalid.
     pub fn read_unit(&self) -> Result<Option<Unit>, ScanError> {
@@ -79,7 +79,7 @@ impl RootModule {
     }
 
     /// The registry module that the module lock has as the unit's source. An unusable lock file has
-    /// none; the commands report it when they read it. Blocks.
+    /// none; the commands report it when they read it. Blocks the thread.
     fn locked_unit_source(&self) -> Option<ModuleAddr> {
         let file = LockFileText::read(&self.lock_files.modules.current, Some(&self.repository));
         let lock = ModuleLock::parse(&file.ok()??.text).ok()?;
@@ -89,14 +89,15 @@ impl RootModule {
     }
 
     /// The source and download settings of this Terragrunt unit, as far as they can be evaluated.
-    /// Blocks.
+    /// Blocks the thread.
     pub fn read_download(&self) -> UnitDownload {
         let RootModuleKind::Unit(environment) = &self.kind else { return UnitDownload::default() };
         Unit::read_download(&self.dir, &self.repository, environment)
     }
 
     /// The root module that has the installed packages: this one, or for a unit, the working copy
-    /// that Terragrunt has used last. `None` if `init` has not run in any, and for a stack. Blocks.
+    /// that Terragrunt has used last. `None` if `init` has not run in any, and for a stack. Blocks
+    /// the thread.
     pub fn working_copy(&self) -> Option<Self> {
         if self.kind == RootModuleKind::Plain {
             return Some(self.clone());
@@ -108,7 +109,7 @@ impl RootModule {
     }
 
     /// The download that Terragrunt has used last for this unit, even if `init` had nothing to
-    /// install there. Blocks.
+    /// install there. Blocks the thread.
     pub fn last_download(&self) -> Option<DownloadedSource> {
         let copy = self.last_copy(Path::is_dir)?;
         DownloadedSource::find(&fs::canonicalize(copy.unchecked()).ok()?)
@@ -181,7 +182,8 @@ impl RootModule {
     }
 
     /// Remembers that the tool runs in the canonical directory `copy`, for [`Self::working_copy`].
-    /// Nothing else shows where `--download-dir` has put it. A failure is only logged. Blocks.
+    /// Nothing else shows where `--download-dir` has put it. A failure is only logged. Blocks the
+    /// thread.
     pub fn record_working_copy(&self, copy: &Path) {
         let (Some(dir), Some(file)) = (&self.user_data_dir, self.copy_record()) else { return };
         let text = copy.as_os_str().as_encoded_bytes();

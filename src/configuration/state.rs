@@ -177,7 +177,7 @@ pub fn read_state_providers(
 }
 
 /// The providers in the states of all workspaces of a root module without a backend, each with the
-/// name of one workspace. `None` if the providers of a state are unknown. Blocks.
+/// name of one workspace. `None` if the providers of a state are unknown. Blocks the thread.
 pub fn read_workspace_providers(root: &RootModule) -> Option<BTreeMap<ProviderAddr, String>> {
     let mut workspaces = vec![(DEFAULT_WORKSPACE.to_owned(), root.dir.clone())];
     let parent = path_in_repository(root, WORKSPACES_DIR)?;

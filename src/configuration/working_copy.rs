@@ -37,7 +37,7 @@ pub struct DownloadedSource {
 }
 
 impl DownloadedSource {
-    /// The download that contains the directory `copy`. Blocks.
+    /// The download that contains the directory `copy`. Blocks the thread.
     pub fn find(copy: &Path) -> Option<Self> {
         // Accept either marker file: a hostile package can make Terragrunt delete the version file,
         // but not the manifest.
@@ -57,7 +57,7 @@ impl DownloadedSource {
     /// Whether `--source` or `--source-map` has replaced the unit's own `source`.
     ///
     /// Terragrunt does not tell the tool about these options. But the directory is named by the
-    /// hash of the URL, and the version file has the hash of the query. Blocks.
+    /// hash of the URL, and the version file has the hash of the query. Blocks the thread.
     pub fn is_replaced(&self, download: &UnitDownload, source: &ModuleSource) -> bool {
         let Some(written) = &download.source else { return false };
         let written = split_subdir(written).package;
@@ -95,7 +95,7 @@ impl DownloadedSource {
 
     /// The canonical directory of the unit whose path has the hash in the download's path. `starts`
     /// are the absolute directories in which Terragrunt may have started, as it spells them.
-    /// Blocks.
+    /// Blocks the thread.
     pub fn find_unit(&self, starts: &[PathBuf]) -> Option<PathBuf> {
         let unit_hash = self.dir.parent()?.file_name()?.to_str()?;
 
@@ -121,13 +121,13 @@ impl DownloadedSource {
     }
 }
 
-/// Whether Terragrunt has made `dir` to run the tool in. Blocks.
+/// Whether Terragrunt has made `dir` to run the tool in. Blocks the thread.
 pub fn is_working_copy(dir: &Path) -> bool {
     dir.iter().any(|name| name == DOWNLOAD_DIR) || DownloadedSource::find(dir).is_some()
 }
 
 /// The unit whose `.terragrunt-cache` contains `dir`, unless `dir` has the file of another unit.
-/// Blocks.
+/// Blocks the thread.
 pub fn enclosing_unit(dir: &Path) -> Option<PathBuf> {
     // Take the outermost: a nested unit would be part of a downloaded source.
     let owner = dir.ancestors().filter(|dir| dir.ends_with(DOWNLOAD_DIR)).last()?.parent()?;

@@ -110,7 +110,7 @@ pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
 }
 
 /// Everything that is locked or installed in `root`: providers, then modules that are not local.
-/// Blocks.
+/// Blocks the thread.
 fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let copy = root.working_copy();
     let installed = copy.as_ref().unwrap_or(root);

@@ -173,7 +173,7 @@ impl DiscoveredRootModules {
 
 /// Finds the root modules in and below `search.top`. Hidden directories (whose names begin with a
 /// dot), other worktrees and links to directories are left out. Configuration that is only
-/// reachable through a link and directories that cannot be read are reported. Blocks.
+/// reachable through a link and directories that cannot be read are reported. Blocks the thread.
 pub fn find_root_modules(
     search: &RootModuleSearch,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {

@@ -29,7 +29,7 @@ impl FoundStack {
 
 impl StackTemplates {
     /// Follows the sources of `stacks`, whether they are generated or not. `read` reads the stack
-    /// in a template, given the path of the template's generated copy. Blocks.
+    /// in a template, given the path of the template's generated copy. Blocks the thread.
     pub(super) fn find(stacks: &[&FoundStack], read: impl Fn(&Path, &Path) -> Stack) -> Self {
         let mut named = Self::default();
         for found in stacks {
@@ -65,7 +65,8 @@ impl StackTemplates {
     }
 
     /// The name of the stack that uses the directory `real` as a template, or as part of one.
-    /// `None` inside a stack that has its own lock files, since that stack is run in place. Blocks.
+    /// `None` inside a stack that has its own lock files, since that stack is run in place. Blocks
+    /// the thread.
     pub(super) fn stack_of(&self, real: &Path) -> Option<&String> {
         let (template, stack) = real.ancestors().find_map(|dir| self.0.get_key_value(dir))?;
         let mut parents = real.ancestors().take_while(|dir| dir.starts_with(template));

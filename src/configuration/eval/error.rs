@@ -109,7 +109,8 @@ pub enum ValueRestriction {
         /// The name of the environment variable, e.g. `TF_CLI_ARGS`.
         variable: &'static str,
     },
-    /// The file that selects the workspace is not read.
+    /// The value needs the workspace's name, but `.terraform/environment`, which stores that name,
+    /// is unreadable or is a symlink. A symlink could put any file into a request (promise 5).
     UnreadableWorkspace {
         /// The path to show in the message.
         file: PathBuf,

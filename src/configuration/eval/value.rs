@@ -14,7 +14,8 @@ use provender_foundation::hcl::Number;
 use crate::eval::error::EvalError;
 use crate::eval::types::Type;
 
-/// The maximum size of a value in bytes, as if none of it were shared.
+/// The maximum size of a value in bytes. A part that occurs several times counts each time, although
+/// memory holds it once, because converting the value to text would repeat it.
 pub(super) const MAX_VALUE_BYTES: usize = 8 << 20;
 
 /// A value, or the reason why it is unknown.

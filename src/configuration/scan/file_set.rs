@@ -170,7 +170,7 @@ fn test_suffixes(tool: Tool) -> &'static [&'static str] {
 }
 
 /// Whether the root module in `directory` has tests that the tools only read with
-/// `-test-directory`. A `tests` directory inside another module does not count. Blocks.
+/// `-test-directory`. A `tests` directory inside another module does not count. Blocks the thread.
 pub fn has_unread_tests(directory: &Path, tool: Tool) -> bool {
     let has_files = |dir: &Path, suffixes| {
         let files = regular_files(dir).unwrap_or_default();

@@ -46,7 +46,7 @@ impl ModuleInterface {
     /// The tool whose rules apply. OpenTofu reads the files of both tools.
     pub const TOOL: Tool = Tool::Tofu;
 
-    /// Reads the contents of one directory's files, by name. Blocks.
+    /// Reads the contents of one directory's files, by name. Blocks the thread.
     ///
     /// Fails if no thread can be started. Invalid files are not an error.
     pub fn parse(files: BTreeMap<String, Vec<u8>>) -> io::Result<Self> {

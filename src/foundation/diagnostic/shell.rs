@@ -2,8 +2,10 @@
 
 use crate::secret::{is_deceptive, is_unmasked_in_quotes};
 
-/// `text` as one word for a shell, or `VALUE` unless it [is printable](is_printable_word). A path
-/// that looks like an option gets `./`.
+/// Quotes `text` as one argument of a command that the user may paste into a shell.
+///
+/// Returns the placeholder `VALUE` if `text` is not [safe to print](is_printable_word). Puts `./`
+/// before a text that starts with `-`, so that a path is not taken for an option.
 pub fn shell_word(text: &str) -> String {
     let text = if text.starts_with('-') { &format!("./{text}") } else { text };
 

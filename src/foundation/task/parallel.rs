@@ -14,7 +14,7 @@ use crate::task::large_stack::{share_large_stack, spawn_with_large_stack};
 const MIN_ITEMS_PER_THREAD: usize = 4;
 
 /// Runs `work` on all items, on large stacks, and returns the results in order. Uses fewer threads
-/// if the system cannot start more. Blocks.
+/// if the system cannot start more. Blocks the thread.
 pub fn parallel_map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
     let results: Vec<Mutex<Option<R>>> = items.iter().map(|_| Mutex::new(None)).collect();
     for_each_index(items.len(), &|index| *results[index].lock() = Some(work(&items[index])));

@@ -91,7 +91,7 @@ fn count_files(dir: &Path) -> Result<usize, DiskError> {
 }
 
 /// Writes `files` to a reproducible zip archive at `path`. The archive has no entries for
-/// directories, which would change the hash (facts/providers 4.6). Blocks.
+/// directories, which would change the hash (facts/providers 4.6). Blocks the thread.
 fn write_archive(path: &Path, files: &[(String, LocalCopy)], ty: &str) -> Result<(), DiskError> {
     let write_error = |error: io::Error| DiskError::wrap("write", path)(error);
     let mut archive = ZipWriter::new(BufWriter::new(File::create_new(path).map_err(write_error)?));

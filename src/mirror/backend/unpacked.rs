@@ -101,7 +101,7 @@ fn is_inert(name: &str) -> bool {
 }
 
 /// Adds to `plan` the unpacked copies of providers that have to be written or deleted, and stops
-/// counting their files as unexpected. Blocks.
+/// counting their files as unexpected. Blocks the thread.
 pub(super) fn extend_plan(
     root: &ConfinedPath,
     catalog: &Catalog,

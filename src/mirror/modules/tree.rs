@@ -161,7 +161,7 @@ impl MirroredModuleTree {
     }
 
     /// Records that the module of a call is in `dir` of `package`. `version` is only set for
-    /// modules from registries. Blocks.
+    /// modules from registries. Blocks the thread.
     pub(super) fn record_module(
         &mut self,
         call: &UnresolvedCall,

@@ -184,8 +184,11 @@ async fn delete_entry(
     mirror.update(snapshot, finish).await
 }
 
-/// Records the digests of a package, and its denial. Returns the entry whose files are to be
-/// deleted; `None` if it is neither published nor denied.
+/// Marks the entry `id` as deleted in `catalog`, before any file is removed. The catalog keeps its
+/// digests and any denial, so that the version cannot come back with other content.
+///
+/// Returns the entry whose files the caller has to delete. Returns `None` for an entry that may not
+/// be deleted, because it is neither an own release nor denied.
 fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> Option<Entry> {
     // The denial may be only in the project file, since a server does not store its rules.
     let mut decided = catalog.only(id);

@@ -42,7 +42,7 @@ struct RegistryMetadata {
 
 impl DistDirectory {
     /// Collects the files of the release. Fails if an archive, SHA256SUMS, its signature or the key
-    /// is missing. Blocks.
+    /// is missing. Blocks the thread.
     pub(super) fn read(&self) -> Result<ReleaseFiles, Diagnostic> {
         let present = self.present_archives()?;
 

@@ -18,7 +18,7 @@ const MAX_FILE_LEN: u64 = 1 << 20;
 pub(super) struct IgnoreFile(Vec<Gitignore>);
 
 impl IgnoreFile {
-    /// Reads the file in `dir`, if there is one. Blocks.
+    /// Reads the file in `dir`, if there is one. Blocks the thread.
     pub(super) fn read(dir: &Path) -> Result<Self, Diagnostic> {
         let path = dir.join(".terraformignore");
         if !path.exists() && !path.is_symlink() {

@@ -55,7 +55,7 @@ pub(super) fn is_never_published(name: &str) -> bool {
     is_state || name == ".terraform" || contains_git_dir(&name)
 }
 
-/// Unpacks `archive` below `scratch`, and returns its catalog entry. Blocks.
+/// Unpacks `archive` below `scratch`, and returns its catalog entry. Blocks the thread.
 pub(super) fn check_module(
     version: &ModuleVersion,
     manifest: &ModuleManifest,

@@ -178,7 +178,7 @@ impl ModuleSelection {
         Ok(checkout.source(Some(!changed.is_empty())).await)
     }
 
-    /// The files of the package, and those that are left out. Blocks.
+    /// The files of the package, and those that are left out. Blocks the thread.
     fn select(&self) -> Result<(PackedFiles, BTreeMap<String, ExclusionReason>), Diagnostic> {
         let left_out = RefCell::new(BTreeMap::new());
         let is_published = |path: &Path, is_dir| match self.decide(path, is_dir) {

@@ -86,7 +86,7 @@ pub(super) fn listed_archives(
 }
 
 /// Verifies the signature and the archives of a provider release. Requires one of `archives` for
-/// each signed package that is not declared as absent. Blocks.
+/// each signed package that is not declared as absent. Blocks the thread.
 pub(super) fn check_provider(
     addr: &ProviderAddr,
     version: &Version,

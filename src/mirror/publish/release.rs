@@ -40,7 +40,8 @@ pub(super) struct ReleaseFiles {
 }
 
 impl ReleaseFiles {
-    /// Packs a module, which is in `subdir` of `files`, into the directory `scratch`. Blocks.
+    /// Packs a module, which is in `subdir` of `files`, into the directory `scratch`. Blocks the
+    /// thread.
     pub(super) fn from_module(
         files: &PackedFiles,
         subdir: &PackageSubdir,

@@ -47,7 +47,8 @@ struct HashingStream<T> {
     hasher: Sha256Hasher,
 }
 
-/// Writes an export to a temporary file, which becomes `target` when it is complete. Blocks.
+/// Writes an export to a temporary file, which becomes `target` when it is complete. Blocks the
+/// thread.
 pub(super) struct ExportWriter {
     target: ConfinedPath,
     tar: tar::Builder<BufWriter<HashingStream<TempFile>>>,
@@ -123,7 +124,7 @@ impl ExportWriter {
 }
 
 impl ExportFile {
-    /// Reads the whole file. Blocks.
+    /// Reads the whole file. Blocks the thread.
     ///
     /// Fails with kind `Verification` if it does not have the `expected` digest, or is not a
     /// complete export.
@@ -166,7 +167,7 @@ impl ExportFile {
         self.members.catalogs.len()
     }
 
-    /// Reads one of the catalogs. Blocks.
+    /// Reads one of the catalogs. Blocks the thread.
     pub(crate) fn catalog(&self, index: usize) -> Result<Catalog, Diagnostic> {
         let member = self.members.catalogs[index];
         let mut bytes = Vec::with_capacity(usize::try_from(member.size).unwrap_or_default());
@@ -179,7 +180,7 @@ impl ExportFile {
         }
     }
 
-    /// Writes the package with this digest and size to `to`. Blocks.
+    /// Writes the package with this digest and size to `to`. Blocks the thread.
     pub(super) fn copy_package(
         &self,
         sha256: Sha256Digest,

@@ -349,7 +349,7 @@ async fn read_package(
     run_cpu_bound(compute).await.map(Some)
 }
 
-/// Verifies the signature of each provider version. Blocks.
+/// Verifies the signature of each provider version. Blocks the thread.
 pub(super) fn signers(
     catalog: &Catalog,
     trust: &TrustPolicy,

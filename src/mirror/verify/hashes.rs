@@ -15,7 +15,7 @@ pub(crate) struct ArchiveHashes {
 
 impl ArchiveHashes {
     /// Reads the contents only if `provider_type` is given. An invalid archive is a result, and an
-    /// unreadable one is an error. Blocks.
+    /// unreadable one is an error. Blocks the thread.
     pub(crate) fn compute(path: &Path, provider_type: Option<&str>) -> Result<Self, Diagnostic> {
         let sha256 = sha256_file(path)?;
         let contents = match provider_type.map(|ty| inspect(path, ty)) {

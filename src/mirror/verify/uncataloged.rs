@@ -300,7 +300,7 @@ impl<'a> UncatalogedVerifier<'a> {
     }
 }
 
-/// Lists the files below `root`, without the `known` directories. Blocks.
+/// Lists the files below `root`, without the `known` directories. Blocks the thread.
 fn files_outside(root: &Path, known: &BTreeSet<PathBuf>) -> Vec<Result<PathBuf, DiskError>> {
     let mut files = Vec::new();
     let mut entries = walk(root, WalkLimits::default());

@@ -9,7 +9,7 @@ use provender_foundation::address::{
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionTag};
 
-/// A provider, a registry module or another module source, without a version. `Display` prints its
+/// The address of a provider, a registry module or another module source. `Display` prints its
 /// short spelling.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DependencyAddr {

@@ -67,7 +67,7 @@ impl<'r> ProtectedFiles<'r> {
         }
     }
 
-    /// Records the local modules in the `graph` of `root`. Blocks.
+    /// Records the local modules in the `graph` of `root`. Blocks the thread.
     pub(super) fn add_called_modules(&mut self, root: &RootModule, graph: &DependencyGraph) {
         let locations = graph.providers().map(|(_, provider)| &provider.location);
         let local = locations.filter(|location| !DependencyGraph::is_downloaded(location));
@@ -81,7 +81,7 @@ impl<'r> ProtectedFiles<'r> {
         }
     }
 
-    /// Whether `file` belongs to a module that another directory calls. Blocks.
+    /// Whether `file` belongs to a module that another directory calls. Blocks the thread.
     pub(super) fn is_called(&self, file: &Path) -> bool {
         self.called_in_run.contains(file)
             || file.parent().is_some_and(|dir| self.others().called_dirs.contains(dir))
@@ -91,7 +91,8 @@ impl<'r> ProtectedFiles<'r> {
         self.others.get_or_init(self.find_other_roots)
     }
 
-    /// The names of the excluded root modules that use one of the `edited` files. Blocks.
+    /// The names of the excluded root modules that use one of the `edited` files. Blocks the
+    /// thread.
     pub(super) fn excluded_users(&self, edited: &[EditedFile]) -> Vec<&str> {
         if edited.is_empty() {
             return Vec::new();
@@ -105,7 +106,7 @@ impl<'r> ProtectedFiles<'r> {
         excluded.filter(is_affected).map(|root| root.name.as_str()).collect()
     }
 
-    /// Why `file` must not be edited. Blocks.
+    /// Why `file` must not be edited. Blocks the thread.
     pub(super) fn reason(&self, file: &Path) -> Option<&String> {
         let used_by_others = self.used_by_others.get_or_init(|| {
             let mut files = BTreeMap::new();

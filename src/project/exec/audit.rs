@@ -88,7 +88,7 @@ pub(super) fn recorded_source(
 
 impl DependencySnapshot {
     /// Reads the lock file and `modules.json`. An unreadable file counts as empty, and its error is
-    /// returned, too. Blocks.
+    /// returned, too. Blocks the thread.
     pub(super) fn read(root: &RootModule) -> (Self, Option<Diagnostic>) {
         let locks = read_locks_leniently(root);
         let manifest = ModulesDir::for_root(root).read_manifest(root.tool);
@@ -120,7 +120,7 @@ impl DependencySnapshot {
         (added, kept)
     }
 
-    /// Marks the selected packages as used in `cache`. Blocks.
+    /// Marks the selected packages as used in `cache`. Blocks the thread.
     pub(super) fn mark_used(
         self,
         cache: &PackageCache,

@@ -45,7 +45,7 @@ impl InstallCheckpoint {
     }
 
     /// Prepares the check of the packages that the tool has selected; `None` if no check is needed.
-    /// Blocks.
+    /// Blocks the thread.
     pub fn audit(&self) -> Option<PostRunAudit<'_>> {
         let before = self.selections.as_ref()?;
 
@@ -66,7 +66,7 @@ impl InstallCheckpoint {
     }
 
     /// Undoes the shim's change to the lock file after the tool has failed, unless the tool or
-    /// anyone else has written that file since. Blocks.
+    /// anyone else has written that file since. Blocks the thread.
     ///
     /// Fails if the lock file cannot be read or restored, or the installed providers cannot be
     /// removed.
@@ -87,7 +87,7 @@ impl InstallCheckpoint {
     }
 
     /// Restores the lock file, and removes the packages of `violations` with their records. Returns
-    /// the errors to print. Blocks.
+    /// the errors to print. Blocks the thread.
     pub fn reject(self, violations: Vec<Violation>) -> Vec<Diagnostic> {
         let mut failures = Vec::from_iter(self.restore_lock_file().err());
         let mut errors = Vec::new();

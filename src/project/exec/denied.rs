@@ -15,7 +15,7 @@ use crate::exec::audit::{DependencySnapshot, InstalledPackage, Violation, record
 use crate::list::installed_versions;
 use crate::roots::{ConfigRequirements, installed_requirements, uncomputed_source_hint};
 
-/// The errors that keep the tool from evaluating the configuration of `root`. Blocks.
+/// The errors that keep the tool from evaluating the configuration of `root`. Blocks the thread.
 pub(super) fn denial_errors(root: &RootModule, rules: &ReleaseRules) -> Vec<Diagnostic> {
     if !rules.can_deny() {
         return Vec::new();
@@ -28,7 +28,7 @@ pub(super) fn denial_errors(root: &RootModule, rules: &ReleaseRules) -> Vec<Diag
     denied.map(|violation| violation.error.hint(hint)).chain(unreadable).collect()
 }
 
-/// The denied packages among `selections` that are installed and would run. Blocks.
+/// The denied packages among `selections` that are installed and would run. Blocks the thread.
 pub(super) fn find_denied(
     root: &RootModule,
     rules: &ReleaseRules,
@@ -68,7 +68,8 @@ fn is_left_over(key: &str, required: &ConfigRequirements) -> bool {
     !required.graph.modules.contains_key(key) && !required.unresolved.may_contain(key)
 }
 
-/// Fails if the source of `unit` may be denied. `locked` is its version in the module lock. Blocks.
+/// Fails if the source of `unit` may be denied. `locked` is its version in the module lock. Blocks
+/// the thread.
 pub(super) fn check_source_rules(
     unit: &RootModule,
     rules: &ReleaseRules,

@@ -32,7 +32,7 @@ pub struct ImpliedMirror {
 }
 
 /// Creates the mirror with the `packages` that this `call` has installed or checked. Returns `None`
-/// if the tool would not use it. Blocks.
+/// if the tool would not use it. Blocks the thread.
 ///
 /// Fails if the lock file or a package cannot be read, or the links cannot be written.
 pub(super) fn create_implied_mirror(

@@ -271,7 +271,8 @@ impl<'a> CallInstaller<'a> {
         }
     }
 
-    /// Keeps `cache gc` from deleting the packages of a job that only plans or applies. Blocks.
+    /// Keeps `cache gc` from deleting the packages of a job that only plans or applies. Blocks the
+    /// thread.
     fn mark_packages_used(&self) {
         let Some(cache) = self.context.existing_cache() else { return };
 

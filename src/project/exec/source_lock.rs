@@ -39,7 +39,7 @@ pub(super) struct WorkingCopyLockFile {
 
 impl WorkingCopyLockFile {
     /// Finds the file that Terragrunt would copy into `unit` after `call`, and restores it if it is
-    /// hidden. Blocks.
+    /// hidden. Blocks the thread.
     pub(super) fn restore(
         call: &ToolCall,
         dir: &WorkingDir,
@@ -70,7 +70,7 @@ impl WorkingCopyLockFile {
     }
 
     /// Keeps Terragrunt from copying the file. It is deleted if it cannot be renamed, as when the
-    /// download has a directory of that name. Blocks.
+    /// download has a directory of that name. Blocks the thread.
     pub(super) fn hide(&self) -> Result<(), DiskError> {
         std::fs::rename(&self.path, self.path.with_file_name(HIDDEN_NAME))
             .or_else(|_| std::fs::remove_file(&self.path))

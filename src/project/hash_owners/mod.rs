@@ -84,7 +84,8 @@ pub enum LockCoverage {
     PlatformNotLocked,
     /// The entry was made for another build of this version.
     Mismatch,
-    /// The source cannot show whether the package has replaced a locked one.
+    /// The package may be for a new platform, or may have replaced a locked package. Telling them
+    /// apart needs the platform of every locked hash, which the source's files do not reveal.
     Unknown,
 }
 

@@ -144,7 +144,7 @@ impl AcceptedHashes {
         }
     }
 
-    /// The entry of package `id`, if it can be used. Blocks.
+    /// The entry of package `id`, if it can be used. Blocks the thread.
     fn find(
         &self,
         cache: &PluginCache,

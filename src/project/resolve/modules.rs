@@ -176,7 +176,7 @@ impl<'t> ModuleTree<'t> {
         Self { skips_direct: true, ..self }
     }
 
-    /// The root module, after its calls have been followed. Blocks.
+    /// The root module, after its calls have been followed. Blocks the thread.
     ///
     /// Fails if a module is invalid.
     fn finish(mut self, scope: DependencyScope) -> Result<ResolvedRoot, Diagnostic> {

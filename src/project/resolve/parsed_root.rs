@@ -44,7 +44,7 @@ impl ParsedRoot {
     }
 
     /// Reads everything but [`LoadedLocks::usable`]. Has no effects, so any thread may do it.
-    /// Blocks.
+    /// Blocks the thread.
     ///
     /// Fails if `root` is unreadable, invalid or empty, or if a lock file is invalid.
     pub(super) fn read(

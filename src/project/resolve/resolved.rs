@@ -110,7 +110,7 @@ impl LoadedLocks {
 }
 
 impl ResolvedRoot {
-    /// A root module whose modules have been read. Blocks.
+    /// A root module whose modules have been read. Blocks the thread.
     pub(crate) fn new(
         root: &RootModule,
         scope: DependencyScope,

@@ -43,7 +43,8 @@ pub(super) enum OtherProviderUsers {
 }
 
 impl OtherProviderUsers {
-    /// Looks for the other users of `locks`. Reads nothing if all entries are required. Blocks.
+    /// Looks for the other users of `locks`. Reads nothing if all entries are required. Blocks the
+    /// thread.
     pub(super) fn find(
         root: &RootModule,
         required: &ConfigRequirements,

@@ -96,7 +96,7 @@ pub(crate) enum WriteOutcome {
     WouldChange,
 }
 
-/// Writes `text`, or compares the file with it. Line ends make no difference. Blocks.
+/// Writes `text`, or compares the file with it. Line ends make no difference. Blocks the thread.
 pub(crate) fn write_if_changed(
     path: &ConfinedPath,
     text: &str,

@@ -68,7 +68,7 @@ struct CandidateLockPaths {
 }
 
 impl CandidateLockPaths {
-    /// Reads `unit` to find the possible locations of its lock files. Blocks.
+    /// Reads `unit` to find the possible locations of its lock files. Blocks the thread.
     fn find(unit: &RootModule) -> Self {
         let dir = ConfinedPath::new(&unit.dir);
         let in_unit = LockFiles::in_dir(&dir);
@@ -86,7 +86,7 @@ impl CandidateLockPaths {
     }
 
     /// Chooses the lock files that apply to `unit`. `ignored` has the files that git ignores.
-    /// Blocks.
+    /// Blocks the thread.
     fn choose(&self, unit: &RootModule, ignored: &BTreeSet<PathBuf>) -> LockFiles {
         let mut chosen = LockFiles {
             providers: self.choose_file(
@@ -264,7 +264,7 @@ fn print_replacements(context: &RunContext<'_>, notes: &[String]) {
 }
 
 /// Writes the lock file that applies to `destination`, if it exists. Calls `on_note` if providers
-/// get another version than in the file in the unit's directory. Blocks.
+/// get another version than in the file in the unit's directory. Blocks the thread.
 pub(crate) fn copy_lock_file(
     unit: &RootModule,
     file: &LockFilePath,

@@ -11,7 +11,7 @@ use crate::candidates::{UnselectedRoot, UnselectedRoots};
 use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::search::new_search;
 
-/// The root modules in the repository of `roots`, besides these. Blocks.
+/// The root modules in the repository of `roots`, besides these. Blocks the thread.
 pub(crate) fn find_other_roots(
     context: &RunContext<'_>,
     roots: &[ConfiguredRoot<'_>],

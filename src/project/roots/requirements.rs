@@ -171,7 +171,8 @@ impl ConfigRequirements {
         Ok(())
     }
 
-    /// Adds the providers in the local state of the selected workspace, as `init` does. Blocks.
+    /// Adds the providers in the local state of the selected workspace, as `init` does. Blocks the
+    /// thread.
     ///
     /// Fails if a state file is unreadable or invalid.
     pub(crate) fn add_state(

@@ -13,7 +13,7 @@ use provender_packages::report::Summary;
 use crate::roots::configured_root::ConfiguredRoot;
 
 /// Adds a hint to the failed checks in `result` if `root` is written for another tool than the user
-/// has selected. Blocks.
+/// has selected. Blocks the thread.
 pub(crate) fn explain_other_tool(
     context: &RunContext<'_>,
     root: &ConfiguredRoot<'_>,

@@ -113,7 +113,7 @@ fn sufficient_allow_env(parts: &[UnresolvedUnitPart]) -> Option<String> {
 }
 
 /// Warns about the units among `roots` that have parts which cannot be computed: once about those
-/// with a lock file, and once about the others. Blocks.
+/// with a lock file, and once about the others. Blocks the thread.
 pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModule>) {
     let mut locked = IncompleteUnits::default();
     let mut unlocked = IncompleteUnits::default();

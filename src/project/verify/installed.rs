@@ -208,7 +208,8 @@ impl RequiredProviders {
     }
 }
 
-/// Compares the locks with the requirements, and with the directories that exist. Blocks.
+/// Compares the locks with the requirements, and with the directories that exist. Blocks the
+/// thread.
 ///
 /// With `lacks_modules`, the root module fails anyway, so a provider that may be unused is not
 /// reported as missing.
@@ -266,7 +267,7 @@ fn plan_checks(
     Ok(VerifyPlan { checks, findings: findings.chain(lock.findings.clone()).collect(), failure })
 }
 
-/// Reports the directories that `install` removes. Blocks.
+/// Reports the directories that `install` removes. Blocks the thread.
 fn find_unexpected_dirs(providers_dir: &ProvidersDir) -> Result<Vec<Finding>, Diagnostic> {
     let to_finding = |(id, dir): (Option<PackageId>, ConfinedPath)| {
         let reason = match id {

@@ -45,7 +45,7 @@ impl LockFileLocation {
     }
 
     /// Fails if the lock file belongs to a unit or a stack that cannot be read, as other commands
-    /// do. Blocks.
+    /// do. Blocks the thread.
     pub(super) fn reject_unreadable_unit(&self) -> Result<(), Diagnostic> {
         if let Some(root) = self.root.as_ref().filter(|root| root.is_cache_only()) {
             installed_requirements(root, WarningMode::Hide)?;
@@ -64,7 +64,8 @@ pub struct ParsedLockFile {
 }
 
 impl ParsedLockFile {
-    /// Reads a lock file. A missing file is an error; invalid syntax yields findings. Blocks.
+    /// Reads a lock file. A missing file is an error; invalid syntax yields findings. Blocks the
+    /// thread.
     pub(crate) fn read(location: &LockFileLocation) -> Result<Self, Diagnostic> {
         if !location.path.exists() {
             location.reject_unreadable_unit()?;

@@ -33,7 +33,7 @@ pub struct LockFileSet {
 pub type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
 
 impl LockFileSet {
-    /// Reads and lints all lock files. Blocks.
+    /// Reads and lints all lock files. Blocks the thread.
     pub(crate) fn read(request: &VerifyLocksRequest) -> Self {
         let mut locks = Vec::new();
         let mut failures = Vec::new();

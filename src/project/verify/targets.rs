@@ -90,7 +90,7 @@ async fn with_lock_files(context: &RunContext<'_>, mut roots: Vec<NamedRoot>) ->
 }
 
 /// Whether `root` or one of its local modules has a call that belongs in a module lock, or whose
-/// source is unknown. A lock file may also stand alone, without a configuration. Blocks.
+/// source is unknown. A lock file may also stand alone, without a configuration. Blocks the thread.
 fn has_remote_calls(root: &RootModule) -> bool {
     start_walk(root).is_ok_and(|mut walk| {
         walk.advance().iter().any(UnresolvedCall::needs_lock_entry)

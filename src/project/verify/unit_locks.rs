@@ -21,15 +21,16 @@ use crate::roots::has_entry;
 #[derive(Default)]
 pub(super) struct UnitLocks {
     pub(super) unit_dirs: Vec<PathBuf>,
-    /// The lock files of both kinds in `.provender-locks`.
+    /// The provider and module lock files below a `.provender-locks` directory, where a Terragrunt
+    /// stack keeps those of its generated units.
     pub(super) in_stacks: Vec<PathBuf>,
-    /// All other lock files of both kinds.
+    /// The provider and module lock files in all other directories.
     pub(super) others: Vec<PathBuf>,
 }
 
 impl UnitLocks {
     /// Searches `top`, except for downloads and other worktrees. Fails if a link in
-    /// `.provender-locks` may lead to further lock files. Blocks.
+    /// `.provender-locks` may lead to further lock files. Blocks the thread.
     pub(super) fn find(
         top: &Path,
         repository: &ReadRoot,
@@ -83,7 +84,7 @@ fn is_foreign(dir: &Path, repository: &ReadRoot) -> bool {
 }
 
 /// Whether `root` is a unit that takes the lock file of a source which may be any directory.
-/// Blocks.
+/// Blocks the thread.
 pub(super) fn may_use_any_lock_file(root: &RootModule) -> bool {
     if has_entry(&root.lock_files.providers.current) {
         return false;

@@ -38,12 +38,12 @@ impl KeyringHosts {
         Ok(hosts.filter_map(|host| host.parse().ok()).collect())
     }
 
-    /// Adds `host`. Returns `false` if it is already in the list. Blocks.
+    /// Adds `host`. Returns `false` if it is already in the list. Blocks the thread.
     pub fn add(&self, host: &Hostname) -> Result<bool, DiskError> {
         self.edit(|hosts| hosts.insert(host.clone()))
     }
 
-    /// Removes `host`. Returns `false` if it is not in the list. Blocks.
+    /// Removes `host`. Returns `false` if it is not in the list. Blocks the thread.
     pub fn remove(&self, host: &Hostname) -> Result<bool, DiskError> {
         self.edit(|hosts| hosts.remove(host))
     }

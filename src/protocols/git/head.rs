@@ -14,7 +14,7 @@ const MAX_REF_BYTES: u64 = 4096;
 const MAX_PACKED_REFS_BYTES: u64 = 16 << 20;
 
 /// The commit in a clone; `None` if `work_tree` has no `.git`, or its branch is in a reftable.
-/// Blocks.
+/// Blocks the thread.
 pub fn checked_out_commit(work_tree: &Path) -> Option<CommitId> {
     let read = |name: &str, limit| {
         let bytes = fs::read_capped(&work_tree.join(".git").join(name), limit).ok()?;

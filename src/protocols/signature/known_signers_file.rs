@@ -58,7 +58,7 @@ impl KnownSignersFile {
         &self.path
     }
 
-    /// Reads the list, which must exist. Blocks.
+    /// Reads the list, which must exist. Blocks the thread.
     ///
     /// Fails if the file is missing, unreadable, too large or malformed.
     pub fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
@@ -73,7 +73,7 @@ impl KnownSignersFile {
         })
     }
 
-    /// Reads the list; empty if the file does not exist. Blocks.
+    /// Reads the list; empty if the file does not exist. Blocks the thread.
     ///
     /// Fails if the file is unreadable or malformed, since otherwise any key would be trusted.
     pub fn read(&self) -> Result<KnownSigners, Diagnostic> {
@@ -83,7 +83,7 @@ impl KnownSignersFile {
         self.read_existing()
     }
 
-    /// Adds missing keys to the list; `None` if another process holds the lock. Blocks.
+    /// Adds missing keys to the list; `None` if another process holds the lock. Blocks the thread.
     ///
     /// Fails if the file is malformed, or cannot be read or written.
     pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {

@@ -21,7 +21,8 @@ pub struct SettingsRequest<'a> {
     pub mirror: Option<&'a str>,
     /// Where the web server has the mirror's files.
     pub url: &'a BaseUrl,
-    /// The registries to redirect although that hides their other services.
+    /// The registries that get a `host` block even if they offer services that the mirror lacks. The
+    /// block replaces service discovery, so clients lose those services, such as the login.
     pub include: &'a [Hostname],
     pub kind: SettingsKind,
 }

@@ -69,7 +69,8 @@ impl ProjectFiles {
         &self.run
     }
 
-    /// The settings of `dir`, or those of the run if `dir` is outside of the repository. Blocks.
+    /// The settings of `dir`, or those of the run if `dir` is outside of the repository. Blocks the
+    /// thread.
     ///
     /// Fails if a file in `dir` or above is unreadable, too large or invalid.
     pub fn for_dir(&self, dir: &Path) -> Result<ProjectSettings, Diagnostic> {

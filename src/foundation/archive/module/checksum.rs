@@ -125,7 +125,7 @@ impl ModuleChecksum {
     }
 
     /// Hashes a file with this checksum's algorithm, and returns lower-case hexadecimal digits.
-    /// Blocks.
+    /// Blocks the thread.
     ///
     /// Fails if the file is unreadable or not a regular file.
     pub fn digest_file(&self, path: &Path) -> io::Result<String> {

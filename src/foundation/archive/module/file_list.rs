@@ -30,7 +30,7 @@ pub enum HiddenFiles {
 }
 
 impl FileList {
-    /// Hashes the files in `dir` as for a lock entry with this `identity`. Blocks.
+    /// Hashes the files in `dir` as for a lock entry with this `identity`. Blocks the thread.
     pub fn read(dir: &Path, identity: &PackageIdentity) -> Result<Self, ModuleHashError> {
         Ok(Self::from_lines(read_lines(dir, None)?, identity))
     }
@@ -94,7 +94,7 @@ impl FileList {
         files.collect::<Option<_>>().map(Self)
     }
 
-    /// How the directory `dir` differs from these files. Blocks.
+    /// How the directory `dir` differs from these files. Blocks the thread.
     ///
     /// Added files are listed but not read, because `plan` may write files there that are huge or
     /// cannot be hashed.
@@ -183,7 +183,8 @@ impl FileList {
 
     /// Adds the entries that the tools leave out when they copy `package` for a second use
     /// (facts/modules 3.3): hidden files, and the content of symlinks to them. `dir` is the
-    /// directory of this list. Does nothing if the list has any of the hidden files. Blocks.
+    /// directory of this list. Does nothing if the list has any of the hidden files. Blocks the
+    /// thread.
     fn complete_visible_copy(&mut self, dir: &Path, package: &Self) {
         if package.0.keys().any(|name| is_hidden(name) && self.0.contains_key(name)) {
             return;

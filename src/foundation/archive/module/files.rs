@@ -66,14 +66,14 @@ pub(super) struct ModuleFiles {
 }
 
 /// Checks the package in `dir` against the default size limits, so that copying or hashing it
-/// cannot exhaust disk space or time (promise 8). Blocks.
+/// cannot exhaust disk space or time (promise 8). Blocks the thread.
 ///
 /// Fails if it has too many files or bytes, or cannot be listed.
 pub fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
     ModuleFiles::list(dir, ModuleLimits::default()).map(drop)
 }
 
-/// Checks that the package in `dir` is safe to install. Blocks.
+/// Checks that the package in `dir` is safe to install. Blocks the thread.
 ///
 /// Fails if [`check_size`] would, or git would take a part of the package for a repository, whose
 /// settings could run commands (promise 1).
@@ -81,7 +81,8 @@ pub fn check_installable(dir: &Path) -> Result<(), ModuleFilesError> {
     ModuleFiles::list(dir, ModuleLimits::default())?.reject_repository(dir)
 }
 
-/// Whether the files below `dir` are within the limits so far; more may be arriving. Blocks.
+/// Whether the files below `dir` are within the limits so far; more may be arriving. Blocks the
+/// thread.
 pub fn is_within_limits(dir: &Path, limits: ModuleLimits) -> bool {
     let listing = ModuleFiles::list(dir, limits);
     !matches!(listing, Err(ModuleFilesError::TooLarge { .. }))

@@ -102,7 +102,7 @@ pub fn hash_installable(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
 }
 
 /// Checks that the hash covers everything in a package, for when nothing else verifies it. The hash
-/// leaves out `.git`, modes, and the files behind links that it does not follow. Blocks.
+/// leaves out `.git`, modes, and the files behind links that it does not follow. Blocks the thread.
 ///
 /// Fails if the package has a git repository, such a link, or an executable file that is not a
 /// script, or if it cannot be read within the limits.

@@ -27,7 +27,7 @@ use crate::fs::{ConfinedPath, DiskError, SafePath, open_file};
 const PLACEHOLDER_PREFIX: &str = "provender: unresolved symbolic link to ";
 
 /// Packs the files below `dir` into `out`. Returns the names of links that could not be
-/// followed. Blocks.
+/// followed. Blocks the thread.
 ///
 /// Fails if the module has no files, or [`PackedFiles::select`] or [`PackedFiles::write`] fails.
 pub fn pack_module(
@@ -52,7 +52,8 @@ pub(super) type FileFilter<'f> = &'f dyn Fn(&Path, bool) -> bool;
 pub struct PackedFiles(pub(super) BTreeMap<String, PackedFile>);
 
 impl PackedFiles {
-    /// The files below `dir` that `filter` accepts. Links to other files are not followed. Blocks.
+    /// The files below `dir` that `filter` accepts. Links to other files are not followed. Blocks
+    /// the thread.
     ///
     /// Fails if the tree cannot be read, exceeds `limits`, or has a name that is not allowed in an
     /// archive.
@@ -67,7 +68,7 @@ impl PackedFiles {
     }
 
     /// The files below `dir`, a directory in `package`. Links may lead to the rest of the package.
-    /// Blocks.
+    /// Blocks the thread.
     ///
     /// Fails if `dir` is outside the package, or [`Self::select`] would fail for its files.
     pub fn select_subdir(
@@ -99,7 +100,7 @@ impl PackedFiles {
         links.map(|(name, _)| name.clone()).collect()
     }
 
-    /// Creates the directory `dest`, and copies the files into it. Blocks.
+    /// Creates the directory `dest`, and copies the files into it. Blocks the thread.
     pub fn copy_to(&self, dest: &ConfinedPath) -> Result<(), DiskError> {
         crate::fs::create_dir_all(dest)?;
         let dest = dest.checked()?;
@@ -119,7 +120,7 @@ impl PackedFiles {
         Ok(())
     }
 
-    /// Writes the files to `out` as a zip archive with fixed timestamps. Blocks.
+    /// Writes the files to `out` as a zip archive with fixed timestamps. Blocks the thread.
     ///
     /// Fails if a file cannot be read, or `out` cannot be written.
     pub fn write(&self, out: impl Write) -> Result<(), Diagnostic> {

@@ -151,7 +151,7 @@ impl<'r> UpgradePlanner<'r> {
         self.files.edit(&self.roots.iter().flat_map(UpgradePlan::edits).collect())
     }
 
-    /// Names the excluded root modules that the edits may break. Blocks.
+    /// Names the excluded root modules that the edits may break. Blocks the thread.
     pub(crate) fn warn_about_excluded_roots(&self, edited: &[EditedFile]) {
         let names = self.protected.excluded_users(edited);
         if !names.is_empty() {

@@ -58,7 +58,7 @@ pub(crate) struct DependencyReader<'r> {
 
 impl DependencyReader<'_> {
     /// Returns a partly filled resolution, and the dependencies whose releases must be looked up
-    /// before they are added to it. Blocks.
+    /// before they are added to it. Blocks the thread.
     pub(crate) fn read(
         &self,
         own: &mut OriginalDeclarations,

@@ -18,7 +18,7 @@ pub(super) struct LoadedModules {
 
 impl LoadedModules {
     /// Follows the local calls from `working_dir`. `None` if a call cannot be read, since the tool
-    /// may then load any directory. Blocks.
+    /// may then load any directory. Blocks the thread.
     pub(super) fn read(context: &RunContext<'_>, working_dir: &Path) -> Option<Self> {
         let mut root = context.root_module(working_dir.to_owned(), context.tool_choice());
         // Terragrunt has already copied all files here, so its own files do not make this a unit.

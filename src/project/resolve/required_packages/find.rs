@@ -121,7 +121,7 @@ async fn resolve(
 }
 
 /// Returns the required packages, and separately the needed module lock entries that no call has
-/// reached. Blocks.
+/// reached. Blocks the thread.
 fn derive_required_packages(
     root: &RootModule,
     resolved: ResolvedRoot,
@@ -208,7 +208,7 @@ fn unlocked_direct_error(call: &UnresolvedCall) -> Diagnostic {
     ErrorKind::Local.error(message).hint(hint)
 }
 
-/// Whether `root` is a unit whose source is neither computed nor locked. Blocks.
+/// Whether `root` is a unit whose source is neither computed nor locked. Blocks the thread.
 fn has_unknown_source(root: &RootModule, locks: &LoadedLocks) -> bool {
     locks.module(&CallKey::unit_source()).is_none()
         && matches!(root.read_unit(), Ok(Some(unit)) if unit.source == UnitSource::Unknown)

@@ -46,7 +46,8 @@ pub(crate) const RANGE_SIZE: u64 = 2 << 20;
 
 const CONNECTIONS: usize = 4;
 
-/// The memory permits that a range download takes in addition to its own.
+/// Every download takes one permit of the client's memory semaphore. A download in ranges takes this
+/// many more, because it buffers the ranges that arrive early.
 const RANGE_DOWNLOAD_PERMITS: u32 = 8;
 
 /// A range is passed on in chunks of this size, because the writer's queue limits the number of

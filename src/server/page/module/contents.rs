@@ -36,7 +36,7 @@ pub(super) enum Readme {
 }
 
 impl ModuleContents {
-    /// Reads the directory `subdir/submodule` of the archive at `path`. Blocks.
+    /// Reads the directory `subdir/submodule` of the archive at `path`. Blocks the thread.
     pub(super) fn read(path: &Path, subdir: &str, submodule: &str) -> Result<Self, Diagnostic> {
         let archive = ZipReader::open(path)?;
 
