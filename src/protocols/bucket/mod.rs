@@ -9,6 +9,12 @@
 //! - `transfer`: uploads and downloads.
 //! - `aws_profile`, `aws_credentials`: the profiles of the AWS CLI, through the AWS SDK.
 //! - `google_login`, `google_credentials`: Google's logins without a key.
+//!
+//! Specifications:
+//!
+//! - <https://docs.aws.amazon.com/AmazonS3/latest/API/Welcome.html>
+//! - <https://cloud.google.com/storage/docs/xml-api/overview>
+//! - <https://learn.microsoft.com/rest/api/storageservices/blob-service-rest-api>
 
 mod aws_credentials;
 mod aws_profile;

@@ -8,6 +8,11 @@
 //!
 //! `login` obtains tokens; `http` and `registry` send them. Tokens are
 //! [`Secret`](provender_foundation::secret::Secret)s and never appear in messages.
+//!
+//! Specifications:
+//!
+//! - <https://developer.hashicorp.com/terraform/cli/config/config-file>
+//! - <https://developer.hashicorp.com/terraform/internals/credentials-helpers>
 
 mod file;
 mod helper;

@@ -18,6 +18,9 @@
 //! - `work_tree` reads the state of a checkout, and `ignore` finds the files that git ignores
 //!   there.
 //! - `error` maps git's messages to error kinds and hints.
+//!
+//! Specification:
+//! <https://git-scm.com/docs/gitprotocol-http>
 
 mod access;
 mod bundle;

@@ -25,6 +25,9 @@
 //! | a rate limit of one host delays everything | only requests to this host wait (see `rate_limiter`) |
 //! | `Retry-After` makes the program wait for a year | the wait is limited |
 //! | a URL in a message or log exposes a signed query | only [`RedactedUrl`](provender_foundation::secret::RedactedUrl) is printed |
+//!
+//! Specification:
+//! <https://www.rfc-editor.org/rfc/rfc9110>
 
 mod access;
 mod attempt;

@@ -9,6 +9,12 @@
 //! - `confirm_hosts`: asks before a login uses another host.
 //!
 //! The `credentials` module stores the token.
+//!
+//! Specifications:
+//!
+//! - <https://developer.hashicorp.com/terraform/internals/login-protocol>
+//! - <https://www.rfc-editor.org/rfc/rfc6749>
+//! - <https://www.rfc-editor.org/rfc/rfc7636>
 
 mod auth_session;
 mod authorization_code;

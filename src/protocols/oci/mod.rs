@@ -11,6 +11,9 @@
 //! - *Another manifest or layer than the requested one*: content is verified against the requested
 //!   digest.
 //! - *An endless list of tags*: their number is limited.
+//!
+//! Specification:
+//! <https://github.com/opencontainers/distribution-spec/blob/v1.1.0/spec.md>
 
 mod blobs;
 mod client;

@@ -10,6 +10,9 @@
 //!
 //! A download may be signed by any key that its registry lists. Only mirrors also require a known
 //! key; `TrustPolicy` in `mirror` decides that.
+//!
+//! Specification:
+//! <https://www.rfc-editor.org/rfc/rfc9580>
 
 mod certificate;
 mod error;

@@ -11,6 +11,11 @@
 //!
 //! `tool` and `browser` have the handlers. `issuer` talks to the issuer, and `claims` decides who
 //! may sign in. `user` and `jwt` make the tokens.
+//!
+//! Specifications:
+//!
+//! - <https://developer.hashicorp.com/terraform/internals/login-protocol>
+//! - <https://openid.net/specs/openid-connect-core-1_0.html>
 
 pub(super) mod browser;
 mod claims;

@@ -2,6 +2,9 @@
 //!
 //! `client` fetches the document, `services` holds its entries, and `login_service` parses
 //! `login.v1`.
+//!
+//! Specification:
+//! <https://developer.hashicorp.com/terraform/internals/remote-service-discovery>
 
 mod client;
 mod host_block_json;

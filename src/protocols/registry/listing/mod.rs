@@ -4,6 +4,9 @@
 //! `client` chooses the listing. `paged` reads the one below `providers.v1` and `modules.v1`, whose
 //! documents are in `page`. `tofu_index` reads the index of OpenTofu's public registry. `names`
 //! parses the untrusted names of both.
+//!
+//! Specification:
+//! <https://developer.hashicorp.com/terraform/registry/api-docs>
 
 mod client;
 mod names;

@@ -1,5 +1,8 @@
 //! The provider registry protocol, `providers.v1`. `client` makes the requests, and `response` has
 //! the JSON documents.
+//!
+//! Specification:
+//! <https://developer.hashicorp.com/terraform/internals/provider-registry-protocol>
 
 mod client;
 mod error;
