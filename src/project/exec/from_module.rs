@@ -8,7 +8,6 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
 use provender_foundation::fs::{file_names, is_temp_name, normalize_path, to_slash_string};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::copy_module;
-use provender_packages::report::SilentReporter;
 
 /// Whether the tools would copy a module into `dir`.
 pub(super) fn is_empty_target(dir: &Path) -> Result<bool, Diagnostic> {
@@ -36,8 +35,7 @@ pub(super) async fn copy_into(
 ) -> Result<(), Diagnostic> {
     let clients = context.clients(FetchRules::INSTALL)?;
     let cache = context.writable_cache();
-    let downloader = clients.downloader(&SilentReporter, cache.as_ref());
 
-    let copied = copy_module(&clients.modules, &downloader, source, dir).await;
+    let copied = copy_module(&clients.modules, cache.as_ref(), source, dir).await;
     copied.with_context(|| format!("cannot copy module `{}`", source.redacted()))
 }

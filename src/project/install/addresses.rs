@@ -80,9 +80,8 @@ async fn install_registry_module(
     let clients = context.clients(FetchRules::INSTALL)?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
-    let downloader = clients.downloader(&*reporter, cache.as_ref());
 
-    Box::pin(install_module(&clients.modules, &downloader, &request)).await
+    Box::pin(install_module(&clients.modules, cache.as_ref(), &*reporter, &request)).await
 }
 
 /// Whether an argument is a module address, with or without a subdirectory.

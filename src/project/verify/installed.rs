@@ -64,11 +64,12 @@ pub(crate) async fn verify_installed(
     let mut failures = Vec::new();
     let mut checks = Vec::new();
     let mut modules = Vec::new();
+    let ProviderDownloader { cache, reporter, .. } = *downloader;
     for (root_index, root) in request.roots.iter().enumerate() {
-        downloader.reporter.on_root_start(root_index, request.roots.len());
+        reporter.on_root_start(root_index, request.roots.len());
 
         let name = root.name.as_deref();
-        let verified = verify_modules(root, downloader, &request.temp_dir, request.jobs).await;
+        let verified = verify_modules(root, cache, reporter, &request.temp_dir, request.jobs).await;
         let lacks_modules = verified.findings.iter().any(|finding| {
             matches!(
                 finding.kind,

@@ -24,11 +24,11 @@ use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, UserDisp
 use provender_foundation::secret::redact_url;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
+use provender_packages::cache::PackageCache;
 use provender_packages::module::{
     CachedModuleFetcher, ChangeFinder, ModuleRecord, ModulesDir, ModulesManifest, ScratchDir,
     UnlockedReason, find_unlocked_reason, is_locked_package, read_module_lock, start_walk,
 };
-use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Reporter,
 };
@@ -53,7 +53,8 @@ pub(crate) struct ModuleVerification {
 /// it may fetch a package to `temp_dir`.
 pub(crate) async fn verify_modules(
     context: &ConfiguredRoot<'_>,
-    downloader: &ProviderDownloader<'_>,
+    cache: Option<&PackageCache>,
+    reporter: &dyn Reporter,
     temp_dir: &Path,
     jobs: usize,
 ) -> ModuleVerification {
@@ -68,15 +69,14 @@ pub(crate) async fn verify_modules(
         },
         (Ok(Some(lock)), installed) => {
             let finder = ChangeFinder {
-                fetcher: &CachedModuleFetcher::new(context.module_resolver, downloader.cache),
+                fetcher: &CachedModuleFetcher::new(context.module_resolver, cache),
                 scratch: &ScratchDir::new(temp_dir),
                 modules_dir: &ModulesDir::for_root(installed.as_ref().unwrap_or(root)),
                 lock: &lock,
             };
 
             if let Some(installed) = &installed
-                && let Err(error) =
-                    verified.compare(installed, finder, downloader.reporter, jobs).await
+                && let Err(error) = verified.compare(installed, finder, reporter, jobs).await
             {
                 verified.failures.push(error);
             }

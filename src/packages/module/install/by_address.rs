@@ -14,13 +14,13 @@ use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 
+use crate::cache::PackageCache;
 use crate::module::download::{ModuleDownloadError, local_directory};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
 use crate::module::job::ModuleJob;
 use crate::module::resolve::resolver::ModuleResolver;
-use crate::provider::ProviderDownloader;
-use crate::report::{Action, ModuleOutcome, Summary, labelled_span};
+use crate::report::{Action, ModuleOutcome, Reporter, Summary, labelled_span};
 
 /// The arguments of `install ADDRESS --dir DIR` for a registry module.
 #[derive(Debug, Clone)]
@@ -39,7 +39,8 @@ pub struct InstallModuleRequest {
 /// fetched or written. The directory is then unchanged.
 pub async fn install_module(
     resolver: &ModuleResolver,
-    downloader: &ProviderDownloader<'_>,
+    cache: Option<&PackageCache>,
+    reporter: &dyn Reporter,
     request: &InstallModuleRequest,
 ) -> Result<Summary, Diagnostic> {
     let dir = request.dir.clone();
@@ -53,7 +54,7 @@ pub async fn install_module(
     let call = UnresolvedCall::from_command_line(0, module, request.constraints.clone());
 
     let span = labelled_span(&request.module.addr);
-    let installed = install(resolver, downloader, call, &request.dir).instrument(span).await;
+    let installed = install(resolver, cache, call, &request.dir).instrument(span).await;
     if let Err(ModuleInstallError::Fetch(ModuleDownloadError::Disk(error))) = &installed
         && is_not_empty_error(error)
     {
@@ -64,7 +65,7 @@ pub async fn install_module(
         .map_err(|error| resolver.explain(error))
         .with_context(|| format!("cannot install module `{source}`"))?;
     let outcome = ModuleOutcome::new("", source, version.as_ref(), Action::Installed);
-    downloader.reporter.on_module_change(&outcome);
+    reporter.on_module_change(&outcome);
     Ok(Summary { modules: vec![outcome], ..Summary::default() })
 }
 
@@ -75,7 +76,7 @@ pub async fn install_module(
 /// unchanged.
 pub async fn copy_module(
     resolver: &ModuleResolver,
-    downloader: &ProviderDownloader<'_>,
+    cache: Option<&PackageCache>,
     source: &ModuleSource,
     dir: &Path,
 ) -> Result<(), Diagnostic> {
@@ -86,9 +87,7 @@ pub async fn copy_module(
         let call = UnresolvedCall::from_command_line(0, source.clone(), None);
         resolver.register_call_host(&call);
         let files = staged.path().join("module").checked()?.to_owned();
-        install(resolver, downloader, call, &files)
-            .await
-            .map_err(|error| resolver.explain(error))?;
+        install(resolver, cache, call, &files).await.map_err(|error| resolver.explain(error))?;
         files
     };
 
@@ -105,11 +104,11 @@ pub async fn copy_module(
 
 async fn install(
     resolver: &ModuleResolver,
-    downloader: &ProviderDownloader<'_>,
+    cache: Option<&PackageCache>,
     call: UnresolvedCall,
     dir: &Path,
 ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
-    let module_fetcher = CachedModuleFetcher::new(resolver, downloader.cache);
+    let module_fetcher = CachedModuleFetcher::new(resolver, cache);
     let resolved =
         resolver.resolve(ModuleJob::new(call, None), module_fetcher.offline_versions()).await;
     let resolved = resolved.map_err(|(_, error)| error)?;
