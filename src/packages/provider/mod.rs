@@ -31,9 +31,8 @@ pub use fetch::downloader::{
 pub use fetch::scheduler::{PreparedWork, WorkerSlot, run_largest_first};
 pub use fetch::signer_files::{add_signers, today};
 pub use fetch::streaming_unpack::UnpackMode;
-pub use install::hardlink_pool::HardlinkPool;
 pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, UnlockedEntryPolicy};
-pub use install::providers_dir::{HardLinks, ProvidersDir, StagedPackage};
+pub use install::providers_dir::{HardLinks, HardlinkPool, ProvidersDir, StagedPackage};
 pub use locked_hashes::{LockMode, LockedHashes};
 pub use select::release_policy::ReleasePolicy;
 pub use select::requirement::{ProviderRequirement, RequirementKind, VersionLimit};

@@ -8,23 +8,18 @@
 mod addresses;
 mod directory;
 mod installer;
-mod lock_update;
-mod locked;
+mod lock_files;
 mod modules;
+mod options;
 mod packages;
 mod pending;
-mod plan;
 mod plugin_cache;
 mod provider;
-mod request;
 mod roots;
 mod run;
-mod units;
 
 pub use addresses::install_addresses;
-pub use lock_update::LockUpdate;
-pub use request::InstallRequest;
-pub(crate) use roots::ensure_separate_data_dirs;
+pub use options::{InstallOptions, InstallRequest, LockUpdate};
 pub use roots::install_roots;
-pub(crate) use run::unlocked_modules_note;
-pub use run::{InstallOptions, InstallReport, install, preview_install};
+pub use run::{InstallReport, install, preview_install};
+pub(crate) use run::{ensure_separate_data_dirs, unlocked_modules_note};

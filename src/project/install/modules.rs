@@ -12,8 +12,7 @@ use provender_packages::module::{
 use provender_packages::provider::{LockMode, ProviderDownloader};
 use provender_packages::report::SilentReporter;
 
-use crate::install::lock_update::LockUpdate;
-use crate::install::request::InstallRequest;
+use crate::install::options::{InstallRequest, LockUpdate};
 use crate::resolve::{
     Batch, LoadedLocks, LockDiff, ModuleReadMode, ParsedRoot, ResolveOptions, ResolvedCall,
     ResolvedRoot, Resolver, UnusedEntries,
@@ -44,7 +43,7 @@ pub(super) struct BatchInstaller<'a> {
 
 /// A root module whose modules are installed next.
 struct RootAwaitingModules<'a> {
-    context: &'a ConfiguredRoot<'a>,
+    root: &'a ConfiguredRoot<'a>,
     walk: Option<ModuleWalk>,
     /// The module lock to install, if it replaces the one on disk.
     new_lock: Option<ModuleLock>,
@@ -68,7 +67,7 @@ impl RootAwaitingModules<'_> {
         if let Some((_, error)) = resolved.failed_calls().next() {
             // Offline, a module that the tool has installed is still usable without a lock entry.
             let may_stay_unlocked =
-                self.context.module_resolver.is_offline() && lock_mode == LockMode::Keep;
+                self.root.module_resolver.is_offline() && lock_mode == LockMode::Keep;
             return if may_stay_unlocked { Ok(()) } else { Err(error.clone()) };
         }
 
@@ -124,23 +123,23 @@ impl<'a> BatchInstaller<'a> {
         Box::pin(self.resolve_changed_calls(&mut roots)).await;
 
         let InstallRequest { lock_mode, write_mode, .. } = *self.request;
-        let targets = roots.iter_mut().flatten().filter_map(|root| {
+        let targets = roots.iter_mut().flatten().filter_map(|awaiting| {
             Some(ModulesTarget {
-                installer: &self.installers[&root.context.source_id],
-                walk: root.walk.take()?,
-                root: &root.context.module,
-                root_name: root.context.name.as_deref(),
-                lock: root.new_lock.as_ref().or(root.result.locks.modules.as_ref()),
+                installer: &self.installers[&awaiting.root.source_id],
+                walk: awaiting.walk.take()?,
+                root: &awaiting.root.module,
+                root_name: awaiting.root.name.as_deref(),
+                lock: awaiting.new_lock.as_ref().or(awaiting.result.locks.modules.as_ref()),
                 // A new lock has the upgraded versions already.
-                lock_mode: if root.new_lock.is_some() { LockMode::Keep } else { lock_mode },
+                lock_mode: if awaiting.new_lock.is_some() { LockMode::Keep } else { lock_mode },
             })
         });
         let installed = install_modules(targets.collect(), write_mode).await;
 
         // Either every readable root module has a result, or only providers are in scope.
         let mut installed = installed.into_iter();
-        let results = roots.into_iter().map(|root| {
-            let mut result = root?.result;
+        let results = roots.into_iter().map(|awaiting| {
+            let mut result = awaiting?.result;
             result.installed = installed.next().transpose()?;
             Ok(result)
         });
@@ -158,10 +157,10 @@ impl<'a> BatchInstaller<'a> {
         let mut changed = Vec::new();
         let mut pinned = Vec::new();
         for slot in roots {
-            if let Ok(root) = slot
-                && root.needs_resolution(lock_mode)
+            if let Ok(awaiting) = slot
+                && awaiting.needs_resolution(lock_mode)
             {
-                pinned.push((root.context, &overrides));
+                pinned.push((awaiting.root, &overrides));
                 changed.push(slot);
             }
         }
@@ -169,11 +168,11 @@ impl<'a> BatchInstaller<'a> {
         for (slot, resolved) in
             changed.into_iter().zip(self.resolver.resolve_modules(&pinned).await)
         {
-            let Ok(root) = slot else { continue };
-            let fetcher = &self.installers[&root.context.source_id].module_fetcher;
-            fetcher.reuse_packages(self.resolver.module_fetcher(root.context)).await;
+            let Ok(awaiting) = slot else { continue };
+            let fetcher = &self.installers[&awaiting.root.source_id].module_fetcher;
+            fetcher.reuse_packages(self.resolver.module_fetcher(awaiting.root)).await;
 
-            if let Err(error) = resolved.and_then(|resolved| root.relock(resolved, lock_mode)) {
+            if let Err(error) = resolved.and_then(|resolved| awaiting.relock(resolved, lock_mode)) {
                 *slot = Err(error);
             }
         }
@@ -194,6 +193,6 @@ impl<'a> BatchInstaller<'a> {
         let lock_update = LockUpdate::for_root(self.request, root).await;
         let result =
             RootWithModules { locks, lock_update, relocked: BTreeMap::new(), installed: None };
-        Ok(RootAwaitingModules { context: root, walk, new_lock: None, result })
+        Ok(RootAwaitingModules { root, walk, new_lock: None, result })
     }
 }

@@ -22,26 +22,25 @@ use provender_packages::provider::{
 use provender_packages::report::{WriteMode, package_error, package_span};
 
 use crate::install::pending::PendingInstall;
-use crate::install::plan::ProviderPlan;
-use crate::install::provider::RequiredProvider;
+use crate::install::provider::{ProviderInRoot, ProviderPlan};
 use crate::roots::SourceId;
 
 /// The packages, each with the root modules that need it, in their order.
-pub(crate) type InstallResolution<'a> = BTreeMap<PackageId, Vec<&'a PendingInstall<'a>>>;
+pub(crate) type PackagesToInstall<'a> = BTreeMap<PackageId, Vec<&'a PendingInstall<'a>>>;
 
-/// Installs all packages in the root modules `roots`, `jobs` at a time.
-pub(crate) async fn install_packages<'a>(
-    roots: &[&'a PendingInstall<'a>],
-    resolution: InstallResolution<'a>,
+/// Installs all packages in their root modules, `jobs` at a time.
+pub(crate) async fn install_providers<'a>(
+    installs: &[&'a PendingInstall<'a>],
+    packages: PackagesToInstall<'a>,
     downloader: &ProviderDownloader<'_>,
     jobs: usize,
 ) {
-    downloader.reporter.on_plan(resolution.values().map(Vec::len).sum());
+    downloader.reporter.on_plan(packages.values().map(Vec::len).sum());
 
-    let with_packages = roots.iter().filter(|root| root.state.has_pending_packages());
-    let with_packages = with_packages.filter(|root| root.writes_data_dir());
+    let with_packages = installs.iter().filter(|install| install.state.has_pending_packages());
+    let with_packages = with_packages.filter(|install| install.writes_data_dir());
     let data_dirs =
-        with_packages.map(|root| root.state.root.module.data_dir.unchecked().to_owned());
+        with_packages.map(|install| install.state.root.module.data_dir.unchecked().to_owned());
     let run = InstallRun {
         downloader,
         check_permits: Semaphore::new(jobs),
@@ -49,9 +48,9 @@ pub(crate) async fn install_packages<'a>(
         temp_cache_dirs: data_dirs.collect(),
     };
 
-    let prepare = |(id, roots)| run.prepare(id, roots);
+    let prepare = |(id, installs)| run.prepare(id, installs);
     let install = |package, slot| run.install(package, slot);
-    run_largest_first(resolution, jobs, |(id, _)| package_span(id), prepare, install).await;
+    run_largest_first(packages, jobs, |(id, _)| package_span(id), prepare, install).await;
 }
 
 /// A package that is missing in some root modules.
@@ -70,14 +69,14 @@ impl FailuresBySource {
     /// Returns the error for a failure, and records it if the other root modules would fail, too.
     fn record(
         &mut self,
-        root: &PendingInstall<'_>,
+        install: &PendingInstall<'_>,
         id: &PackageId,
         failure: PackageError,
     ) -> Diagnostic {
         let is_package_error = failure.is_package_error();
-        let error = package_error(root.state.options.verb(), id, failure);
+        let error = package_error(install.state.options.verb(), id, failure);
         if is_package_error {
-            self.0.insert(root.state.root.source_id, error.clone());
+            self.0.insert(install.state.root.source_id, error.clone());
         }
         error
     }
@@ -100,33 +99,33 @@ impl InstallRun<'_> {
     async fn prepare<'s>(
         &self,
         id: PackageId,
-        roots: Vec<&'s PendingInstall<'s>>,
+        installs: Vec<&'s PendingInstall<'s>>,
     ) -> PreparedWork<MissingPackage<'s>, ()> {
         // Units and stacks all lock the same cache entry. They queue here, because waiting for a
         // file lock means polling.
         let cache_entry = Mutex::new(());
-        let checks = roots.into_iter().map(async |root| {
-            let is_cache_only = root.state.root.module.is_cache_only();
+        let checks = installs.into_iter().map(async |install| {
+            let is_cache_only = install.state.root.module.is_cache_only();
             let _guard = if is_cache_only { Some(cache_entry.lock().await) } else { None };
-            (root, self.plan(root, &id).await)
+            (install, self.plan(install, &id).await)
         });
 
         let mut missing = Vec::new();
-        for (root, plan) in join_all(checks).await {
+        for (install, plan) in join_all(checks).await {
             match plan {
                 Ok(None) => {}
-                Ok(Some(plan)) => missing.push((root, plan)),
+                Ok(Some(plan)) => missing.push((install, plan)),
                 Err(failure) => {
-                    let error = package_error(root.state.options.verb(), &id, failure);
-                    root.record(&id, Err(error)).await;
+                    let error = package_error(install.state.options.verb(), &id, failure);
+                    install.record(&id, Err(error)).await;
                 }
             }
         }
 
         let meta = match missing.first() {
             None => return PreparedWork::Done(()),
-            Some((root, ProviderPlan::Download)) => {
-                Some(root.state.root.source.package_meta(&id).await.map_err(PackageError::from))
+            Some((install, ProviderPlan::Download)) => {
+                Some(install.state.root.source.package_meta(&id).await.map_err(PackageError::from))
             }
             Some(_) => None,
         };
@@ -137,27 +136,27 @@ impl InstallRun<'_> {
         PreparedWork::Work { size, work: MissingPackage { id, missing, meta } }
     }
 
-    /// Makes the plan for a package in `root`. Applies the plan at once if it needs no worker, and
+    /// Makes the plan for a package in one root module. Applies the plan at once if it needs no worker, and
     /// returns it otherwise.
     async fn plan(
         &self,
-        root: &PendingInstall<'_>,
+        install: &PendingInstall<'_>,
         id: &PackageId,
     ) -> Result<Option<ProviderPlan>, PackageError> {
         let _permit = self.check_permits.acquire().await;
-        let provider = RequiredProvider::new(root, id, self.downloader);
+        let provider = ProviderInRoot::new(install, id, self.downloader);
 
         let result = match ProviderPlan::new(provider.observe().await?) {
             plan @ (ProviderPlan::FromCache | ProviderPlan::Download) => return Ok(Some(plan)),
             plan @ (ProviderPlan::Keep | ProviderPlan::Link(_))
-                if root.request.write_mode == WriteMode::DryRun =>
+                if install.request.write_mode == WriteMode::DryRun =>
             {
                 provider.preview(&plan).await?
             }
             ProviderPlan::Keep => provider.keep().await?,
             ProviderPlan::Link(entry) => provider.link(entry).await?,
         };
-        root.record(id, Ok(result)).await;
+        install.record(id, Ok(result)).await;
         Ok(None)
     }
 
@@ -171,21 +170,23 @@ impl InstallRun<'_> {
 
         let MissingPackage { id, missing, mut meta } = package;
         let mut failures = FailuresBySource::default();
-        for (root, plan) in missing {
+        for (install, plan) in missing {
             if plan == ProviderPlan::Download
-                && let Some(earlier_error) = failures.0.get(&root.state.root.source_id)
+                && let Some(earlier_error) = failures.0.get(&install.state.root.source_id)
             {
-                root.record(&id, Err(earlier_error.clone())).await;
+                install.record(&id, Err(earlier_error.clone())).await;
                 continue;
             }
 
-            let provider = RequiredProvider::new(root, &id, &downloader);
-            let result = match (meta.take().transpose(), root.request.write_mode) {
+            let provider = ProviderInRoot::new(install, &id, &downloader);
+            let result = match (meta.take().transpose(), install.request.write_mode) {
                 (Err(failure), _) => Err(failure),
                 (Ok(_), WriteMode::DryRun) => provider.preview(&plan).await,
                 (Ok(meta), WriteMode::Write) => provider.fetch(meta, &slot).await,
             };
-            root.record(&id, result.map_err(|failure| failures.record(root, &id, failure))).await;
+            install
+                .record(&id, result.map_err(|failure| failures.record(install, &id, failure)))
+                .await;
         }
     }
 

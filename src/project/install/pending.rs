@@ -2,29 +2,28 @@
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::fmt::Display;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLocks};
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, ReasonDetail, ReasonKind, UserDisplay,
-};
+use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
-use provender_packages::report::{Reporter, Summary, WarningMode, WriteMode};
+use provender_packages::report::{
+    Reporter, Summary, WarningMode, WriteMode, outdated_lock_error, update_locks_hint,
+};
 
-use crate::install::lock_update::{LockUpdate, is_incomplete, update_module_lock};
-use crate::install::locked::ensure_locks_current;
+use crate::install::lock_files::{difference, is_incomplete, update_module_lock};
 use crate::install::modules::RootWithModules;
+use crate::install::options::{InstallRequest, LockUpdate};
 use crate::install::provider::PackageResult;
-use crate::install::request::InstallRequest;
 use crate::resolve::{
-    LockDiff, ProviderConstraints, ResolvedRoot, SelectedProviders, UnusedEntries, VersionOverrides,
+    LockDiff, ProviderConstraints, ResolvedRoot, SelectedProviders, UnusedEntries,
+    VersionOverrides, contradiction_error, lock_again,
 };
 use crate::roots::{
     ConfigRequirements, ConfiguredRoot, DependencyScope, LockingCommand, LockingSettings,
@@ -250,12 +249,6 @@ impl<'a> PendingInstall<'a> {
     }
 }
 
-/// The error with which a dry run reports that `install` would change `path`.
-pub(super) fn difference(path: impl Display) -> Diagnostic {
-    let fact = ReasonDetail::new(format!("`{path}`"), "would change");
-    ErrorKind::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
-}
-
 /// The providers that nothing requires, and whose lock entries are not written again.
 fn dropped_entries(
     resolved: &ResolvedRoot,
@@ -354,4 +347,61 @@ fn read_installed_requirements(root: &RootModule) -> Result<ConfigRequirements, 
     }
 
     Ok(required)
+}
+
+/// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
+/// for its modules, in which the calls that are not locked have failed already.
+fn ensure_locks_current(
+    root: &ConfiguredRoot<'_>,
+    resolved: &ResolvedRoot,
+    modules: &Summary,
+    unused: UnusedEntries,
+    reporter: &dyn Reporter,
+) -> Result<(), Diagnostic> {
+    let mut diff = LockDiff::new(resolved, unused);
+    diff.keep_and_note_overridden_calls(resolved, root.name.as_deref(), reporter);
+    diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
+
+    for (addr, constraints) in resolved.constraints() {
+        if diff.providers.iter().any(|(changed, _)| changed == addr)
+            && constraints.is_contradictory()
+        {
+            let graph = &resolved.required().graph;
+            return Err(contradiction_error(graph, addr, constraints, root.module.tool));
+        }
+    }
+
+    // If a module has failed, its error is more useful than one about a leftover lock entry.
+    if !modules.errors().all(Diagnostic::is_outdated_lock) {
+        diff.modules.clear();
+    }
+
+    if diff.modules.is_empty() && diff.providers.is_empty() {
+        return Ok(());
+    }
+    Err(mismatch_error(&diff, resolved, modules))
+}
+
+/// One error for `diff`, and for the calls among `modules` that are not locked.
+fn mismatch_error(diff: &LockDiff, resolved: &ResolvedRoot, modules: &Summary) -> Diagnostic {
+    let mut changes = [diff.describe_providers(), diff.describe_modules()].concat();
+    let mut facts = [diff.provider_facts(resolved), diff.module_facts()].concat();
+    let mut hints = vec![repair_hint(diff)];
+
+    for module in &modules.modules {
+        let error = module.error.as_ref().filter(|error| error.is_outdated_lock());
+        if let Some(reason) = error.and_then(Diagnostic::reason) {
+            changes.push(format!("module `{}` has no matching entry", module.key));
+            facts.extend_from_slice(&reason.facts);
+            hints.extend(error.into_iter().flat_map(Diagnostic::hints));
+        }
+    }
+
+    let message = format!("the lock files do not match the configuration: {}", changes.join("; "));
+    outdated_lock_error(message, facts).with_hints(Hint::merge(hints))
+}
+
+fn repair_hint(diff: &LockDiff) -> Hint {
+    let needs_downgrade = diff.providers.iter().any(|(_, change)| change.needs_downgrade());
+    update_locks_hint(diff.repair_command(lock_again(needs_downgrade)))
 }

@@ -1,13 +1,16 @@
 //! One provider package in one root module: observes where it is, and previews or applies its
 //! [`ProviderPlan`].
 
+use std::path::Path;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{LockSuggestion, UserDisplay, hint};
+use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{LinkMode, NeededContent};
+use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
     CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderDownloader,
     Supplier, WorkerSlot,
@@ -15,24 +18,58 @@ use provender_packages::provider::{
 use provender_packages::report::{Action, PackageOutcome};
 
 use crate::install::installer::{InstallJob, ProviderInstaller};
-use crate::install::pending::{PendingInstall, difference};
-use crate::install::plan::{LocalAvailability, ProviderPlan};
+use crate::install::lock_files::difference;
+use crate::install::pending::PendingInstall;
 use crate::install::plugin_cache::{self, PluginCacheEntry};
-use crate::install::units::ProviderCacher;
-use crate::lock::attribute_cached_hashes;
+use crate::lock::{PackageHasher, attribute_cached_hashes};
 use crate::roots::{HashCommand, HashRules, HashedPackage, unattributed_hashes};
 
 /// The result for a package, and its new lock entry.
 pub(super) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
 
+/// Where a package is on this machine. Each field costs disk reads, so the observation ends with
+/// the first copy that it finds.
+#[derive(Debug, Default)]
+pub(super) struct LocalAvailability {
+    /// Whether the destination has the files that the lock file requires.
+    pub(super) is_installed: bool,
+    /// The entry in the tools' plugin cache, if the tools would use it.
+    pub(super) plugin_cache_entry: Option<PluginCacheEntry>,
+    /// Whether the package is locked, and the package cache has that version.
+    pub(super) is_cached: bool,
+}
+
+/// The cheapest way to get a package into its destination.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum ProviderPlan {
+    Keep,
+    /// Links to this entry of the tools' plugin cache.
+    Link(PluginCacheEntry),
+    /// Takes the package from the package cache. If the cached package is damaged or matches no
+    /// locked hash, it is downloaded after all.
+    FromCache,
+    Download,
+}
+
+impl ProviderPlan {
+    pub(super) fn new(observation: LocalAvailability) -> Self {
+        match observation {
+            LocalAvailability { is_installed: true, .. } => Self::Keep,
+            LocalAvailability { plugin_cache_entry: Some(entry), .. } => Self::Link(entry),
+            LocalAvailability { is_cached: true, .. } => Self::FromCache,
+            LocalAvailability { .. } => Self::Download,
+        }
+    }
+}
+
 /// A package that a root module needs. For a unit or a stack, its destination is the package cache.
-pub(super) struct RequiredProvider<'p> {
+pub(super) struct ProviderInRoot<'p> {
     install: &'p PendingInstall<'p>,
     id: &'p PackageId,
     downloader: ProviderDownloader<'p>,
 }
 
-impl<'p> RequiredProvider<'p> {
+impl<'p> ProviderInRoot<'p> {
     pub(super) fn new(
         install: &'p PendingInstall<'p>,
         id: &'p PackageId,
@@ -254,5 +291,76 @@ impl<'p> RequiredProvider<'p> {
             lock,
             " to make both faster"
         ));
+    }
+}
+
+/// Adds the providers of a unit to the cache.
+pub(super) struct ProviderCacher<'c>(PackageHasher<'c>);
+
+impl<'c> ProviderCacher<'c> {
+    pub(super) fn new(cached_fetcher: CachedProviderFetcher<'c>, temp_dir: &'c Path) -> Self {
+        Self(PackageHasher { cached_fetcher, temp_dir, needed: NeededContent::Files })
+    }
+
+    /// The cached package that a locked hash matches. Makes no requests.
+    pub(super) async fn lookup(
+        &self,
+        id: &PackageId,
+        locked: LockedHashes<'_>,
+    ) -> Result<Option<HashedPackage>, PackageError> {
+        self.0.lookup_cached(id, locked.hashes().unwrap_or_default()).await
+    }
+
+    /// Obtains a package, and fails if it does not match the lock file.
+    pub(super) async fn fetch(
+        &self,
+        id: &PackageId,
+        meta: Option<PackageMeta>,
+        locked: LockedHashes<'_>,
+        slot: &WorkerSlot,
+    ) -> Result<HashedPackage, PackageError> {
+        if let Some(cached) = self.lookup(id, locked).await? {
+            return Ok(cached);
+        }
+
+        let meta = match meta {
+            Some(meta) => meta,
+            None => self.0.cached_fetcher.source.package_meta(id).await?,
+        };
+        let hashed = self.0.hash(meta, slot).await?;
+
+        let lock_match = compare(&hashed, locked.hashes().unwrap_or_default());
+        locked.check(lock_match, &hashed.archive, &hashed.h1)?;
+        Ok(hashed)
+    }
+}
+
+fn compare(hashed: &HashedPackage, locked: &[PackageHash]) -> LockMatch {
+    if hashed.hashes().any(|hash| locked.contains(hash)) {
+        LockMatch::Matches
+    } else if locked.iter().all(|hash| hash.scheme() == HashScheme::Other) {
+        LockMatch::NothingToCompare
+    } else {
+        LockMatch::Mismatch { got: hashed.hashes().cloned().collect() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plan_takes_the_nearest_copy() {
+        let entry = || PluginCacheEntry { h1: "h1:a".parse().unwrap(), verdict: None };
+
+        for (is_installed, plugin_cache_entry, is_cached, expected) in [
+            (true, Some(entry()), true, ProviderPlan::Keep),
+            (false, Some(entry()), true, ProviderPlan::Link(entry())),
+            (false, None, true, ProviderPlan::FromCache),
+            (false, None, false, ProviderPlan::Download),
+        ] {
+            let observation = LocalAvailability { is_installed, plugin_cache_entry, is_cached };
+            assert_eq!(ProviderPlan::new(observation), expected);
+        }
     }
 }

@@ -9,65 +9,23 @@ use std::path::Path;
 
 use provender_configuration::RootModule;
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, ResolvedPath};
+use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderDownloader, ProvidersDir};
 use provender_packages::report::{Summary, WriteMode};
 
-use crate::install::lock_update::OtherPlatforms;
 use crate::install::modules::BatchInstaller;
-use crate::install::packages::{InstallResolution, install_packages};
+use crate::install::options::{InstallRequest, LockUpdate};
+use crate::install::packages::{PackagesToInstall, install_providers};
 use crate::install::pending::PendingInstall;
-use crate::install::request::InstallRequest;
+use crate::lock::{LockOptions, NeededPackages, PlatformDetector, hash_packages, needed_packages};
 use crate::resolve::{
     Batch, KeptProviders, LockDiff, ParsePurpose, ProviderSelection, RootBatcher, select_providers,
 };
-use crate::roots::{ConfiguredRoot, read_locks, warn_about_written_locks};
-
-/// Removes the temporary files that killed runs without a cache have left in data directories.
-fn remove_stale_temps(data_dirs: &[ConfinedPath]) {
-    for dir in data_dirs.iter().filter(|dir| dir.unchecked().is_dir()) {
-        if let Err(error) = fs::remove_stale_temps(dir) {
-            tracing::info!("{error}: {}", error.source);
-        }
-    }
-}
-
-/// Fails if two root modules have the same data directory, under any name. Each would replace the
-/// packages and the module manifest of the other.
-pub(crate) fn ensure_separate_data_dirs<'r>(
-    roots: impl IntoIterator<Item = &'r RootModule>,
-) -> Result<(), Diagnostic> {
-    let resolve = |dir: &Path| {
-        ResolvedPath::resolve(dir).map_or_else(|_| dir.to_owned(), |resolved| resolved.target)
-    };
-
-    let mut owners = BTreeMap::new();
-    for root in roots.into_iter().filter(|root| !root.is_cache_only()) {
-        // A symlink in the checkout fails later, and only for its own root module.
-        let Ok(data_dir) = root.data_dir.checked().map(resolve) else {
-            continue;
-        };
-
-        if let Some(other) = owners.insert(data_dir.clone(), &root.dir)
-            && resolve(other) != resolve(&root.dir)
-        {
-            let message = format!(
-                "`{}` and `{}` have the same data directory `{}`",
-                other.user_display(),
-                root.dir.user_display(),
-                data_dir.user_display()
-            );
-            let hint = "unset `TF_DATA_DIR`, or set it to a relative path inside the root module";
-            return Err(ErrorKind::Local.error(message).hint(hint));
-        }
-    }
-
-    Ok(())
-}
+use crate::roots::{ConfiguredRoot, HashCommand, read_locks, warn_about_written_locks};
 
 /// Installs the modules and providers that the root modules require, and writes their lock files.
 /// If a provider of a root module fails, its lock file does not change (facts/providers 5.9), but
@@ -98,17 +56,17 @@ pub async fn install_roots(
     let installs = select_versions(installs, request).await;
 
     let readable: Vec<_> = installs.iter().filter_map(|install| install.as_ref().ok()).collect();
-    let resolution = needed_packages(&readable, request);
+    let packages = register_packages(&readable, request);
     let other_platforms = Box::pin(OtherPlatforms::find(&readable, downloader, request)).await;
     for install in &readable {
         // A root module without requirements may still have to update its lock file.
         install.finish_if_complete().await;
     }
 
-    install_packages(&readable, resolution.clone(), downloader, request.jobs).await;
+    install_providers(&readable, packages.clone(), downloader, request.jobs).await;
     Box::pin(other_platforms.hash(&readable, downloader)).await;
 
-    for (id, installs) in resolution {
+    for (id, installs) in packages {
         for install in installs {
             install.replace_forbidden_links(&id, downloader.cache).await;
         }
@@ -130,18 +88,12 @@ pub async fn install_roots(
     installs.map(|install| install.map(|install| install.state.into_summary())).collect()
 }
 
-/// Replaces hard links with copies for packages whose hashes are not locked after a failure. A
-/// later `init` would unpack over these files, which other root modules share.
-async fn break_unlocked_links(root: &RootModule, cache: Option<&PackageCache>) {
-    // The tools install nothing with a broken lock file.
-    let Ok(locks) = read_locks(root) else { return };
-    let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
-    let cache = cache.cloned();
-
-    let result =
-        run_blocking(move || providers_dir.break_unlocked_links(&locks, cache.as_ref())).await;
-    if let Err(error) = result {
-        tracing::warn!("{error}: {}", error.source);
+/// Removes the temporary files that killed runs without a cache have left in data directories.
+fn remove_stale_temps(data_dirs: &[ConfinedPath]) {
+    for dir in data_dirs.iter().filter(|dir| dir.unchecked().is_dir()) {
+        if let Err(error) = fs::remove_stale_temps(dir) {
+            tracing::info!("{error}: {}", error.source);
+        }
     }
 }
 
@@ -192,11 +144,11 @@ async fn select_versions<'a>(
 }
 
 /// The selected packages, each with the root modules that need it.
-fn needed_packages<'a>(
+fn register_packages<'a>(
     installs: &[&'a PendingInstall<'a>],
     request: &InstallRequest<'_>,
-) -> InstallResolution<'a> {
-    let mut packages = InstallResolution::new();
+) -> PackagesToInstall<'a> {
+    let mut packages = PackagesToInstall::new();
     for &install in installs {
         for (addr, version) in install.state.selected_versions() {
             if install.state.add_pending_package() {
@@ -208,4 +160,81 @@ fn needed_packages<'a>(
     }
 
     packages
+}
+
+/// The packages that new lock entries need besides the installed ones. Their root modules write no
+/// lock file before [`Self::hash`].
+pub(super) struct OtherPlatforms<'a> {
+    packages: NeededPackages<'a>,
+    options: LockOptions,
+}
+
+impl<'a> OtherPlatforms<'a> {
+    pub(super) async fn find(
+        installs: &[&'a PendingInstall<'a>],
+        downloader: &ProviderDownloader<'_>,
+        request: &InstallRequest<'_>,
+    ) -> Self {
+        let options = LockOptions {
+            write_mode: request.write_mode,
+            is_check: false,
+            requires_all_platforms: false,
+            jobs: request.jobs,
+            temp_dir: request.temp_dir.clone(),
+        };
+
+        let mut changed = Vec::new();
+        for install in installs {
+            let state = &install.state;
+            if install.lock_update == LockUpdate::LikeInit || !install.writes_data_dir() {
+                continue;
+            }
+
+            let locks = &state.resolved.locks().on_disk.providers;
+            for (addr, version) in state.selected_versions() {
+                if !state.has_failed()
+                    && locks.get(addr).is_none_or(|lock| lock.version != *version)
+                {
+                    changed.push((state, addr, version));
+                }
+            }
+        }
+
+        let locked_platforms = PlatformDetector::new(downloader, &options);
+        let packages =
+            needed_packages(changed, Some(&request.platform), &options, &locked_platforms).await;
+        Self { packages, options }
+    }
+
+    /// Adds the hashes to the new entries, and writes the lock files that have waited for them.
+    pub(super) async fn hash(
+        mut self,
+        installs: &[&PendingInstall<'_>],
+        downloader: &ProviderDownloader<'_>,
+    ) {
+        let mut waiting = installs.to_vec();
+        waiting.retain(|install| install.state.has_pending_packages());
+
+        self.packages.retain(|_, states| !states.iter().all(|state| state.has_failed()));
+        hash_packages(self.packages, HashCommand::Install, downloader, &self.options).await;
+
+        for install in waiting {
+            install.finish_if_complete().await;
+        }
+    }
+}
+
+/// Replaces hard links with copies for packages whose hashes are not locked after a failure. A
+/// later `init` would unpack over these files, which other root modules share.
+async fn break_unlocked_links(root: &RootModule, cache: Option<&PackageCache>) {
+    // The tools install nothing with a broken lock file.
+    let Ok(locks) = read_locks(root) else { return };
+    let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
+    let cache = cache.cloned();
+
+    let result =
+        run_blocking(move || providers_dir.break_unlocked_links(&locks, cache.as_ref())).await;
+    if let Err(error) = result {
+        tracing::warn!("{error}: {}", error.source);
+    }
 }

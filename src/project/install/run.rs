@@ -1,60 +1,27 @@
 //! `install` for the root modules of a run.
 
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use provender_configuration::RootModuleKind;
-use provender_foundation::address::Platform;
+use provender_configuration::{RootModule, RootModuleKind};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, ReasonKind, Suggestion, UserDisplay, hint,
 };
+use provender_foundation::fs::ResolvedPath;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Action, Summary, WriteMode};
 
-use crate::install::lock_update::LockUpdate;
-use crate::install::pending::difference;
-use crate::install::request::InstallRequest;
-use crate::install::roots::{ensure_separate_data_dirs, install_roots};
+use crate::install::lock_files::difference;
+use crate::install::options::{InstallOptions, InstallRequest, LockUpdate};
+use crate::install::roots::install_roots;
 use crate::lock::OutdatedFile;
-use crate::resolve::UnusedEntries;
 use crate::roots::{
-    ConfiguredRoot, DependencyScope, RunSummary, SearchMode, SelectedRoots, explain_other_tool,
-    update_copies,
+    ConfiguredRoot, RunSummary, SearchMode, SelectedRoots, explain_other_tool, update_copies,
 };
-
-/// What to install in each root module.
-#[derive(Debug)]
-pub struct InstallOptions {
-    pub platform: Platform,
-    pub lock_mode: LockMode,
-    pub scope: DependencyScope,
-}
-
-impl InstallOptions {
-    /// The request for `roots`, with the settings of the run.
-    pub(crate) fn request<'s>(
-        &self,
-        context: &RunContext<'_>,
-        roots: Vec<ConfiguredRoot<'s>>,
-    ) -> InstallRequest<'s> {
-        InstallRequest {
-            roots,
-            platform: self.platform.clone(),
-            lock_mode: self.lock_mode,
-            lock_update: LockUpdate::LikeInit,
-            unused_entries: UnusedEntries::RemoveIfSafe,
-            changed_files: ChangedFiles::Keep,
-            write_mode: WriteMode::Write,
-            link_mode: context.cache.link_mode,
-            jobs: context.settings.jobs,
-            scope: self.scope,
-            temp_dir: context.temp_dir(),
-        }
-    }
-}
 
 /// What `install` has done in each root module.
 #[derive(Debug, Serialize)]
@@ -199,6 +166,39 @@ async fn run(
     }
 
     Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed(), write_mode })
+}
+
+/// Fails if two root modules have the same data directory, under any name. Each would replace the
+/// packages and the module manifest of the other.
+pub(crate) fn ensure_separate_data_dirs<'r>(
+    roots: impl IntoIterator<Item = &'r RootModule>,
+) -> Result<(), Diagnostic> {
+    let resolve = |dir: &Path| {
+        ResolvedPath::resolve(dir).map_or_else(|_| dir.to_owned(), |resolved| resolved.target)
+    };
+
+    let mut owners = BTreeMap::new();
+    for root in roots.into_iter().filter(|root| !root.is_cache_only()) {
+        // A symlink in the checkout fails later, and only for its own root module.
+        let Ok(data_dir) = root.data_dir.checked().map(resolve) else {
+            continue;
+        };
+
+        if let Some(other) = owners.insert(data_dir.clone(), &root.dir)
+            && resolve(other) != resolve(&root.dir)
+        {
+            let message = format!(
+                "`{}` and `{}` have the same data directory `{}`",
+                other.user_display(),
+                root.dir.user_display(),
+                data_dir.user_display()
+            );
+            let hint = "unset `TF_DATA_DIR`, or set it to a relative path inside the root module";
+            return Err(ErrorKind::Local.error(message).hint(hint));
+        }
+    }
+
+    Ok(())
 }
 
 /// Says in one line if the run has left anything for `lock` to do.

@@ -1,7 +1,6 @@
 //! The directories from which the tools run providers: `.terraform/providers` (`providers_dir`) and
 //! the `plugin_cache`.
 
-pub(super) mod hardlink_pool;
 pub(super) mod plugin_cache;
 pub(super) mod providers_dir;
 mod providers_dir_scan;

@@ -1,9 +1,11 @@
 //! A directory of unpacked packages: `.terraform/providers` of a root module, or a filesystem
 //! mirror in the unpacked layout (facts/providers 6.1, 6.9).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{PackageId, ProviderAddr};
@@ -13,7 +15,6 @@ use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, Durability,
 use provender_foundation::hash::PackageHash;
 
 use crate::cache::{CacheEntry, CacheError, CachedPackage, LinkMode, PackageCache};
-use crate::provider::install::hardlink_pool::HardlinkPool;
 use crate::provider::install::providers_dir_scan::ProvidersDirScan;
 use crate::provider::verify::{UnpackedPackage, VerifiedPackage, find_plugin};
 
@@ -41,6 +42,26 @@ impl HardLinks {
     fn allows(&self, h1: &PackageHash) -> bool {
         self.mode != LinkMode::Copy
             && self.only_for.as_ref().is_none_or(|locked| locked.contains(h1))
+    }
+}
+
+/// The packages that were installed for the root modules of a repository, each with its hash and
+/// directory. Clones share them.
+///
+/// The first root module gets a package from the package cache, and the others get hard links to
+/// it. So there is at most one copy, even if the cache is on another file system.
+#[derive(Debug, Clone, Default)]
+pub struct HardlinkPool(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
+
+impl HardlinkPool {
+    /// The directory in which another root module has package `id` with the hash `h1`, if any.
+    fn find(&self, id: &PackageId, h1: &PackageHash) -> Option<PathBuf> {
+        let packages = self.0.lock();
+        packages.get(id).filter(|(hash, _)| hash == h1).map(|(_, dir)| dir.clone())
+    }
+
+    fn insert(&self, id: PackageId, h1: PackageHash, dir: PathBuf) {
+        self.0.lock().insert(id, (h1, dir));
     }
 }
 

@@ -1,0 +1,122 @@
+//! The input of `install` for root modules.
+
+use std::path::PathBuf;
+
+use provender_configuration::{RootModule, is_override_file};
+use provender_foundation::address::Platform;
+use provender_foundation::fs;
+use provender_packages::cache::LinkMode;
+use provender_packages::context::RunContext;
+use provender_packages::module::{ChangedFiles, is_tracked_file};
+use provender_packages::provider::LockMode;
+use provender_packages::report::WriteMode;
+
+use crate::resolve::{RejectedVersions, UnusedEntries, VersionOverrides};
+use crate::roots::{ConfiguredRoot, DependencyScope};
+
+/// The root modules to install, and the options for all of them.
+#[derive(Debug)]
+pub struct InstallRequest<'s> {
+    /// The root modules, in the order of reports.
+    pub roots: Vec<ConfiguredRoot<'s>>,
+    /// The system whose provider packages are installed.
+    pub platform: Platform,
+    /// How strictly each lock file applies.
+    pub lock_mode: LockMode,
+    /// Whether lock entries change by the rules of `init` or of `lock`.
+    pub lock_update: LockUpdate,
+    /// Whether providers that nothing requires stay in the lock file.
+    pub unused_entries: UnusedEntries,
+    /// Whether locked modules may keep changes outside their configuration.
+    pub changed_files: ChangedFiles,
+    /// A dry run changes nothing in the checkout, and downloads no provider.
+    pub write_mode: WriteMode,
+    /// How providers share their files, where the lock file allows it.
+    pub link_mode: LinkMode,
+    /// How many packages are processed at once.
+    pub jobs: usize,
+    /// Whether to install providers, modules or both.
+    pub scope: DependencyScope,
+    /// Directory for the packages of Terragrunt units on their way to the cache.
+    pub temp_dir: PathBuf,
+}
+
+/// What to install in each root module.
+#[derive(Debug)]
+pub struct InstallOptions {
+    pub platform: Platform,
+    pub lock_mode: LockMode,
+    pub scope: DependencyScope,
+}
+
+impl InstallOptions {
+    /// The request for `roots`, with the settings of the run.
+    pub(crate) fn request<'s>(
+        &self,
+        context: &RunContext<'_>,
+        roots: Vec<ConfiguredRoot<'s>>,
+    ) -> InstallRequest<'s> {
+        InstallRequest {
+            roots,
+            platform: self.platform.clone(),
+            lock_mode: self.lock_mode,
+            lock_update: LockUpdate::LikeInit,
+            unused_entries: UnusedEntries::RemoveIfSafe,
+            changed_files: ChangedFiles::Keep,
+            write_mode: WriteMode::Write,
+            link_mode: context.cache.link_mode,
+            jobs: context.settings.jobs,
+            scope: self.scope,
+            temp_dir: context.temp_dir(),
+        }
+    }
+}
+
+/// Whether an installation updates lock files as the tool's `init` does, or as `provender lock`
+/// does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LockUpdate {
+    /// New providers are locked for the installed platform, and the module lock does not change.
+    LikeInit,
+    /// The entries that no longer fit get the versions and the platforms that `lock` would select.
+    LikeLock,
+}
+
+impl LockUpdate {
+    /// Chooses the rules for one root module. `init`'s rules apply to units and stacks, which
+    /// another program installs later. They also apply with an untracked override file, which other
+    /// checkouts lack.
+    pub(super) async fn for_root(request: &InstallRequest<'_>, root: &ConfiguredRoot<'_>) -> Self {
+        let follows_init = request.lock_update == Self::LikeInit
+            || request.lock_mode == LockMode::Locked
+            || root.module.is_cache_only()
+            || has_untracked_override(root).await;
+
+        if follows_init { Self::LikeInit } else { Self::LikeLock }
+    }
+
+    /// The locked versions that a resolution has to keep.
+    pub(super) fn overrides(self, lock_mode: LockMode) -> VersionOverrides {
+        match (lock_mode, self) {
+            (LockMode::Upgrade, _) => VersionOverrides::unlock_all(),
+            (_, Self::LikeInit) => VersionOverrides::default(),
+            (_, Self::LikeLock) => VersionOverrides {
+                rejected_versions: RejectedVersions::Raise,
+                ..VersionOverrides::default()
+            },
+        }
+    }
+}
+
+async fn has_untracked_override(root: &ConfiguredRoot<'_>) -> bool {
+    let RootModule { dir, repository, .. } = &root.module;
+    let git = &root.module_resolver.downloader.git;
+
+    for name in fs::file_names(dir).unwrap_or_default() {
+        if is_override_file(&name) && !is_tracked_file(git, repository.dir(), &dir.join(name)).await
+        {
+            return true;
+        }
+    }
+    false
+}
