@@ -184,7 +184,7 @@ async fn delete_entry(
     mirror.update(snapshot, finish).await
 }
 
-/// Marks the entry `id` as deleted in `catalog`, before any file is removed. The catalog keeps its
+/// Prepares `catalog` for the deletion of entry `id`, before any file is removed. It keeps the
 /// digests and any denial, so that the version cannot come back with other content.
 ///
 /// Returns the entry whose files the caller has to delete. Returns `None` for an entry that may not
