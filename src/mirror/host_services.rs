@@ -10,7 +10,7 @@ impl Mirror {
     /// Sets [`Catalog::host_has_other_services`] for the providers and modules of `hosts`.
     ///
     /// Fails if the catalogs cannot be listed, read or updated.
-    pub async fn record_other_services(&self, hosts: &[Hostname]) -> Result<(), Diagnostic> {
+    pub async fn write_other_services(&self, hosts: &[Hostname]) -> Result<(), Diagnostic> {
         if hosts.is_empty() {
             return Ok(());
         }

@@ -52,15 +52,13 @@ pub use omitted::{MatchCount, OmissionGroup, OmissionReason, OmittedPackages, Pa
 pub use plan::{IndexScope, MirrorPlan};
 pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
 pub use requirements::{LockFileRule, MirrorTargets, direct_summary};
-pub use store::mirror::Mirror;
-pub(crate) use store::mirror::today;
+pub use store::mirror::{Mirror, Overwrite};
+pub(crate) use store::mirror::{StagedFile, today};
 pub(crate) use store::open::OpenMirrors;
 pub use store::open::{MirrorContext, existing_mirror, open_mirror};
-pub use store::overwrite::Overwrite;
 pub use store::pulled::Quota;
 pub use store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 pub use store::recognize::{destination_from_paths, reject_mirrors_as_roots};
-pub(crate) use store::staged_file::StagedFile;
 pub use transfer::{
     CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
     ReceiptRequest, copy, export, import, receipt,

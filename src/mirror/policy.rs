@@ -39,7 +39,7 @@ pub(crate) struct PolicyApplier {
 impl PolicyApplier {
     /// Denies and allows the versions that the mirror has, so that clients lose a denied one before
     /// anything is downloaded.
-    pub(crate) async fn start(
+    pub(crate) async fn write_initial_statuses(
         mirror: &Mirror,
         policy: Arc<ReleasePolicy>,
         mode: WriteMode,
@@ -53,7 +53,7 @@ impl PolicyApplier {
             outcomes: BTreeSet::new(),
             is_postponed: false,
         };
-        run.is_postponed = !run.apply_rules(false).await?;
+        run.is_postponed = !run.write_rule_statuses(false).await?;
         Ok(run)
     }
 
@@ -64,13 +64,13 @@ impl PolicyApplier {
 
     /// Stores which versions the run has skipped as denied or too new, and adds all decisions and
     /// failures to `summary`.
-    pub(crate) async fn finish(mut self, summary: &mut Summary) {
+    pub(crate) async fn write_final_statuses(mut self, summary: &mut Summary) {
         let added = summary.count(Action::WouldFetch) + summary.count_modules(Action::WouldFetch);
 
         // Apply the rules now if they were postponed, or if the run may have added a version that
         // they deprecate.
         if self.is_postponed || self.policy.rules.can_deprecate() {
-            match self.apply_rules(added > 0).await {
+            match self.write_rule_statuses(added > 0).await {
                 Ok(true) => {}
                 Ok(false) => return summary.failures.push(self.all_denied_error()),
                 Err(error) => summary.failures.push(error),
@@ -78,7 +78,7 @@ impl PolicyApplier {
         }
 
         for (id, skipped) in self.skipped_versions(summary) {
-            summary.failures.extend(self.record_skipped(&id, &skipped).await.err());
+            summary.failures.extend(self.write_skipped(&id, &skipped).await.err());
         }
 
         summary.policy.append(&mut self.outcomes);
@@ -86,7 +86,7 @@ impl PolicyApplier {
 
     /// Applies the rules to all catalogs. Returns `false`, and changes nothing, if clients would
     /// lose every provider and module.
-    async fn apply_rules(&mut self, mut is_any_left: bool) -> Result<bool, Diagnostic> {
+    async fn write_rule_statuses(&mut self, mut is_any_left: bool) -> Result<bool, Diagnostic> {
         let policy = Arc::clone(&self.policy);
         if !policy.rules.can_change_mirror() {
             return Ok(true);
@@ -118,17 +118,18 @@ impl PolicyApplier {
 
         for id in affected {
             let mut snapshot = mirror.read(&id).await?;
-            self.change(&mut snapshot, |catalog| apply_rules(catalog, &policy.rules)).await?;
+            self.write_catalog(&mut snapshot, |catalog| apply_rules(catalog, &policy.rules))
+                .await?;
         }
 
-        Box::pin(self.deny_unindexed()).await?;
-        Box::pin(self.deny_exact_versions()).await?;
+        Box::pin(self.write_unindexed_denials()).await?;
+        Box::pin(self.write_exact_denials()).await?;
         Ok(true)
     }
 
     /// Creates a catalog entry for each version that a block denies by its exact name, and that the
     /// mirror lacks. A copy of the mirror may still have it, and transfers carry only entries.
-    async fn deny_exact_versions(&mut self) -> Result<(), Diagnostic> {
+    async fn write_exact_denials(&mut self) -> Result<(), Diagnostic> {
         let policy = Arc::clone(&self.policy);
 
         for denied in policy.rules.exact_denials() {
@@ -148,7 +149,7 @@ impl PolicyApplier {
                 outcomes.extend(record_skipped(catalog, slice::from_ref(&entry), Timestamp::now()));
                 outcomes
             };
-            self.change(&mut snapshot, deny).await?;
+            self.write_catalog(&mut snapshot, deny).await?;
         }
 
         Ok(())
@@ -156,7 +157,7 @@ impl PolicyApplier {
 
     /// Creates a catalog entry for each denied version that exists only as unindexed files, so that
     /// copies and exports carry the denial.
-    async fn deny_unindexed(&mut self) -> Result<(), Diagnostic> {
+    async fn write_unindexed_denials(&mut self) -> Result<(), Diagnostic> {
         let packages = self.mirror.unindexed_packages().await;
         let releases: BTreeSet<_> =
             packages.into_iter().map(|package| (package.id.addr, package.id.version)).collect();
@@ -164,7 +165,7 @@ impl PolicyApplier {
         for (addr, version) in releases {
             if let Err(denied) = self.policy.rules.check_provider(&addr, &version) {
                 let (id, entry) = skipped_entry(&denied);
-                self.record_skipped(&id, &[entry]).await?;
+                self.write_skipped(&id, &[entry]).await?;
             }
         }
 
@@ -198,11 +199,7 @@ impl PolicyApplier {
         skipped
     }
 
-    async fn record_skipped(
-        &mut self,
-        id: &CatalogId,
-        skipped: &[Entry],
-    ) -> Result<(), Diagnostic> {
+    async fn write_skipped(&mut self, id: &CatalogId, skipped: &[Entry]) -> Result<(), Diagnostic> {
         let mut snapshot = self.mirror.read(id).await?;
         let now = Timestamp::now();
         if skipped.is_empty() && !snapshot.catalog.entries().any(|entry| is_old_enough(entry, now))
@@ -210,10 +207,10 @@ impl PolicyApplier {
             return Ok(());
         }
 
-        self.change(&mut snapshot, |catalog| record_skipped(catalog, skipped, now)).await
+        self.write_catalog(&mut snapshot, |catalog| record_skipped(catalog, skipped, now)).await
     }
 
-    async fn change(
+    async fn write_catalog(
         &mut self,
         snapshot: &mut CatalogSnapshot,
         change: impl Fn(&mut Catalog) -> Vec<PolicyOutcome>,

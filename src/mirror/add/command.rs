@@ -70,7 +70,7 @@ pub async fn add(
             // denied version at once.
             let mode = request.destination.mode.write_mode();
             let policy = context.for_mirroring().policy();
-            Box::pin(PolicyApplier::start(&mirror, policy, mode)).await?;
+            Box::pin(PolicyApplier::write_initial_statuses(&mirror, policy, mode)).await?;
             Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await?;
             Err(error)
         }
@@ -128,7 +128,8 @@ impl AddRequest<'_> {
             mirrored.extend(mirrored_platforms(mirror).await?);
         }
         let policy = context.for_mirroring().policy();
-        let policy = PolicyApplier::start(mirror, policy, mode.write_mode()).await?;
+        let policy =
+            PolicyApplier::write_initial_statuses(mirror, policy, mode.write_mode()).await?;
 
         let mut update = MirrorUpdate::from_adoption(adoption);
         update.summary.failures.extend(all.unresolved.iter().cloned());
@@ -147,7 +148,7 @@ impl AddRequest<'_> {
         }
 
         update.changes_status = policy.changes_status();
-        policy.finish(&mut update.summary).await;
+        policy.write_final_statuses(&mut update.summary).await;
 
         let warned = Box::pin(warn_about_unrecorded_rules(context, &all.groups, mirror)).await;
         update.summary.failures.extend(warned.err());
@@ -190,11 +191,16 @@ impl AddRequest<'_> {
         let origins = &module_clients.modules;
         let offered = OfferedVersions::ListedOrPruned;
         let run = ModuleMirrorRun::new(origins, mirror, offered, &*reporter, &module_options);
-        let mut requirements =
-            Box::pin(MirrorRequirements::find(group, named.clone(), options, run)).await;
+        let mut requirements = Box::pin(MirrorRequirements::find_and_store_modules(
+            group,
+            named.clone(),
+            options,
+            run,
+        ))
+        .await;
 
         update.omitted.merge(omitted_packages(&requirements, &named, options));
-        record_matches(&named, update);
+        report_matches(&named, update);
         update.omitted.merge(std::mem::take(&mut requirements.modules.skipped));
         let hints = context.settings.source_mirror().map(module_hints).unwrap_or_default();
         update.summary.merge(take_module_results(&mut requirements, options, &hints));
@@ -214,7 +220,7 @@ impl AddRequest<'_> {
             && let Some(registry) = &origins.registry
         {
             let hosts = registry.discovery().hosts_with_other_services();
-            update.summary.failures.extend(mirror.record_other_services(&hosts).await.err());
+            update.summary.failures.extend(mirror.write_other_services(&hosts).await.err());
         }
 
         Ok(())
@@ -262,7 +268,7 @@ fn refusal_error(
 
 /// Records in `update` which addresses the patterns have matched. Marks a match as omitted if its
 /// registry has blocked it, or if it is built into the tools.
-fn record_matches(named: &NamedPackages, update: &mut MirrorUpdate) {
+fn report_matches(named: &NamedPackages, update: &mut MirrorUpdate) {
     update.patterns.extend(named.patterns.iter().cloned());
 
     let providers =

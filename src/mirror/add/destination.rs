@@ -15,7 +15,9 @@ use provender_packages::report::Reporter;
 use provender_protocols::signature::KnownSigners;
 
 use crate::add::update::MirrorUpdate;
-use crate::providers::{ExistingPackageCheck, MirroredProviders, ProviderMirror, ProviderOptions};
+use crate::providers::{
+    ExistingPackageCheck, MirrorProviderWriter, MirroredProviders, ProviderOptions,
+};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, UpdateReport, open_mirror};
 
@@ -152,9 +154,9 @@ impl<'a> ProviderWriter<'a> {
         };
 
         let providers =
-            ProviderMirror { mirror, source: &*clients.source, downloader, trust, options };
+            MirrorProviderWriter { mirror, source: &*clients.source, downloader, trust, options };
         let (mut mirrored, signers) = providers
-            .mirror_requirements(
+            .store_required(
                 requirements,
                 &selection.platforms,
                 selection.prereleases,
@@ -163,7 +165,7 @@ impl<'a> ProviderWriter<'a> {
             .await;
 
         if destination.mode == UpdateMode::Apply {
-            mirrored.summary.failures.extend(self.save_signers(signers).await.err());
+            mirrored.summary.failures.extend(self.write_signers(signers).await.err());
         }
 
         mirrored
@@ -171,7 +173,7 @@ impl<'a> ProviderWriter<'a> {
 
     /// Adds `signers` to the file of `--keys`. Further keys of a provider that the file already
     /// lists are added only with `--accept-new-keys`.
-    async fn save_signers(&self, mut signers: KnownSigners) -> Result<(), Diagnostic> {
+    async fn write_signers(&self, mut signers: KnownSigners) -> Result<(), Diagnostic> {
         let Some(file) = self.context.signer_files(self.destination.keys_file).named else {
             return Ok(());
         };

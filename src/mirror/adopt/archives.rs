@@ -57,7 +57,7 @@ impl HashedArchive {
 impl Mirror {
     /// Adds the packages of `scan` to its catalog, in batches, so that an interrupted run keeps
     /// most of its work. Writes no index files. Returns the errors.
-    pub(super) async fn store(
+    pub(super) async fn write_adopted(
         &self,
         scan: &MirrorScan,
         snapshot: &mut CatalogSnapshot,

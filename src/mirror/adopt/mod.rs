@@ -106,7 +106,7 @@ impl Mirror {
             if mode == WriteMode::Write {
                 let mut snapshot = scan.snapshot.clone();
                 let jobs = context.settings.jobs;
-                let failures = self.store(&scan, &mut snapshot, &*reporter, jobs).await;
+                let failures = self.write_adopted(&scan, &mut snapshot, &*reporter, jobs).await;
                 if !failures.is_empty() {
                     adoption.failures.extend(failures);
                     continue;
@@ -150,7 +150,7 @@ impl Mirror {
             };
 
             *snapshot = scan.snapshot.clone();
-            let failures = self.store(&scan, snapshot, &SilentReporter, DEFAULT_JOBS).await;
+            let failures = self.write_adopted(&scan, snapshot, &SilentReporter, DEFAULT_JOBS).await;
             if let Some(error) = failures.into_iter().next() {
                 return Err(error);
             }

@@ -29,6 +29,7 @@ use provender_protocols::bucket::{
 };
 use provender_protocols::http::Client;
 
+use crate::Overwrite;
 use crate::backend::files::{FileStore, ListedFile, Listing};
 use crate::backend::local::RemoteStagingDir;
 use crate::backend::{
@@ -37,7 +38,6 @@ use crate::backend::{
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};
-use crate::store::overwrite::Overwrite;
 
 /// The empty object that tests conditional puts. It stays, so later runs need only one request.
 const PROBE_FILE: &str = ".probe";

@@ -19,6 +19,7 @@ use provender_foundation::fs::{
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
+use crate::Overwrite;
 use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
 use crate::backend::local::stream_file;
 use crate::backend::{ByteStream, DirListing, LocalCopy, Revision};
@@ -26,7 +27,6 @@ use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};
 use crate::store::mirror::Mirror;
-use crate::store::overwrite::Overwrite;
 
 /// Locked while a catalog is compared and replaced.
 const LOCK_FILE: &str = ".lock";

@@ -15,6 +15,7 @@ use provender_foundation::fs::{ConfinedPath, FileLock, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
+use crate::Overwrite;
 use crate::backend::{
     ByteStream, DirListing, LocalCopy, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision,
     StoredFile, unpacked,
@@ -23,7 +24,6 @@ use crate::catalog::{Catalog, CatalogId, Entry};
 use crate::index::{IndexFile, entry_files, list_files, list_paths};
 use crate::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
 use crate::plan::{IndexScope, MirrorPlan, ObservedFile, ObservedFiles};
-use crate::store::overwrite::Overwrite;
 
 /// How many index files are in memory, and open, at once.
 const WRITE_BATCH_LEN: usize = 64;

@@ -42,7 +42,7 @@ impl RepositoryWriter<'_> {
     /// Makes sure that the mirror and the copy in `slot` have the commit of `job`, and returns it;
     /// `None` if a dry run would have to fetch it. If another commit is locked, the mirror
     /// does not change and the action is [`Action::Failed`].
-    pub(crate) async fn add(
+    pub(crate) async fn store_commit(
         &self,
         job: &CheckoutJob,
         slot: &mut Option<RepositoryCopy>,
@@ -60,7 +60,7 @@ impl RepositoryWriter<'_> {
             if self.mode == WriteMode::DryRun {
                 return Ok(None);
             }
-            rebuild(self.git, self.mirror, &mut snapshot, source).await?;
+            rewrite_bundles(self.git, self.mirror, &mut snapshot, source).await?;
             action = Action::Mirrored;
         }
 
@@ -102,12 +102,12 @@ impl RepositoryWriter<'_> {
         if new != old {
             action = Action::Mirrored;
         }
-        self.store(&mut snapshot, source, &old, new, slot).await?;
+        self.store_refs(&mut snapshot, source, &old, new, slot).await?;
         Ok(Some((commit, action)))
     }
 
     /// Stores the `new` refs, and the objects in the copy that they add.
-    async fn store(
+    async fn store_refs(
         &self,
         snapshot: &mut CatalogSnapshot,
         source: &GitSource,
@@ -300,7 +300,7 @@ pub async fn refresh_repository(
     let (id, name) = source_id(source)?;
     let mut snapshot = mirror.read(&id).await?;
     if writer.lacks_bundles(&snapshot).await? {
-        Box::pin(rebuild(git, mirror, &mut snapshot, source)).await?;
+        Box::pin(rewrite_bundles(git, mirror, &mut snapshot, source)).await?;
     }
 
     let stored = stored_repository(&snapshot.catalog).cloned();
@@ -322,7 +322,7 @@ pub async fn refresh_repository(
         }
 
         let (_, new) = writer.fetch(&all, update, all.commit(), &mut slot).await?;
-        writer.store(&mut snapshot, &all, &old, new, &mut slot).await?;
+        writer.store_refs(&mut snapshot, &all, &old, new, &mut slot).await?;
     }
 
     let today = today();
@@ -453,10 +453,10 @@ pub(crate) async fn repair_repository(
         source.specified_by = SpecifiedBy::ThirdParty;
     }
 
-    rebuild(git, mirror, snapshot, &source).await
+    rewrite_bundles(git, mirror, snapshot, &source).await
 }
 
-async fn rebuild(
+async fn rewrite_bundles(
     git: &GitClient,
     mirror: &Mirror,
     snapshot: &mut CatalogSnapshot,

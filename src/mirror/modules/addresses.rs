@@ -13,10 +13,10 @@ use provender_packages::module::{
 };
 use provender_packages::provider::VersionLimit;
 use provender_packages::report::{Action, ModuleOutcome, is_broken_release};
-use provender_project::LoadedPackage;
+use provender_project::{LoadedPackage, PackageLoader};
 
+use crate::modules::ModuleMirrorRequirement;
 use crate::modules::packages::{CallLabels, call_label};
-use crate::modules::request::ModuleMirrorRequirement;
 use crate::modules::run::{MirrorRoute, ModuleMirrorRun};
 use crate::modules::tree::MirroredModuleTree;
 use crate::{OmissionReason, PackageName};
@@ -33,21 +33,33 @@ enum SelectedModuleVersions {
 /// memory at once, and their packages are unpacked on disk.
 const BATCH_LEN: usize = 48;
 
-pub(super) struct NamedModuleWalk<'w, 'r> {
+impl ModuleMirrorRun<'_> {
+    /// Stores the requested versions of `modules`.
+    pub(crate) async fn store_named_modules(&mut self, modules: &[ModuleMirrorRequirement]) {
+        let stored;
+        let offline = match self.access {
+            MirrorRoute::Storage(_, versions) => {
+                stored = versions;
+                OfflineVersions::Mirror(&stored)
+            }
+            MirrorRoute::Client(loader) => loader.offline_versions(),
+        };
+
+        Box::pin(NamedModuleWalk::new(self).store(modules, offline)).await;
+    }
+}
+
+struct NamedModuleWalk<'w, 'r> {
     run: &'w mut ModuleMirrorRun<'r>,
     trees: Vec<MirroredModuleTree>,
 }
 
 impl<'w, 'r> NamedModuleWalk<'w, 'r> {
-    pub(super) fn new(run: &'w mut ModuleMirrorRun<'r>) -> Self {
+    fn new(run: &'w mut ModuleMirrorRun<'r>) -> Self {
         Self { run, trees: Vec::new() }
     }
 
-    pub(super) async fn add(
-        mut self,
-        modules: &[ModuleMirrorRequirement],
-        offline: OfflineVersions<'_>,
-    ) {
+    async fn store(mut self, modules: &[ModuleMirrorRequirement], offline: OfflineVersions<'_>) {
         let jobs = self.run.options.jobs;
         let selecting = stream::iter(modules).map(|module| self.select_versions(module, offline));
         let selections: Vec<_> = selecting.buffered(jobs).collect().await;
@@ -55,7 +67,7 @@ impl<'w, 'r> NamedModuleWalk<'w, 'r> {
         for (module, selection) in modules.iter().zip(selections) {
             match selection {
                 Ok(SelectedModuleVersions::Versions(selected)) => {
-                    self.add_trees(module, selected, offline).await;
+                    self.store_in_batches(module, selected, offline).await;
                 }
                 Ok(SelectedModuleVersions::Skipped(reason)) => {
                     let name = PackageName::new(module.request.addr.to_string());
@@ -68,12 +80,12 @@ impl<'w, 'r> NamedModuleWalk<'w, 'r> {
             }
         }
 
-        self.walk_trees(offline).await;
+        self.store_trees(offline).await;
     }
 
     /// Follows all module calls in the pending trees, records their provider requirements and
     /// failures, and drops the trees.
-    async fn walk_trees(&mut self, offline: OfflineVersions<'_>) {
+    async fn store_trees(&mut self, offline: OfflineVersions<'_>) {
         let ModuleMirrorRun { origins, options, .. } = *self.run;
         let visit = VisitDriver { visitor: &mut *self, resolver: origins, offline };
         Box::pin(visit_modules(vec![visit], options.jobs)).await;
@@ -87,7 +99,7 @@ impl<'w, 'r> NamedModuleWalk<'w, 'r> {
     }
 
     /// Adds a tree for each version, and walks each batch that is full.
-    async fn add_trees(
+    async fn store_in_batches(
         &mut self,
         module: &ModuleMirrorRequirement,
         versions: Vec<ModuleVersion>,
@@ -103,7 +115,7 @@ impl<'w, 'r> NamedModuleWalk<'w, 'r> {
             }
 
             if self.trees.len() >= BATCH_LEN.max(self.run.options.jobs) {
-                self.walk_trees(offline).await;
+                self.store_trees(offline).await;
 
                 clear_parse_cache();
                 if let MirrorRoute::Storage(packages, _) = &mut self.run.access {
@@ -221,7 +233,7 @@ impl ModuleVisitor for NamedModuleWalk<'_, '_> {
     type Error = ModuleInstallError;
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
-        let failures = self.run.access.flush().await;
+        let failures = self.run.access.write_catalogs().await;
         self.run.results.failures.extend(failures);
 
         let mut jobs = Vec::new();
@@ -236,7 +248,7 @@ impl ModuleVisitor for NamedModuleWalk<'_, '_> {
     }
 
     async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, LoadedPackage)> {
-        self.run.access.load(calls, &self.trees).await
+        self.run.access.store_and_load(calls, &self.trees).await
     }
 
     async fn record(&mut self, job: ModuleJob, result: LoadedPackage) {

@@ -15,8 +15,7 @@ use provender_packages::module::{
 use provender_packages::report::{Action, ModuleOutcome, Reporter};
 use provender_project::LoadedPackage;
 
-use crate::modules::expected::ExpectedModule;
-use crate::modules::writer::{MirrorModuleWriter, StoredPackage};
+use crate::modules::writer::{ExpectedModule, MirrorModuleWriter, StoredPackage};
 use crate::{CatalogId, EntryId};
 
 /// Describes module calls for reports and catalogs, according to the module tree that each call
@@ -103,11 +102,11 @@ impl<'r> ModulePackages<'r> {
     }
 
     /// Adds the packages stored so far to their catalogs and index files. Returns the failures.
-    pub(super) async fn flush(&mut self) -> Vec<Diagnostic> {
-        self.writer.flush().await
+    pub(super) async fn write_catalogs(&mut self) -> Vec<Diagnostic> {
+        self.writer.write_catalogs().await
     }
 
-    /// Deletes the unpacked files of registry modules. Call [`Self::flush`] first, so that later
+    /// Deletes the unpacked files of registry modules. Call [`Self::write_catalogs`] first, so that later
     /// calls find these packages in the mirror.
     pub(super) async fn discard_unpacked(&mut self) {
         for states in self.states.get_mut().values() {
@@ -124,7 +123,7 @@ impl<'r> ModulePackages<'r> {
 
     /// Stores the package that all `calls` need unless the mirror has it, and records their
     /// requests.
-    pub(super) async fn load(
+    pub(super) async fn store_and_load(
         &self,
         calls: Vec<ResolvedModuleJob>,
         trees: &dyn CallLabels,
@@ -143,7 +142,7 @@ impl<'r> ModulePackages<'r> {
         for (commit, calls) in by_commit.into_iter().rev() {
             let (state, mut failure) = match states.get(commit.as_ref()) {
                 Some(state) => (state, None),
-                None => self.add(&calls, commit, &mut states, trees).await,
+                None => self.store(&calls, commit, &mut states, trees).await,
             };
 
             for (index, call) in calls.into_iter().enumerate() {
@@ -158,9 +157,9 @@ impl<'r> ModulePackages<'r> {
         results
     }
 
-    /// Adds a new package for calls that all lock `commit`. An error comes with the index of the
+    /// Stores a new package for calls that all lock `commit`. An error comes with the index of the
     /// call that reports it.
-    async fn add(
+    async fn store(
         &self,
         calls: &[ResolvedModuleJob],
         commit: Option<CommitId>,
@@ -171,7 +170,7 @@ impl<'r> ModulePackages<'r> {
         let expected =
             ExpectedModule(calls.iter().filter_map(|call| call.job.locked.clone()).collect());
 
-        let (state, action) = match self.writer.add(&first.package, &expected).await {
+        let (state, action) = match self.writer.store(&first.package, &expected).await {
             Ok(Some(stored)) => {
                 let action = stored.action;
                 (PackageState::Present(Arc::new(stored)), action)

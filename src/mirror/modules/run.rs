@@ -23,11 +23,10 @@ use provender_project::{
 };
 use provender_settings::{BlockedRelease, ReleaseRules, display_path_in_repository};
 
-use crate::modules::addresses::NamedModuleWalk;
 use crate::modules::packages::{CallLabels, ModulePackages};
 use crate::modules::reader::stored_package;
-use crate::modules::request::{ModuleMirrorRequirement, ModuleOptions};
 use crate::modules::writer::MirrorModuleWriter;
+use crate::modules::{ModuleMirrorRequirement, ModuleOptions};
 use crate::policy::{is_too_new, refused_releases};
 use crate::{CatalogId, Entry, EntryId, Mirror, OmittedPackages};
 
@@ -113,7 +112,7 @@ impl<'r> ModuleMirrorRun<'r> {
 
     /// Finds the required packages of `roots`, and stores the modules among them. `verb` is for
     /// errors.
-    pub(crate) async fn add_roots(
+    pub(crate) async fn store_root_modules(
         &self,
         roots: &[NamedRoot],
         verb: &'static str,
@@ -147,24 +146,10 @@ impl<'r> ModuleMirrorRun<'r> {
             .await
     }
 
-    /// Stores the requested versions of `modules`.
-    pub(crate) async fn add_addresses(&mut self, modules: &[ModuleMirrorRequirement]) {
-        let stored;
-        let offline = match self.access {
-            MirrorRoute::Storage(_, versions) => {
-                stored = versions;
-                OfflineVersions::Mirror(&stored)
-            }
-            MirrorRoute::Client(loader) => loader.offline_versions(),
-        };
-
-        Box::pin(NamedModuleWalk::new(self).add(modules, offline)).await;
-    }
-
     /// Adds the stored packages to their catalogs, and returns the results of the run.
-    pub(crate) async fn finish(mut self) -> MirroredModules {
+    pub(crate) async fn write_catalogs_and_finish(mut self) -> MirroredModules {
         let mut results = self.results;
-        results.failures.extend(self.access.flush().await);
+        results.failures.extend(self.access.write_catalogs().await);
         if let MirrorRoute::Storage(packages, _) = self.access {
             results.entries = packages.entries.into_inner();
             results.outcomes.extend(packages.outcomes.into_inner());
@@ -188,20 +173,20 @@ impl MirrorRoute<'_> {
     }
 
     /// Adds the packages stored so far to their catalogs and index files. Returns the failures.
-    pub(super) async fn flush(&mut self) -> Vec<Diagnostic> {
+    pub(super) async fn write_catalogs(&mut self) -> Vec<Diagnostic> {
         match self {
-            Self::Storage(packages, _) => packages.flush().await,
+            Self::Storage(packages, _) => packages.write_catalogs().await,
             Self::Client(_) => Vec::new(),
         }
     }
 
-    pub(super) async fn load(
+    pub(super) async fn store_and_load(
         &self,
         calls: Vec<ResolvedModuleJob>,
         trees: &dyn CallLabels,
     ) -> Vec<(ModuleJob, LoadedPackage)> {
         match self {
-            Self::Storage(packages, _) => packages.load(calls, trees).await,
+            Self::Storage(packages, _) => packages.store_and_load(calls, trees).await,
             Self::Client(loader) => loader.load(calls).await,
         }
     }
@@ -234,7 +219,7 @@ impl PackageLoader for MirroringPackageLoader<'_, '_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> LocalBoxFuture<'_, Vec<(ModuleJob, LoadedPackage)>> {
-        self.run.access.load(calls, self).boxed_local()
+        self.run.access.store_and_load(calls, self).boxed_local()
     }
 }
 

@@ -14,7 +14,7 @@ use provender_packages::provider::{ProviderRequirement, RequirementKind, Version
 use provender_packages::report::deny_hint;
 use provender_protocols::http::SpecifiedBy;
 
-use crate::modules::request::ModuleMirrorRequirement;
+use crate::modules::ModuleMirrorRequirement;
 
 /// The directory in registries' packages with the modules that callers can use directly.
 const SUBMODULES: &str = "modules";

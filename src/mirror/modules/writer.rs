@@ -7,27 +7,27 @@ use std::sync::Arc;
 use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
 
+use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError};
-use provender_foundation::hash::PackageIdentity;
+use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    ModuleDownload, ModuleDownloadError, ModuleInstallError, ModulePackage, ModuleResolver,
-    ScratchDir, UnverifiedModule,
+    ModuleDownload, ModuleDownloadError, ModuleInstallError, ModuleMismatch, ModulePackage,
+    ModuleResolver, ScratchDir, UnverifiedModule, check_directory, check_downloaded,
 };
 use provender_packages::report::{Action, WriteMode};
-use provender_protocols::git::{GitCheckout, GitSource, source_errors};
+use provender_protocols::git::{GitCheckout, GitSource, LockedCommit, source_errors};
 use provender_protocols::http::SpecifiedBy;
 use provender_protocols::registry::SpecifiedModule;
 
 use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
+use crate::modules::ModuleOptions;
 use crate::modules::download::{ModuleStager, StagedModule};
-use crate::modules::expected::ExpectedModule;
 use crate::modules::reader::{archive_id, checksum, stored_package, unpack_package};
-use crate::modules::request::ModuleOptions;
 use crate::policy::{check_denied_source, check_refused};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite, today,
@@ -36,7 +36,7 @@ use crate::{
 /// How many catalogs are written at once. Each has several open files.
 const MAX_CONCURRENT_UPDATES: usize = 8;
 
-/// Adds packages to a mirror. Registry versions and archives are listed by [`Self::flush`].
+/// Adds packages to a mirror. Registry versions and archives are listed by [`Self::write_catalogs`].
 pub(crate) struct MirrorModuleWriter<'w> {
     origins: &'w ModuleResolver,
     mirror: &'w Mirror,
@@ -82,9 +82,9 @@ impl<'w> MirrorModuleWriter<'w> {
         }
     }
 
-    /// Adds a package if the mirror lacks it, unless it differs from the `expected` one. `None` if
+    /// Stores a package if the mirror lacks it, unless it differs from the `expected` one. `None` if
     /// a dry run would have to fetch it.
-    pub(crate) async fn add(
+    pub(crate) async fn store(
         &self,
         package: &ModulePackage,
         expected: &ExpectedModule,
@@ -97,7 +97,7 @@ impl<'w> MirrorModuleWriter<'w> {
                 return self.read_local(module, expected).await.map(Some);
             }
             ModulePackage::Remote(module) if module.module.getter() == Getter::Git => {
-                return self.add_repository(module, expected).await;
+                return self.store_repository(module, expected).await;
             }
             ModulePackage::Remote(module) => (
                 archive_id(module.module.url()).ok_or_else(source_errors::bad_url)?,
@@ -112,13 +112,13 @@ impl<'w> MirrorModuleWriter<'w> {
         check_refused(&catalog, &entry, &self.origins.policy.rules)?;
         check_denied_source(&catalog, &self.origins.policy.rules)?;
 
-        let stored = self.add_file(package, &catalog, &entry, expected).await?;
+        let stored = self.store_file(package, &catalog, &entry, expected).await?;
         Ok(stored
             .map(|stored| StoredPackage { entries: vec![(catalog.id.clone(), entry)], ..stored }))
     }
 
-    /// Adds a package that is one file.
-    async fn add_file(
+    /// Stores a package that is one file.
+    async fn store_file(
         &self,
         package: &ModulePackage,
         catalog: &Catalog,
@@ -194,8 +194,8 @@ impl<'w> MirrorModuleWriter<'w> {
         }))
     }
 
-    /// Adds a repository and its submodules, which the tools fetch with every clone.
-    async fn add_repository(
+    /// Stores a repository and its submodules, which the tools fetch with every clone.
+    async fn store_repository(
         &self,
         module: &SpecifiedModule,
         expected: &ExpectedModule,
@@ -220,7 +220,7 @@ impl<'w> MirrorModuleWriter<'w> {
         while let Some(job) = checkout.next_job() {
             let (id, _) = source_id(&job.source)?;
             let mut slot = self.copies.lock(&id).await;
-            let added = writer.add(&job, &mut slot).await?;
+            let added = writer.store_commit(&job, &mut slot).await?;
             let Some(((commit, change), copy)) = added.zip(slot.as_ref()) else { return Ok(None) };
 
             if !job.is_submodule() {
@@ -284,7 +284,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
     /// Writes the new packages and the requests to their catalogs, once for each. Returns the
     /// failures.
-    pub(crate) async fn flush(&mut self) -> Vec<Diagnostic> {
+    pub(crate) async fn write_catalogs(&mut self) -> Vec<Diagnostic> {
         self.snapshots = SingleFlightCache::default();
         let pending = mem::take(self.pending.get_mut());
 
@@ -294,13 +294,17 @@ impl<'w> MirrorModuleWriter<'w> {
 
         let writer = &*self;
         let updates = stream::iter(pending)
-            .map(|(id, change)| async move { writer.apply(&id, &change).await });
+            .map(|(id, change)| async move { writer.write_catalog(&id, &change).await });
         let results: Vec<_> = updates.buffered(MAX_CONCURRENT_UPDATES).collect().await;
 
         results.into_iter().filter_map(Result::err).collect()
     }
 
-    async fn apply(&self, id: &CatalogId, change: &CatalogChange) -> Result<(), Diagnostic> {
+    async fn write_catalog(
+        &self,
+        id: &CatalogId,
+        change: &CatalogChange,
+    ) -> Result<(), Diagnostic> {
         let mut snapshot = self.mirror.read(id).await?;
         let today = today();
         let replaced = stored_package(&snapshot.catalog, &EntryId::Source).map(|(_, file)| file);
@@ -327,6 +331,52 @@ impl<'w> MirrorModuleWriter<'w> {
     }
 }
 
+/// The lock entries of all calls of one package, which it must match before the mirror lists it.
+/// The rules are those of `install`, because behind an air gap nothing can be compared with the
+/// publisher.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ExpectedModule(pub(crate) Vec<LockedModule>);
+
+impl ExpectedModule {
+    /// The locked commit, if there is one.
+    fn commit(&self) -> Option<LockedCommit> {
+        self.0.iter().find_map(|locked| locked.identity.commit()).map(LockedCommit::trusted)
+    }
+
+    /// Rejects a commit that is not the locked one, before its files are written.
+    fn check_commit(&self, commit: &CommitId) -> Result<(), Box<ModuleMismatch>> {
+        let identity = PackageIdentity::Commit(commit.clone());
+        match self.0.iter().find(|locked| locked.identity != identity) {
+            None => Ok(()),
+            Some(locked) => Err(Box::new(ModuleMismatch {
+                locked: locked.clone(),
+                identity: Some(identity),
+                hash: None,
+            })),
+        }
+    }
+
+    /// Verifies a downloaded package against every lock entry. `prefix` is the module's directory
+    /// in the package, according to the registry.
+    async fn check(
+        &self,
+        files: &UnverifiedModule,
+        prefix: &PackageSubdir,
+    ) -> Result<(), ModuleInstallError> {
+        for locked in &self.0 {
+            if locked.version.is_some() {
+                let named = PackageSubdir::from_source(locked.source.as_str())
+                    .map_err(ModuleDownloadError::from)?;
+                check_directory(locked, &prefix.join(&named))?;
+            }
+
+            check_downloaded(files, files.hash().await?, locked)?;
+        }
+
+        Ok(())
+    }
+}
+
 /// Adds one version of a registry module without the modules that it calls, and records a request
 /// for it.
 ///
@@ -342,9 +392,9 @@ pub async fn mirror_release(
 
     let package = ModulePackage::Release(addr, version);
     let expected = ExpectedModule::default();
-    if let Some(stored) = Box::pin(writer.add(&package, &expected)).await? {
+    if let Some(stored) = Box::pin(writer.store(&package, &expected)).await? {
         writer.request(&stored, None);
     }
 
-    writer.flush().await.pop().map_or(Ok(()), Err)
+    writer.write_catalogs().await.pop().map_or(Ok(()), Err)
 }

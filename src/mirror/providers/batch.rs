@@ -141,19 +141,19 @@ impl CatalogBatch {
 
         self.pending.push(new);
         if self.pending.len() >= self.batch_len
-            && let Err(error) = self.commit(context).await
+            && let Err(error) = self.write_catalog(context).await
         {
-            // The packages stay pending, so `finish` tries again and reports the error.
+            // The packages stay pending, so `write_and_clean_up` tries again and reports the error.
             tracing::info!("{error}");
         }
     }
 
     /// Writes the pending packages, deletes obsolete files, and returns the rejected packages.
-    pub(super) async fn finish(
+    pub(super) async fn write_and_clean_up(
         &mut self,
         context: &BatchContext<'_>,
     ) -> Result<Vec<(PackageId, Diagnostic)>, Diagnostic> {
-        self.commit(context).await?;
+        self.write_catalog(context).await?;
 
         if !self.obsolete.is_empty() {
             let catalog = &self.snapshot.catalog;
@@ -165,7 +165,7 @@ impl CatalogBatch {
         Ok(mem::take(&mut self.rejected))
     }
 
-    async fn commit(&mut self, context: &BatchContext<'_>) -> Result<(), Diagnostic> {
+    async fn write_catalog(&mut self, context: &BatchContext<'_>) -> Result<(), Diagnostic> {
         let BatchContext { mirror, source, trust } = context;
         let Self { snapshot, requests, damaged, overwrite, pending, keys, .. } = self;
 

@@ -29,9 +29,8 @@ use crate::catalog::{AdoptedArchivePath, Checksums, PinnedKey, ProviderPackage};
 use crate::layout::{provider_archive, stored_archive};
 use crate::policy::date_or_warn;
 use crate::providers::batch::{PendingPackage, find_package};
-use crate::providers::run::{
-    ExistingPackageCheck, FileState, PackageJob, ProviderMirror, ProviderMirrorRun,
-};
+use crate::providers::run::{FileState, PackageJob, ProviderMirrorRun};
+use crate::providers::{ExistingPackageCheck, MirrorProviderWriter};
 use crate::trust::{TrustError, TrustPolicy, verify_release};
 use crate::{Catalog, CatalogId, Entry, EntryId, Overwrite, PackageFile};
 
@@ -40,7 +39,7 @@ type MirroredOutcome = (PackageOutcome, Option<PendingPackage>);
 
 impl ProviderMirrorRun<'_> {
     /// Adds the package that `meta` describes to the mirror, unless it is already stored.
-    pub(super) async fn mirror_package(
+    pub(super) async fn store_package(
         &self,
         job: &PackageJob,
         meta: &PackageMeta,
@@ -53,9 +52,9 @@ impl ProviderMirrorRun<'_> {
         }
 
         let store = Box::pin(async {
-            match self.compare_unauthenticated(job, meta)? {
+            match self.authenticate_by_digest(job, meta)? {
                 Some(addition) => Ok(finished(addition, Action::Kept)),
-                None => self.verify_or_download(job, meta, slot).await,
+                None => self.keep_or_store(job, meta, slot).await,
             }
         });
         let (mirrored, released) = tokio::join!(store, self.release_date(meta));
@@ -72,19 +71,19 @@ impl ProviderMirrorRun<'_> {
 
     async fn release_date(&self, meta: &PackageMeta) -> Option<Timestamp> {
         let PackageId { addr, version, .. } = &meta.id;
-        let date = self.context.source.release_date(addr, version).await;
+        let date = self.writer.source.release_date(addr, version).await;
 
         date_or_warn(addr, date.map_err(Diagnostic::from)).max(meta.signed_at())
     }
 
     /// Compares the digest of an adopted archive with its registry, so that it is not read again.
     /// `None` if the archive still has to be verified or downloaded.
-    fn compare_unauthenticated(
+    fn authenticate_by_digest(
         &self,
         job: &PackageJob,
         meta: &PackageMeta,
     ) -> Result<Option<PendingPackage>, Diagnostic> {
-        let ProviderMirror { downloader, options, .. } = self.context;
+        let MirrorProviderWriter { downloader, options, .. } = self.writer;
         let PackageExpectation::Registry(expected) = meta.expectation() else { return Ok(None) };
         let Some((_, stored)) = find_package(&job.provider.catalog, &job.id) else {
             return Ok(None);
@@ -105,13 +104,13 @@ impl ProviderMirrorRun<'_> {
         self.check(job, meta, addition, stored.h1.clone()).map(Some)
     }
 
-    async fn verify_or_download(
+    async fn keep_or_store(
         &self,
         job: &PackageJob,
         meta: &PackageMeta,
         slot: &WorkerSlot,
     ) -> Result<MirroredOutcome, Diagnostic> {
-        let ProviderMirror { mirror, downloader, .. } = self.context;
+        let MirrorProviderWriter { mirror, downloader, .. } = self.writer;
 
         let staging = mirror.backend().staging_path(&provider_archive(&job.id));
         // Waits while another process downloads the package, which may then be there.
@@ -125,7 +124,7 @@ impl ProviderMirrorRun<'_> {
             let unpack_mode =
                 self.reported_h1(meta).map_or(UnpackMode::HashesOnly, |_| UnpackMode::Nothing);
             let download = downloader.fetch(meta, &staging, partial, slot, unpack_mode);
-            finished(self.store(job, meta, download.await?).await?, Action::Mirrored)
+            finished(self.store_download(job, meta, download.await?).await?, Action::Mirrored)
         })
     }
 
@@ -141,7 +140,7 @@ impl ProviderMirrorRun<'_> {
             return Ok((self.kept(&job.provider, job.id.clone()), None));
         }
 
-        if may_keep && let Some(addition) = self.adopt_unverified(job).await? {
+        if may_keep && let Some(addition) = self.accept_unverified(job).await? {
             tracing::warn!(
                 "some archives in the mirror could not be compared with their registry; they stay listed as `unauthenticated`"
             );
@@ -166,14 +165,14 @@ impl ProviderMirrorRun<'_> {
         if *state != FileState::Cataloged || !self.is_acceptable(provider, id) {
             return false;
         }
-        if self.context.options.check == ExistingPackageCheck::Size {
+        if self.writer.options.check == ExistingPackageCheck::Size {
             return true;
         }
 
-        let trust = self.context.trust.with_pinned_keys(&provider.catalog);
+        let trust = self.writer.trust.with_pinned_keys(&provider.catalog);
         let file = package_file(job, package.sha256, package.size);
         verify_release(&provider.catalog, release, &trust).is_ok()
-            && self.context.mirror.digest(&file).await.is_ok_and(|digest| digest == package.sha256)
+            && self.writer.mirror.digest(&file).await.is_ok_and(|digest| digest == package.sha256)
     }
 
     /// Verifies the archive that the mirror has; `None` if the package has to be downloaded.
@@ -191,12 +190,12 @@ impl ProviderMirrorRun<'_> {
         }
 
         let package = authenticate(fetched, meta.expectation())?;
-        self.context.downloader.enforce_signature_policy(&package)?;
+        self.writer.downloader.enforce_signature_policy(&package)?;
         self.inspect(job, meta, package).await.map(Some)
     }
 
-    /// Lists an archive that only another program verified, if unsigned packages are allowed.
-    async fn adopt_unverified(
+    /// Accepts an archive that only another program verified, if unsigned packages are allowed.
+    async fn accept_unverified(
         &self,
         job: &PackageJob,
     ) -> Result<Option<PendingPackage>, Diagnostic> {
@@ -228,7 +227,7 @@ impl ProviderMirrorRun<'_> {
         job: &PackageJob,
         expected: Sha256Digest,
     ) -> Result<Option<(UnverifiedPackage, LocalCopy)>, Diagnostic> {
-        let backend = self.context.mirror.backend();
+        let backend = self.writer.mirror.backend();
         let Some(size) = backend.size(&package_file(job, expected, 0)).await? else {
             return Ok(None);
         };
@@ -239,13 +238,13 @@ impl ProviderMirrorRun<'_> {
         Ok(Some((UnverifiedPackage { id: job.id.clone(), path, digest: digest?, size }, copy)))
     }
 
-    async fn store(
+    async fn store_download(
         &self,
         job: &PackageJob,
         meta: &PackageMeta,
         VerifiedDownload { package, file: content }: VerifiedDownload,
     ) -> Result<PendingPackage, Diagnostic> {
-        let ProviderMirror { mirror, downloader, options, .. } = self.context;
+        let MirrorProviderWriter { mirror, downloader, options, .. } = self.writer;
         downloader.reporter.on_stage(&job.id, PackageStage::Verifying);
 
         let file = package_file(job, package.digest(), package.size());
@@ -301,7 +300,7 @@ impl ProviderMirrorRun<'_> {
         mut addition: PendingPackage,
         h1_directory: PackageHash,
     ) -> Result<PendingPackage, Diagnostic> {
-        let ProviderMirror { source, options, .. } = self.context;
+        let MirrorProviderWriter { source, options, .. } = self.writer;
 
         let package = &addition.package;
         let hashes = [PackageHash::zh(package.sha256), package.h1.clone(), h1_directory];
@@ -321,7 +320,7 @@ impl ProviderMirrorRun<'_> {
     /// Whether the version has an adopted archive for a platform that its publisher does not offer.
     /// An entry's SHA256SUMS lists all its packages, so the version stays unsigned, if it may.
     fn has_own_build(&self, job: &PackageJob, meta: &PackageMeta) -> bool {
-        let ProviderMirror { downloader, options, trust, .. } = self.context;
+        let MirrorProviderWriter { downloader, options, trust, .. } = self.writer;
         let entry = job.provider.catalog.get(&EntryId::Provider(job.id.version.clone()));
         let (Some(release), Some(sums)) = (entry.and_then(Entry::release), meta.shasums()) else {
             return false;
@@ -344,7 +343,7 @@ impl ProviderMirrorRun<'_> {
     /// The `h1:` that `tofu` would take from the registry, so that the package need not be
     /// unpacked.
     fn reported_h1<'m>(&self, meta: &'m PackageMeta) -> Option<&'m PackageHash> {
-        if self.context.downloader.enforcement == GpgEnforcement::Lenient
+        if self.writer.downloader.enforcement == GpgEnforcement::Lenient
             && meta.is_from_registry()
             && !self.locked.needs_h1(&meta.id, meta.announced_digest()?)
         {

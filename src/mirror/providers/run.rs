@@ -1,6 +1,6 @@
 //! One run over many providers: read each catalog, keep what is there, and schedule the rest.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::pin::pin;
 use std::sync::Arc;
@@ -8,91 +8,37 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
+use tokio::sync::OnceCell;
 use tracing::Instrument;
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool, parse_packed_name};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind};
-use provender_foundation::hash::PackageHash;
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
-use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
-    CachedProviderFetcher, PackageSource, PlatformChoice, PreparedWork, ProviderDownloader,
-    ProviderRequirement, Resolution, SourceError, VersionChoice, resolve, run_largest_first,
+    CachedProviderFetcher, PlatformChoice, PreparedWork, ProviderRequirement, Resolution,
+    SourceError, VersionChoice, resolve, run_largest_first,
 };
 use provender_packages::report::{
     Action, MatchedReleases, PackageOutcome, Summary, WriteMode, package_span, provider_span,
 };
 use provender_project::PackageHasher;
-use provender_protocols::signature::{KnownSigners, Verdict};
+use provender_protocols::signature::KnownSigners;
 use provender_settings::BlockedRelease;
 
+use crate::adopt::UnindexedPackage;
 use crate::layout::provider_archive;
 use crate::policy::{check_refused, refused_releases, warn_about_typos};
 use crate::providers::batch::{
     BatchContext, CatalogBatch, PendingPackage, RequestedEntries, find_package, record_requests,
 };
 use crate::providers::locks::HashesByVersion;
-use crate::providers::unindexed::UnindexedPackages;
-use crate::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
+use crate::providers::{ExistingPackageCheck, MirrorProviderWriter, ProviderOptions};
+use crate::trust::{TrustPolicy, check_consistency};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, IndexScope, Mirror, MirrorPath,
-    MirrorPlan, OmissionReason, OmittedPackages, Overwrite, PackageFile, PackageName,
+    MirrorPlan, OmissionReason, OmittedPackages, PackageFile, PackageName,
 };
-
-/// A dry run asks for the size of this many packages, or of one for each provider if that is more.
-/// Each takes up to four requests.
-const MAX_SIZE_REQUESTS: usize = 100;
-
-/// How closely to check the packages that a mirror already has.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ExistingPackageCheck {
-    /// Check only that the file has the size that its catalog records.
-    Size,
-    /// The file is hashed, and compared with its origin (`mirror verify --fix`).
-    Bytes,
-}
-
-/// How to mirror providers.
-#[derive(Debug, Clone, Copy)]
-pub struct ProviderOptions {
-    pub check: ExistingPackageCheck,
-    /// Whether a release that its publisher has replaced is accepted.
-    pub overwrite: Overwrite,
-    pub mode: WriteMode,
-    /// Whether to find out who signs the providers that the user's list of keys lacks.
-    pub collects_keys: bool,
-    /// How many packages are processed at once.
-    pub jobs: usize,
-    /// The tool that warnings mention.
-    pub tool: Tool,
-}
-
-impl Default for ProviderOptions {
-    fn default() -> Self {
-        Self {
-            check: ExistingPackageCheck::Size,
-            overwrite: Overwrite::Refuse,
-            mode: WriteMode::Write,
-            collects_keys: false,
-            jobs: 4,
-            tool: Tool::Terraform,
-        }
-    }
-}
-
-/// Mirrors provider packages from one source into one mirror.
-///
-/// `provender mirror`, `mirror verify --fix` and the pull-through server each assemble one from
-/// their own package source and trust policy. Every download is verified before it is stored, and
-/// stored before its catalog lists it. A package that fails does not stop the others.
-pub struct ProviderMirror<'a> {
-    pub mirror: &'a Mirror,
-    pub source: &'a dyn PackageSource,
-    pub downloader: &'a ProviderDownloader<'a>,
-    pub trust: &'a TrustPolicy,
-    pub options: ProviderOptions,
-}
 
 /// The provider packages that a run has selected, and the outcome for each.
 pub(crate) struct MirroredProviders {
@@ -107,7 +53,7 @@ pub(crate) struct MirroredProviders {
 
 /// The state that the packages of a run share.
 pub(super) struct ProviderMirrorRun<'a> {
-    pub(crate) context: &'a ProviderMirror<'a>,
+    pub(crate) writer: &'a MirrorProviderWriter<'a>,
     pub(crate) locked: &'a HashesByVersion<'a>,
     /// The mirror's unindexed packages, which may satisfy a requirement that the source cannot.
     /// `None` if every package has to end up in the catalog.
@@ -121,6 +67,24 @@ pub(super) struct ProviderMirrorRun<'a> {
     skipped: Mutex<Vec<PackageOutcome>>,
     refused: Mutex<Vec<BlockedRelease>>,
     summary: Mutex<Summary>,
+}
+
+/// The unindexed packages of a mirror, which is searched at most once.
+pub(super) struct UnindexedPackages<'a> {
+    pub(super) temp_dir: &'a Path,
+    pub(super) found: OnceCell<Vec<UnindexedPackage>>,
+    pub(super) kept: Mutex<BTreeSet<PackageId>>,
+}
+
+impl<'a> UnindexedPackages<'a> {
+    pub(super) fn new(temp_dir: &'a Path) -> Self {
+        Self { temp_dir, found: OnceCell::new(), kept: Mutex::default() }
+    }
+
+    /// Whether the run has accepted this package as it is.
+    pub(super) fn is_kept(&self, id: &PackageId) -> bool {
+        self.kept.lock().contains(id)
+    }
 }
 
 /// The state that the jobs of one provider share. It is dropped after the last job.
@@ -153,10 +117,10 @@ pub(super) enum FileState {
     Stray,
 }
 
-impl ProviderMirror<'_> {
+impl MirrorProviderWriter<'_> {
     /// Resolves `requirements`, and mirrors the packages that are missing. A failure does not stop
     /// the others. Also returns the keys with which registries have signed them.
-    pub(crate) async fn mirror_requirements(
+    pub(crate) async fn store_required(
         &self,
         requirements: &[ProviderRequirement],
         platforms: &PlatformChoice,
@@ -188,7 +152,7 @@ impl ProviderMirror<'_> {
             skips_unpublished: true,
             ..ProviderMirrorRun::new(self, &locked)
         };
-        let summary = run.run(resolution).await;
+        let summary = run.store_resolved(resolution).await;
         selected.retain(|id| !unindexed.is_kept(id));
 
         let mut summary = Summary { optional, matched: run.matched, ..summary };
@@ -221,12 +185,12 @@ impl ProviderMirror<'_> {
     }
 
     /// Mirrors exactly these packages, unless the mirror has them.
-    pub async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
+    pub async fn store_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
         let resolution = Resolution { packages, ..Resolution::default() };
         let locked = HashesByVersion::default();
         let run = ProviderMirrorRun::new(self, &locked);
 
-        let mut summary = run.run(resolution).await;
+        let mut summary = run.store_resolved(resolution).await;
         summary.failures.extend(run.refused.into_inner().into_iter().map(Diagnostic::from));
         summary
     }
@@ -237,9 +201,9 @@ impl ProviderMirror<'_> {
 }
 
 impl<'a> ProviderMirrorRun<'a> {
-    fn new(context: &'a ProviderMirror<'a>, locked: &'a HashesByVersion<'a>) -> Self {
+    fn new(writer: &'a MirrorProviderWriter<'a>, locked: &'a HashesByVersion<'a>) -> Self {
         Self {
-            context,
+            writer,
             locked,
             unindexed: None,
             signers: Mutex::default(),
@@ -251,12 +215,12 @@ impl<'a> ProviderMirrorRun<'a> {
         }
     }
 
-    async fn run(&self, mut resolution: Resolution) -> Summary {
-        let ProviderOptions { mode, jobs: limit, .. } = self.context.options;
+    async fn store_resolved(&self, mut resolution: Resolution) -> Summary {
+        let ProviderOptions { mode, jobs: limit, .. } = self.writer.options;
         self.refused.lock().append(&mut resolution.refused);
         self.summary.lock().failures.append(&mut resolution.failures);
         if mode == WriteMode::Write {
-            self.context.downloader.reporter.on_plan(resolution.packages.len());
+            self.writer.downloader.reporter.on_plan(resolution.packages.len());
         }
 
         let unlisted = std::mem::take(&mut resolution.unlisted);
@@ -268,7 +232,7 @@ impl<'a> ProviderMirrorRun<'a> {
         let jobs: Vec<PackageJob> = planned.buffered(limit).concat().await;
 
         match mode {
-            WriteMode::Write => self.run_jobs(jobs).await,
+            WriteMode::Write => self.store_jobs(jobs).await,
             WriteMode::DryRun => self.preview_jobs(jobs, &unlisted).await,
         }
         self.report_unpublished();
@@ -303,7 +267,7 @@ impl<'a> ProviderMirrorRun<'a> {
         mut ids: Vec<PackageId>,
         mut requests: RequestedEntries,
     ) -> Result<Vec<PackageJob>, Diagnostic> {
-        let ProviderMirror { mirror, trust, options, .. } = self.context;
+        let MirrorProviderWriter { mirror, trust, options, .. } = self.writer;
         let mut snapshot = mirror.read_for_update(&CatalogId::Provider(addr.clone())).await?;
         self.remove_refused(&snapshot.catalog, &mut requests);
         ids.retain(|id| requests.contains_key(&EntryId::Provider(id.version.clone())));
@@ -317,20 +281,20 @@ impl<'a> ProviderMirrorRun<'a> {
             open_jobs: AtomicUsize::new(0),
         });
 
-        let jobs = self.jobs(&provider, addr, ids, &plan);
+        let jobs = self.list_jobs(&provider, addr, ids, &plan);
         provider.open_jobs.store(jobs.len(), Ordering::Relaxed);
 
         // Write the catalog only if it has changes, so that the run succeeds on a read-only mirror
         // that is up to date.
         if jobs.is_empty() && needs_update && options.mode == WriteMode::Write {
-            self.finish_provider(&provider).await;
+            self.write_last_batch(&provider).await;
         }
 
         Ok(jobs)
     }
 
     fn remove_refused(&self, catalog: &Catalog, requests: &mut RequestedEntries) {
-        let rules = &self.context.source.policy().rules;
+        let rules = &self.writer.source.policy().rules;
         requests.retain(|id, required_by| {
             let Err(mut denied) = check_refused(catalog, id, rules) else { return true };
             denied.needed_by.clone_from(required_by);
@@ -348,7 +312,7 @@ impl<'a> ProviderMirrorRun<'a> {
         snapshot: &mut CatalogSnapshot,
         requests: &RequestedEntries,
     ) -> Result<(MirrorPlan, Vec<EntryId>), Diagnostic> {
-        let ProviderMirror { mirror, options, .. } = self.context;
+        let MirrorProviderWriter { mirror, options, .. } = self.writer;
         let may_write = options.mode == WriteMode::Write && snapshot.revision.is_some();
 
         let is_pruned = |id| snapshot.catalog.get(id).is_some_and(|entry| entry.status.is_pruned());
@@ -397,7 +361,7 @@ impl<'a> ProviderMirrorRun<'a> {
         check: &IndexScope,
         plan: &mut MirrorPlan,
     ) -> Result<(), Diagnostic> {
-        let ProviderMirror { mirror, options, .. } = self.context;
+        let MirrorProviderWriter { mirror, options, .. } = self.writer;
 
         if options.mode == WriteMode::DryRun {
             if let Some(scan) = mirror.scan(snapshot.clone()).await? {
@@ -410,7 +374,7 @@ impl<'a> ProviderMirrorRun<'a> {
         Ok(())
     }
 
-    fn jobs(
+    fn list_jobs(
         &self,
         provider: &Arc<ProviderState>,
         addr: &ProviderAddr,
@@ -449,7 +413,7 @@ impl<'a> ProviderMirrorRun<'a> {
         });
         strays.retain(|id| provider.catalog.external(id).is_none());
 
-        let policy = self.context.source.policy();
+        let policy = self.writer.source.policy();
         let denied = strays.iter().map(|id| policy.rules.check_provider(addr, &id.version));
         policy.record_denied(denied.filter_map(Result::err));
 
@@ -457,70 +421,11 @@ impl<'a> ProviderMirrorRun<'a> {
         jobs
     }
 
-    /// Whether a package in the catalog can be kept without asking its source.
-    fn is_sufficient(&self, provider: &ProviderState, id: &PackageId) -> bool {
-        let ProviderMirror { source, trust, options, .. } = self.context;
-
-        // The file of `--keys` takes keys only from the source, never from the catalog.
-        let collects_key = options.collects_keys
-            && (trust.new_keys == NewKeyPolicy::Accept
-                || trust.named.fingerprints(&id.addr).is_empty());
-        let must_ask = options.check == ExistingPackageCheck::Bytes
-            || options.overwrite == Overwrite::Replace
-            || collects_key;
-
-        let is_verified = find_package(&provider.catalog, id).is_some_and(|(release, package)| {
-            (release.checksums.is_some() && package.verdict != Verdict::Unauthenticated)
-                || source.accepts_cached_verdict(id, &package.verdict, &TrustSource::Mirror)
-        });
-        !must_ask && is_verified && self.is_acceptable(provider, id)
-    }
-
-    /// Whether the catalog's hash, verdict and signer for a package meet the rules of this run.
-    pub(super) fn is_acceptable(&self, provider: &ProviderState, id: &PackageId) -> bool {
-        let Some((release, package)) = find_package(&provider.catalog, id) else { return false };
-        if package.h1_reported && self.locked.needs_h1(id, package.sha256) {
-            return false;
-        }
-
-        let key = release
-            .checksums
-            .as_ref()
-            .and_then(|checksums| provider.catalog.keys.get(&checksums.key?));
-        let TrustPolicy { named, enforcement, .. } = self.context.trust;
-        let is_trusted = if let Some(key) = key {
-            provider.trust.check_key(&id.addr, &key.fingerprint).is_ok()
-        } else {
-            named.fingerprints(&id.addr).is_empty() && !enforcement.applies_to(id.addr.hostname())
-        };
-
-        is_trusted && self.context.downloader.accepts(&package.verdict)
-    }
-
-    /// The outcome for a package that is already stored. A dry run reports it as a change if its
-    /// version is currently unlisted.
-    pub(super) fn kept(&self, provider: &ProviderState, id: PackageId) -> PackageOutcome {
-        let package = find_package(&provider.catalog, &id).map(|(_, package)| package);
-        if let Some(package) = package {
-            let hashes = [PackageHash::zh(package.sha256), package.h1.clone()];
-            self.locked.compare(&id, &hashes);
-        }
-
-        let entry = EntryId::Provider(id.version.clone());
-        let would_list =
-            self.context.options.mode == WriteMode::DryRun && provider.catalog.is_unlisted(&entry);
-        let action = if would_list { Action::WouldFetch } else { Action::Kept };
-
-        let (verdict, size) =
-            package.map(|package| (package.verdict.clone(), package.size)).unzip();
-        PackageOutcome::new(id, action, verdict, size)
-    }
-
-    async fn run_jobs(&self, jobs: Vec<PackageJob>) {
+    async fn store_jobs(&self, jobs: Vec<PackageJob>) {
         let prepare = |job: PackageJob| async move {
-            match self.context.source.package_meta(&job.id).await {
+            match self.writer.source.package_meta(&job.id).await {
                 Ok(meta) => {
-                    let size = self.context.downloader.estimated_size(&meta);
+                    let size = self.writer.downloader.estimated_size(&meta);
                     PreparedWork::Work { size, work: (job, Box::new(meta)) }
                 }
                 Err(error) => {
@@ -532,12 +437,12 @@ impl<'a> ProviderMirrorRun<'a> {
         };
 
         let work = |(job, meta): (PackageJob, Box<_>), slot| async move {
-            let result = self.mirror_package(&job, &meta, &slot).await;
+            let result = self.store_package(&job, &meta, &slot).await;
             self.finish_job(job, result).await;
         };
 
         let span = |job: &PackageJob| package_span(&job.id);
-        run_largest_first(jobs, self.context.options.jobs, span, prepare, work).await;
+        run_largest_first(jobs, self.writer.options.jobs, span, prepare, work).await;
     }
 
     async fn finish_job(
@@ -551,7 +456,7 @@ impl<'a> ProviderMirrorRun<'a> {
 
         // Do not fail for an unrequested archive that is denied, so that a `deny` block can silence
         // a broken release.
-        let rules = &self.context.source.policy().rules;
+        let rules = &self.writer.source.policy().rules;
         let is_denied = rules.check_provider(&outcome.id.addr, &outcome.id.version).is_err();
 
         if is_requested || (outcome.is_refused && !is_denied) {
@@ -562,17 +467,17 @@ impl<'a> ProviderMirrorRun<'a> {
         }
 
         if let Some(addition) = addition {
-            let context = self.context.batch_context();
+            let context = self.writer.batch_context();
             Box::pin(provider.batch.lock().await.push(addition, &context)).await;
         }
         if provider.open_jobs.fetch_sub(1, Ordering::Relaxed) == 1 {
-            Box::pin(self.finish_provider(&provider)).await;
+            Box::pin(self.write_last_batch(&provider)).await;
         }
     }
 
-    async fn finish_provider(&self, provider: &ProviderState) {
-        let context = self.context.batch_context();
-        let finished = provider.batch.lock().await.finish(&context).await;
+    async fn write_last_batch(&self, provider: &ProviderState) {
+        let context = self.writer.batch_context();
+        let finished = provider.batch.lock().await.write_and_clean_up(&context).await;
 
         match finished {
             Ok(rejected) => {
@@ -586,71 +491,6 @@ impl<'a> ProviderMirrorRun<'a> {
                 self.summary.lock().failures.push(error);
             }
         }
-    }
-
-    async fn preview_jobs(&self, jobs: Vec<PackageJob>, unlisted: &BTreeSet<PackageId>) {
-        let providers: BTreeSet<_> = jobs.iter().map(|job| &job.id.addr).collect();
-        let sizes_left = &AtomicUsize::new(MAX_SIZE_REQUESTS.max(providers.len()));
-
-        let mut requested = jobs;
-        requested.retain(|job| job.is_requested);
-        let ranks = sample_ranks(requested.iter().map(|job| &job.id), unlisted);
-        requested.sort_by_cached_key(|job| ranks.get(&job.id).copied());
-
-        let preview = |job: PackageJob| async move {
-            let outcome = if job.state == FileState::Stray || self.is_intact(&job).await {
-                self.kept(&job.provider, job.id)
-            } else if unlisted.contains(&job.id) {
-                // The version list lacks this platform. Only a request shows whether it was never
-                // published, or is just missing from a source mirror.
-                self.preview_download(job).await
-            } else {
-                let take = |left: usize| left.checked_sub(1);
-                let may_ask = sizes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
-                if may_ask.is_ok() {
-                    let outcome = self.preview_download(job).await;
-                    // A package that needs no download does not use up a request. Otherwise
-                    // unpublished packages beyond the limit would count as missing, and `--check`
-                    // could never pass.
-                    if matches!(outcome.action, Action::Skipped | Action::Kept) {
-                        sizes_left.fetch_add(1, Ordering::Relaxed);
-                    }
-                    outcome
-                } else {
-                    PackageOutcome::new(job.id, Action::WouldFetch, None, None)
-                }
-            };
-            self.report_or_defer(outcome);
-        };
-
-        stream::iter(requested).for_each_concurrent(self.context.options.jobs, preview).await;
-    }
-
-    async fn preview_download(&self, job: PackageJob) -> PackageOutcome {
-        let id = job.id.clone();
-        let meta = self.context.source.package_meta(&id).instrument(package_span(&id)).await;
-        if meta.as_ref().is_err_and(|error| error.kind() != ErrorKind::Verification)
-            && let Some(kept) = Box::pin(self.keep_unindexed(&job)).await.transpose()
-        {
-            return kept.unwrap_or_else(|error| PackageOutcome::failed("mirror", id, error));
-        }
-
-        let size = match meta {
-            Ok(meta) => self.context.downloader.announced_size(&meta).await,
-            Err(SourceError::Unsupported(error)) => {
-                return PackageOutcome::failed("mirror", id, error);
-            }
-            Err(error) if error.is_unpublished(&id.platform) => return self.unpublished(id, error),
-            Err(error) if error.is_missing_platform() => {
-                return PackageOutcome::failed("mirror", id, error);
-            }
-            Err(error) => {
-                tracing::info!("cannot find the size of {id}: {error}");
-                None
-            }
-        };
-
-        PackageOutcome::new(id, Action::WouldFetch, None, size)
     }
 
     /// The outcome for a package that its publisher has not built. A skipped package keeps its
@@ -677,7 +517,7 @@ impl<'a> ProviderMirrorRun<'a> {
         }
     }
 
-    fn report_or_defer(&self, outcome: PackageOutcome) {
+    pub(super) fn report_or_defer(&self, outcome: PackageOutcome) {
         if outcome.action == Action::Skipped {
             self.skipped.lock().push(outcome);
         } else {
@@ -686,8 +526,8 @@ impl<'a> ProviderMirrorRun<'a> {
     }
 
     fn report(&self, outcome: PackageOutcome) {
-        if self.context.options.mode == WriteMode::Write {
-            self.context.downloader.reporter.on_finish(&outcome);
+        if self.writer.options.mode == WriteMode::Write {
+            self.writer.downloader.reporter.on_finish(&outcome);
         }
         self.summary.lock().packages.push(outcome);
     }
@@ -743,32 +583,6 @@ fn group_by_provider(
     }
 
     providers
-}
-
-/// Ranks the packages of each provider for a dry run, which requests only the sizes of the lowest
-/// ranks and estimates the rest. The lowest ranks are spread evenly over the versions.
-fn sample_ranks<'i>(
-    ids: impl Iterator<Item = &'i PackageId>,
-    unlisted: &BTreeSet<PackageId>,
-) -> BTreeMap<PackageId, usize> {
-    let published: Vec<_> = ids.filter(|id| !unlisted.contains(id)).collect();
-
-    let mut ranks = BTreeMap::new();
-    for provider in published.chunk_by(|a, b| a.addr == b.addr) {
-        // The packages of a release stay together, because they share its signed checksums.
-        let releases: Vec<_> = provider.chunk_by(|a, b| a.version == b.version).collect();
-        let mut ranges = VecDeque::from([releases.as_slice()]);
-        let mut order = Vec::new();
-        while let Some(range) = ranges.pop_front() {
-            if let (older, [middle, newer @ ..]) = range.split_at(range.len() / 2) {
-                order.extend(middle.iter().copied().cloned());
-                ranges.extend([newer, older]);
-            }
-        }
-        ranks.extend(order.into_iter().zip(0..));
-    }
-
-    ranks
 }
 
 fn are_recorded(catalog: &Catalog, requests: &RequestedEntries) -> bool {

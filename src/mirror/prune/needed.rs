@@ -104,8 +104,13 @@ impl PackagesToKeep {
         let run = ModuleMirrorRun::new(&origins, mirror, offered, &SilentReporter, &module_options);
 
         let options = RequirementOptions::new(VERB);
-        let mut requirements =
-            Box::pin(MirrorRequirements::find(group, named.clone(), options, run)).await;
+        let mut requirements = Box::pin(MirrorRequirements::find_and_store_modules(
+            group,
+            named.clone(),
+            options,
+            run,
+        ))
+        .await;
 
         let policy = context.policy();
         self.providers.extend(

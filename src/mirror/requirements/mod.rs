@@ -3,16 +3,15 @@
 //! which versions they can select.
 //!
 //! - `targets` finds the root modules, lock files and project files, and splits them into groups.
+//!   It also chooses the platforms of each group.
 //! - `named` has the packages of a group that arguments and project files name.
 //! - `expand` finds the matches of their patterns, in a registry or in `stored_names`.
 //! - `roots` adds the required packages of its root modules and lock files, except those in
 //!   `direct`.
-//! - `platforms` says for which platforms.
 
 mod direct;
 mod expand;
 mod named;
-mod platforms;
 mod roots;
 mod stored_names;
 mod targets;
@@ -40,7 +39,7 @@ use crate::modules::{MirroredModules, ModuleMirrorRequirement, ModuleMirrorRun};
 
 /// The providers and modules that one [`TargetGroup`] requires.
 ///
-/// `mirror`, `mirror verify` and `mirror prune` all get this from [`Self::find`], so they agree on
+/// `mirror`, `mirror verify` and `mirror prune` all get this from [`Self::find_and_store_modules`], so they agree on
 /// the packages that a mirror needs. Finding them never fails as a whole. Callers must check
 /// `unresolved` and the errors of modules before they treat the lists as complete.
 #[derive(Default)]
@@ -99,7 +98,7 @@ impl RequirementOptions {
 impl<'g> MirrorRequirements<'g> {
     /// Combines the `named` packages with the required packages of the group. Modules require
     /// further packages, so `run` has to supply them, and may store them as it does.
-    pub(crate) async fn find(
+    pub(crate) async fn find_and_store_modules(
         group: &'g TargetGroup<'_>,
         named: NamedPackages,
         options: RequirementOptions,
@@ -118,7 +117,7 @@ impl<'g> MirrorRequirements<'g> {
         let all_required = if options.providers_only {
             run.read_roots(&group.roots, &group.context, options.verb).await
         } else {
-            run.add_roots(&group.roots, options.verb).await
+            run.store_root_modules(&group.roots, options.verb).await
         };
         for (root, required_packages) in group.roots.iter().zip(all_required) {
             modules.extend(options.newer_modules(root, &required_packages));
@@ -126,9 +125,9 @@ impl<'g> MirrorRequirements<'g> {
         }
 
         trust_named_hosts(run.resolver(), &requirements.providers, &modules);
-        run.add_addresses(&modules).await;
+        run.store_named_modules(&modules).await;
 
-        requirements.modules = run.finish().await;
+        requirements.modules = run.write_catalogs_and_finish().await;
         requirements.providers.append(&mut requirements.modules.providers);
 
         // A package that an argument or a block names is mirrored even if `direct` matches it.

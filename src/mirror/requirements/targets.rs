@@ -1,14 +1,17 @@
 //! Finds the root modules, lock files and project files that a command targets, and groups them by
 //! tool, release policy and platforms.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_configuration::lockfile::{MODULE_LOCK_NAME, no_lock_file};
 use provender_configuration::{DiscoveredRootModule, ToolChoice};
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{normalize_path, real_path};
 use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::provider::PlatformChoice;
 use provender_project::{
     FoundRoots, LockFileLocation, NamedRoot, SymlinkMode, add_root_dirs, find_readable_roots,
     locate_lock_files, named_lock_files, warn_about_unknown_parts,
@@ -160,6 +163,37 @@ impl<'a> MirrorTargets<'a> {
                 "note: `--lock` {verb} no modules; use `--root DIR` for those as well"
             ));
         }
+    }
+
+    /// Whether the platforms of any group depend on those that the mirror has.
+    pub(crate) fn uses_mirrored_platforms(&self, all: &TargetGroups<'_>) -> bool {
+        !self.all_platforms
+            && all.groups.iter().any(|group| group.context.named_platforms().is_none())
+    }
+
+    /// The platforms to require for `group`: the configured platforms, or else the `mirrored`
+    /// platforms, or else this machine's.
+    pub(crate) fn platforms(
+        &self,
+        group: &TargetGroup<'_>,
+        all: &TargetGroups<'_>,
+        mirrored: &BTreeSet<Platform>,
+    ) -> PlatformChoice {
+        if self.all_platforms {
+            return PlatformChoice::All;
+        }
+        if let Some(named) = group.context.named_platforms() {
+            return PlatformChoice::Listed(named.clone());
+        }
+
+        // Include the platforms that other groups are about to add to the mirror. Otherwise a
+        // second run would find them there and download more.
+        let others = all.groups.iter().filter_map(|other| other.context.named_platforms());
+        let mut platforms: BTreeSet<_> = others.flatten().chain(mirrored).cloned().collect();
+        if mirrored.is_empty() {
+            platforms.insert(Platform::current());
+        }
+        PlatformChoice::Listed(platforms)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::ops::Deref;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,13 +12,13 @@ use jiff::civil::Date;
 use jiff::tz::Offset;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs::{FileLock, TempFile};
+use provender_foundation::fs::{DiskError, FileLock, TempFile, copy_hashed_to};
+use provender_foundation::hash::Sha256Digest;
 
 use crate::backend::MirrorWrite;
-use crate::catalog::{Catalog, CatalogId, EntryId};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryId};
 use crate::layout::PackageFile;
 use crate::plan::{IndexScope, MirrorPlan};
-use crate::store::overwrite::Overwrite;
 use crate::store::pulled::{Quota, mark_pulled};
 use crate::store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 
@@ -39,6 +40,15 @@ pub struct Mirror {
     read_only: ReadOnlyMirror,
     /// The size limit of a pull-through server; `None` for other writers. See [`Self::for_pull`].
     quota: Option<Arc<dyn Quota>>,
+}
+
+/// What to do if a package exists with other bytes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Overwrite {
+    /// Fail with kind `Verification`.
+    Refuse,
+    /// Replace the stored package, for a repair.
+    Replace,
 }
 
 /// A catalog that was stored, but whose index files are not written yet.
@@ -312,6 +322,41 @@ impl Mirror {
         ErrorKind::Local
             .error(format!("other processes keep changing `{path}`"))
             .hint("run the command again")
+    }
+}
+
+/// A module package or bundle in a temporary file. Its name in the mirror may depend on its digest.
+pub(crate) struct StagedFile {
+    pub(crate) content: TempFile,
+    pub(crate) sha256: Sha256Digest,
+    /// The size of the file, in bytes.
+    pub(crate) size: u64,
+}
+
+impl StagedFile {
+    /// Copies the file at `path` to the staging location for the packages of `catalog`, and hashes
+    /// it.
+    pub(crate) async fn copy(
+        mirror: &Mirror,
+        catalog: &CatalogId,
+        path: &Path,
+    ) -> Result<Self, DiskError> {
+        let target = mirror.backend().staging_path(&catalog.package_dir().join("package"));
+        let content = TempFile::create_beside(&target)?;
+        let (sha256, size) = copy_hashed_to(path, &content).await?;
+        Ok(Self { content, sha256, size })
+    }
+
+    /// Stores this file in the mirror as the only file of `entry`.
+    pub(crate) async fn put(
+        self,
+        mirror: &Mirror,
+        catalog: &CatalogId,
+        entry: &Entry,
+        overwrite: Overwrite,
+    ) -> Result<(), Diagnostic> {
+        let Some(file) = entry.files(catalog).pop() else { return Ok(()) };
+        mirror.put(&file, self.content, overwrite).await
     }
 }
 

@@ -7,8 +7,6 @@ mod evict;
 mod health;
 pub(super) mod mirror;
 pub(super) mod open;
-pub(super) mod overwrite;
 pub(super) mod pulled;
 pub(super) mod read_only;
 pub(super) mod recognize;
-pub(super) mod staged_file;

@@ -13,7 +13,9 @@ use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_project::{LockFileSet, hashing_jobs};
 
 use crate::adopt::MirrorScan;
-use crate::providers::{ExistingPackageCheck, ProviderMirror, ProviderOptions, mirrored_platforms};
+use crate::providers::{
+    ExistingPackageCheck, MirrorProviderWriter, ProviderOptions, mirrored_platforms,
+};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::verify::fix::MirrorRepairer;
 use crate::verify::lock_files::{LockVerifier, verify_mirrored};
@@ -261,7 +263,7 @@ impl<'a> Verifier<'a> {
         let repairer = MirrorRepairer {
             mirror,
             trust,
-            providers: &ProviderMirror {
+            providers: &MirrorProviderWriter {
                 mirror,
                 source: &*clients.source,
                 downloader,

@@ -18,7 +18,7 @@ use crate::catalog::{Catalog, CatalogId};
 use crate::layout::PackageFile;
 use crate::modules::repair_module;
 use crate::plan::IndexScope;
-use crate::providers::ProviderMirror;
+use crate::providers::MirrorProviderWriter;
 use crate::store::mirror::Mirror;
 use crate::trust::TrustPolicy;
 use crate::verify::catalog::signers;
@@ -54,7 +54,7 @@ pub(crate) struct MirrorRepairer<'a> {
     pub(crate) mirror: &'a Mirror,
     pub(crate) trust: &'a TrustPolicy,
     /// Fetches providers again. Its options must make it hash the packages that are present.
-    pub(crate) providers: &'a ProviderMirror<'a>,
+    pub(crate) providers: &'a MirrorProviderWriter<'a>,
     pub(crate) modules: &'a ModuleResolver,
     pub(crate) temp_dir: &'a Path,
 }
@@ -172,7 +172,7 @@ impl MirrorRepairer<'_> {
         }
 
         if !packages.is_empty() {
-            let summary = self.providers.mirror_packages(packages).await;
+            let summary = self.providers.store_packages(packages).await;
             errors.extend(summary.packages.into_iter().filter_map(|outcome| outcome.error));
             errors.extend(summary.failures);
         }

@@ -98,7 +98,8 @@ impl CheckedRequirements {
         self.findings.extend(named.unmatched.iter().map(unmatched_pattern));
 
         remove_unusable_modules(&mut named, &group.context, reader).await;
-        let requirements = Box::pin(MirrorRequirements::find(group, named, options, run)).await;
+        let requirements =
+            Box::pin(MirrorRequirements::find_and_store_modules(group, named, options, run)).await;
 
         self.summary.failures.extend(requirements.unresolved_errors(options));
         if !options.providers_only {

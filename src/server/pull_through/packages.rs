@@ -25,7 +25,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_mirror::EntryId;
 use provender_mirror::layout::provider_archive;
-use provender_mirror::providers::{ProviderMirror, ProviderOptions, find_package};
+use provender_mirror::providers::{MirrorProviderWriter, ProviderOptions, find_package};
 use provender_packages::report::{PackageOutcome, PackageStage, Reporter};
 use provender_protocols::http::MAX_BUFFERED_BYTES;
 
@@ -164,14 +164,14 @@ async fn download(
     }
 
     let pull = Pull::begin(state, provider.catalog.id.clone(), entry.clone()).await?;
-    let run = ProviderMirror {
+    let writer = MirrorProviderWriter {
         mirror: &pull.mirror(),
         source: &*origins.source,
         downloader: &origins.downloader(reporter),
         trust: &rules.trust,
         options: ProviderOptions { tool: origins.tool, ..ProviderOptions::default() },
     };
-    let summary = Box::pin(run.mirror_packages([id.clone()].into())).await;
+    let summary = Box::pin(writer.store_packages([id.clone()].into())).await;
 
     let outcome = summary.packages.into_iter().find(|outcome| outcome.id == *id);
     let (error, size) = outcome.map(|outcome| (outcome.error, outcome.size)).unwrap_or_default();

@@ -122,7 +122,7 @@ impl ClientSettings {
             }
         }
 
-        if let Err(error) = state.mirror.record_other_services(&with_other_services).await {
+        if let Err(error) = state.mirror.write_other_services(&with_other_services).await {
             tracing::warn!("{}", with_causes(&error));
         }
     }
