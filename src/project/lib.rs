@@ -37,8 +37,8 @@ pub use exec::{
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{HashOwners, LockCoverage, has_checksums};
 pub use install::{
-    InstallOptions, InstallReport, InstallRequest, LockUpdate, install, install_addresses,
-    install_roots, preview_install,
+    InstallOptions, InstallReport, LockUpdate, install, install_addresses, install_roots,
+    preview_install,
 };
 pub use inventory::{InventoryReport, PackageInventory, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};

@@ -129,6 +129,7 @@ impl InstallArgs {
             platform: self.single_platform()?,
             lock_mode: self.lock_mode(),
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
+            ..InstallOptions::new(session)
         };
         if self.preview.is_preview() {
             return Box::pin(preview_install(session, &options, self.preview.check))

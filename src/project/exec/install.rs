@@ -7,19 +7,14 @@ use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
 use provender_configuration::{
     ModuleWalk, RootModule, RootModuleKind, UnresolvedPartKind, data_dir, find_backend_host,
 };
-use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, hint, with_causes,
 };
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
-use provender_packages::module::{
-    ChangedFiles, ModulesDir, locked_versions_note, read_module_lock,
-};
+use provender_packages::module::{ModulesDir, locked_versions_note, read_module_lock};
 use provender_packages::provider::{LockMode, ProvidersDir};
-use provender_packages::report::{
-    Action, Reporter, SilentReporter, Summary, WarningMode, WriteMode,
-};
+use provender_packages::report::{Action, Reporter, SilentReporter, Summary, WarningMode};
 use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
 use crate::exec::audit::{DependencySnapshot, StateUse};
@@ -39,7 +34,7 @@ use crate::install::unlocked_modules_note;
 use crate::list::installed_versions;
 use crate::roots::{ConfigRequirements, UnresolvedConfig, read_locks, root_requirements};
 use crate::{
-    ConfiguredRoot, DependencyScope, InstallRequest, LockUpdate, UnusedEntries, install_roots,
+    ConfiguredRoot, DependencyScope, InstallOptions, LockUpdate, UnusedEntries, install_roots,
 };
 
 /// What a shim does after the installation.
@@ -541,21 +536,16 @@ impl<'a> CallInstaller<'a> {
             ShimProgress::Hidden => Box::new(SilentReporter),
         };
 
-        let request = InstallRequest {
-            roots: vec![ConfiguredRoot::new(&clients, self.root.clone())],
-            platform: Platform::current(),
+        let roots = [ConfiguredRoot::new(&clients, self.root.clone())];
+        let options = InstallOptions {
             lock_mode: pass.lock_mode,
             lock_update: LockUpdate::LikeInit,
             unused_entries: UnusedEntries::Ignore,
-            changed_files: ChangedFiles::Keep,
-            write_mode: WriteMode::Write,
-            link_mode: context.cache.link_mode,
-            jobs: context.settings.jobs,
             scope: pass.scope,
-            temp_dir: context.temp_dir(),
+            ..InstallOptions::new(context)
         };
         let downloader = clients.downloader(&*reporter, cache.as_ref());
-        let result = install_roots(&downloader, &request).await.remove(0);
+        let result = install_roots(&roots, &options, &downloader).await.remove(0);
 
         if self.root.lock_files.modules.exists()
             && let Ok(summary) = &result

@@ -9,14 +9,14 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::cache::NeededContent;
 use provender_packages::provider::{
-    CachedProviderFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, PreparedWork,
-    ProviderDownloader, ProviderRequirement, ProvidersDir, RequirementKind, VersionChoice,
-    WorkerSlot, resolve, run_largest_first,
+    CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, PackageSource, PlatformChoice,
+    PreparedWork, ProviderDownloader, ProviderRequirement, ProvidersDir, RequirementKind,
+    VersionChoice, WorkerSlot, resolve, run_largest_first,
 };
 use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
 use provender_protocols::http::SpecifiedBy;
 
-use crate::install::installer::{InstallJob, ProviderInstaller};
+use crate::install::installer::ProviderInstaller;
 use crate::roots::HashedPackage;
 
 /// The providers and platforms to install into `dir`.
@@ -75,9 +75,8 @@ pub(crate) async fn install_into_directory(
             Err(failure) => PreparedWork::Done(failed(id, failure)),
         }
     };
-    let work = |job: InstallJob, slot: WorkerSlot| async move {
-        let id = job.id.clone();
-        match installer.install(job, LockedHashes::Unlocked, &slot).await {
+    let work = |(id, meta): (PackageId, PackageMeta), slot: WorkerSlot| async move {
+        match installer.install(&id, Some(meta), LockedHashes::Unlocked, &slot).await {
             Ok(package) => finished(installed_outcome(id, package)),
             Err(failure) => failed(id, failure),
         }
@@ -95,18 +94,15 @@ pub(crate) async fn install_into_directory(
 async fn prepare(
     installer: &ProviderInstaller<'_>,
     id: &PackageId,
-) -> Result<PreparedWork<InstallJob, PackageOutcome>, PackageError> {
+) -> Result<PreparedWork<(PackageId, PackageMeta), PackageOutcome>, PackageError> {
     if is_verified(installer, id).await? {
         let kept = PackageOutcome::new(id.clone(), Action::Kept, None, None);
         return Ok(PreparedWork::Done(kept));
     }
 
-    let job = installer.prepare(id.clone(), LockedHashes::Unlocked).await?;
-    let meta = job.meta.as_ref();
-    Ok(PreparedWork::Work {
-        size: meta.map_or(0, |meta| installer.cached_fetcher.downloader.estimated_size(meta)),
-        work: job,
-    })
+    let CachedProviderFetcher { source, downloader } = installer.cached_fetcher;
+    let meta = source.package_meta(id).await?;
+    Ok(PreparedWork::Work { size: downloader.estimated_size(&meta), work: (id.clone(), meta) })
 }
 
 /// Whether the installed files match a verified archive of this package in the cache.

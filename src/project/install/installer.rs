@@ -27,48 +27,22 @@ pub(crate) struct ProviderInstaller<'a> {
     pub(crate) plugin_cache: Option<&'a PluginCache>,
 }
 
-/// A package to install, with its metadata if that was needed.
-pub(crate) struct InstallJob {
-    pub(crate) id: PackageId,
-    /// `None` if the source was not queried, because the cache may have the package.
-    pub(crate) meta: Option<PackageMeta>,
-}
-
 impl ProviderInstaller<'_> {
-    /// Fetches the metadata of package `id`, unless it is locked and the cache has an archive for
-    /// it.
-    pub(crate) async fn prepare(
-        &self,
-        id: PackageId,
-        locked_hashes: LockedHashes<'_>,
-    ) -> Result<InstallJob, PackageError> {
-        if !self
-            .cached_fetcher
-            .cached_digests(&id, locked_hashes, NeededContent::Files)
-            .await?
-            .is_empty()
-        {
-            return Ok(InstallJob { id, meta: None });
-        }
-
-        let meta = Some(self.cached_fetcher.source.package_meta(&id).await?);
-        Ok(InstallJob { id, meta })
-    }
-
     /// Installs a package, replacing any installed copy. Downloads nothing if a cached archive
-    /// matches a locked hash.
+    /// matches a locked hash. `meta` is `None` if the source has not been queried yet.
     pub(crate) async fn install(
         &self,
-        job: InstallJob,
+        id: &PackageId,
+        meta: Option<PackageMeta>,
         locked_hashes: LockedHashes<'_>,
         slot: &WorkerSlot,
     ) -> Result<HashedPackage, PackageError> {
         let fetcher = self.cached_fetcher;
-        let meta = match job.meta {
+        let meta = match meta {
             Some(meta) => meta,
-            None => match fetcher.lookup(&job.id, locked_hashes, NeededContent::Files).await? {
+            None => match fetcher.lookup(id, locked_hashes, NeededContent::Files).await? {
                 Some(cached) => return self.install_archive(cached, locked_hashes).await,
-                None => fetcher.source.package_meta(&job.id).await?,
+                None => fetcher.source.package_meta(id).await?,
             },
         };
         if let PackageLocation::Directory(dir) = meta.location.clone() {

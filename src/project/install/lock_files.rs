@@ -1,24 +1,97 @@
-//! Updates the lock entries that no longer fit the configuration, with the code of `lock`.
-//!
-//! Changed module calls are resolved before any module is installed. Providers are installed for
-//! one platform, and new entries then get the hashes of the others. Both lock files are written
-//! last.
+//! Writes the dependency lock file and the module lock of a root module, once all of its packages
+//! are installed and hashed. A dry run reports what would change.
 
 use std::collections::BTreeSet;
-use std::fmt::Display;
 
-use provender_configuration::lockfile::{MODULE_LOCK_NAME, ProviderLock, ProviderLocks};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ReasonDetail, ReasonKind};
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
+};
+use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::hash::HashScheme;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
+use provender_packages::provider::LockMode;
 use provender_packages::report::{Summary, WriteMode};
 
+use crate::install::options::LockUpdate;
+use crate::install::pending::{PendingInstall, difference};
 use crate::lock::{apply_module_changes, change_action};
 use crate::resolve::LockDiff;
-use crate::roots::{DependencyScope, LockingState};
+use crate::roots::{DependencyScope, LockingState, write_if_changed};
+
+/// Writes the lock files that change, unless a package is still pending or has failed.
+///
+/// Do not call this again for a finished root module. It takes the new locks out of the state, so a
+/// second call would write an empty lock file.
+pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
+    let state = &install.state;
+    let is_read_only = install.options.lock_mode == LockMode::Locked
+        || state.resolved.scope() == DependencyScope::Modules
+        || install.module().is_cache_only();
+    let write_mode = if is_read_only { WriteMode::DryRun } else { WriteMode::Write };
+    let Some(new) = state.take_locks(write_mode) else { return };
+
+    let mut diff = install.lock_diff();
+    diff.keep_overridden_calls(&state.resolved, |text| tracing::info!("{text}"));
+
+    let is_outdated = !is_read_only && state.resolved.locks().on_disk.is_outdated_by(&new);
+    let changed = is_outdated.then_some(&new);
+    if install.writes_data_dir() {
+        write_provider_locks(install, changed).await;
+        if is_incomplete(state, &new) {
+            state.mark_needs_lock();
+        }
+    } else if !install.module().is_cache_only() {
+        preview_provider_locks(install, changed);
+    }
+
+    // The module lock comes second, so that it stays as it is if the first write fails.
+    if install.lock_update == LockUpdate::LikeLock {
+        Box::pin(write_module_lock(state, &diff)).await;
+    } else if !diff.providers.is_empty() || !diff.modules.is_empty() {
+        state.mark_needs_lock();
+    }
+}
+
+/// Removes the directories that the lock file would not cover, and writes any `changed` locks.
+async fn write_provider_locks(install: &PendingInstall<'_>, changed: Option<&ProviderLocks>) {
+    let text = changed.map(|locks| install.state.render(locks));
+    let providers_dir = install.providers_dir.clone();
+    let path = install.module().lock_files.providers.own.clone();
+    let write = move || {
+        providers_dir.remove_ambiguous_dirs()?;
+        text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
+    };
+
+    if let Err(error) = run_blocking(write).await {
+        return install.state.fail(error.into());
+    }
+    install.is_complete.set(true);
+
+    if let Some(locks) = changed {
+        install.state.record_written_locks(locks);
+        install.state.mark_written();
+    }
+}
+
+/// Reports what [`write_provider_locks`] would write and remove.
+fn preview_provider_locks(install: &PendingInstall<'_>, changed: Option<&ProviderLocks>) {
+    if changed.is_some() {
+        install.state.add_difference(difference(LOCK_FILE_NAME));
+    }
+
+    match install.providers_dir.find_ambiguous_dirs() {
+        Ok(dirs) => {
+            for (_, dir) in dirs {
+                install.state.add_difference(difference(dir.user_display()));
+            }
+        }
+        Err(error) => install.state.fail(error.into()),
+    }
+}
 
 /// Writes the changes of `diff` to the module lock, unless anything in the root module has failed.
-pub(super) async fn update_module_lock(state: &LockingState<'_>, diff: &LockDiff) {
+async fn write_module_lock(state: &LockingState<'_>, diff: &LockDiff) {
     if diff.modules.is_empty() || state.has_errors() {
         return;
     }
@@ -44,7 +117,7 @@ pub(super) async fn update_module_lock(state: &LockingState<'_>, diff: &LockDiff
 
 /// Whether `locks` may lack a required provider or platform. To avoid requests, this only counts
 /// hashes, so an unpublished platform can look like a missing one.
-pub(super) fn is_incomplete(state: &LockingState<'_>, locks: &ProviderLocks) -> bool {
+fn is_incomplete(state: &LockingState<'_>, locks: &ProviderLocks) -> bool {
     let has_all_platforms = |lock: &ProviderLock| {
         let count = |scheme| lock.hashes.iter().filter(|hash| hash.scheme() == scheme).count();
         let locked = count(HashScheme::H1);
@@ -56,10 +129,4 @@ pub(super) fn is_incomplete(state: &LockingState<'_>, locks: &ProviderLocks) -> 
             constraints.allows(&lock.version, Prereleases::ExactOnly) && has_all_platforms(lock)
         })
     })
-}
-
-/// The error with which a dry run reports that `install` would change `path`.
-pub(super) fn difference(path: impl Display) -> Diagnostic {
-    let fact = ReasonDetail::new(format!("`{path}`"), "would change");
-    ErrorKind::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
 }

@@ -1,9 +1,13 @@
-//! `install`: into root modules (`roots`), or into a filesystem mirror (`directory`). `run` and
-//! `addresses` start these with the settings of a run.
+//! `install`: into root modules (`run`), or into a directory (`addresses`, `directory`).
 //!
-//! `pending` holds the state of one root module, `packages` schedules the packages of all of
-//! them, and `provider` observes one package and applies its `plan`. `installer` places the files,
-//! through `plugin_cache` if the user has one. `lock_update` keeps the lock files current.
+//! Start with [`install_roots`] in `roots`, which has all steps in order. These files do the work:
+//!
+//! - `modules` installs the modules.
+//! - `pending` reads the required providers, and holds the state of one root module.
+//! - `packages` schedules the provider packages of all root modules.
+//! - `provider` decides how one root module gets one package.
+//! - `installer` places its files, through `plugin_cache` if the user has one.
+//! - `lock_files` writes both lock files.
 
 mod addresses;
 mod directory;
@@ -19,7 +23,7 @@ mod roots;
 mod run;
 
 pub use addresses::install_addresses;
-pub use options::{InstallOptions, InstallRequest, LockUpdate};
+pub use options::{InstallOptions, LockUpdate};
 pub use roots::install_roots;
 pub use run::{InstallReport, install, preview_install};
 pub(crate) use run::{ensure_separate_data_dirs, unlocked_modules_note};

@@ -6,13 +6,14 @@ use provender_configuration::lockfile::ModuleLock;
 use provender_configuration::{ModuleWalk, ParsedPackages};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::cache::PackageCache;
 use provender_packages::module::{
     InstalledModules, ModuleInstaller, ModulesTarget, find_unlocked_reason, install_modules,
 };
-use provender_packages::provider::{LockMode, ProviderDownloader};
-use provender_packages::report::SilentReporter;
+use provender_packages::provider::LockMode;
+use provender_packages::report::{Reporter, SilentReporter};
 
-use crate::install::options::{InstallRequest, LockUpdate};
+use crate::install::options::{InstallOptions, LockUpdate};
 use crate::resolve::{
     Batch, LoadedLocks, LockDiff, ModuleReadMode, ParsedRoot, ResolveOptions, ResolvedCall,
     ResolvedRoot, Resolver, UnusedEntries,
@@ -30,9 +31,9 @@ pub(super) struct RootWithModules {
     pub(super) installed: Option<InstalledModules>,
 }
 
-/// Installs the modules of all root modules in a request.
+/// Installs the modules of all root modules of a run, one batch at a time.
 pub(super) struct BatchInstaller<'a> {
-    request: &'a InstallRequest<'a>,
+    options: &'a InstallOptions,
     /// One installer for each set of package sources, so that each package is fetched only once.
     installers: BTreeMap<SourceId, ModuleInstaller<'a>>,
     /// Selects the packages of the calls whose lock entries change.
@@ -80,35 +81,37 @@ impl RootAwaitingModules<'_> {
 
 impl<'a> BatchInstaller<'a> {
     pub(super) fn new(
-        downloader: &'a ProviderDownloader<'_>,
-        request: &'a InstallRequest<'_>,
+        roots: &'a [ConfiguredRoot<'a>],
+        options: &'a InstallOptions,
+        cache: Option<&'a PackageCache>,
+        reporter: &'a dyn Reporter,
     ) -> Self {
         let mut installers = BTreeMap::new();
-        for root in &request.roots {
+        for root in roots {
             installers.entry(root.source_id).or_insert_with(|| {
                 ModuleInstaller::new(
                     root.module_resolver,
-                    request.jobs,
-                    downloader.cache,
-                    downloader.reporter,
-                    &request.temp_dir,
-                    request.changed_files,
+                    options.jobs,
+                    cache,
+                    reporter,
+                    &options.temp_dir,
+                    options.changed_files,
                 )
             });
         }
 
-        let options = ResolveOptions {
-            verb: request.write_mode.verb("install"),
+        let resolve_options = ResolveOptions {
+            verb: options.write_mode.verb("install"),
             scope: DependencyScope::Modules,
             files: ModuleReadMode::ChangedPackages,
-            cache: downloader.cache,
+            cache,
             reporter: &SilentReporter,
-            jobs: request.jobs,
-            temp_dir: &request.temp_dir,
+            jobs: options.jobs,
+            temp_dir: &options.temp_dir,
         };
-        let resolver = Resolver::new(&request.roots, options);
+        let resolver = Resolver::new(roots, resolve_options);
 
-        Self { request, installers, resolver, packages: ParsedPackages::default() }
+        Self { options, installers, resolver, packages: ParsedPackages::default() }
     }
 
     /// Returns one result for each root module, in their order.
@@ -120,9 +123,11 @@ impl<'a> BatchInstaller<'a> {
         for (root, files) in batch {
             roots.push(self.prepare(root, files).await);
         }
+
+        // Resolve before installing, so that the modules are those of the new module lock.
         Box::pin(self.resolve_changed_calls(&mut roots)).await;
 
-        let InstallRequest { lock_mode, write_mode, .. } = *self.request;
+        let InstallOptions { lock_mode, write_mode, .. } = *self.options;
         let targets = roots.iter_mut().flatten().filter_map(|awaiting| {
             Some(ModulesTarget {
                 installer: &self.installers[&awaiting.root.source_id],
@@ -151,7 +156,7 @@ impl<'a> BatchInstaller<'a> {
         &self,
         roots: &mut [Result<RootAwaitingModules<'_>, Diagnostic>],
     ) {
-        let lock_mode = self.request.lock_mode;
+        let lock_mode = self.options.lock_mode;
         let overrides = LockUpdate::LikeLock.overrides(lock_mode);
 
         let mut changed = Vec::new();
@@ -190,7 +195,7 @@ impl<'a> BatchInstaller<'a> {
             walk.share_packages(&self.packages);
         }
 
-        let lock_update = LockUpdate::for_root(self.request, root).await;
+        let lock_update = LockUpdate::for_root(self.options, root).await;
         let result =
             RootWithModules { locks, lock_update, relocked: BTreeMap::new(), installed: None };
         Ok(RootAwaitingModules { root, walk, new_lock: None, result })

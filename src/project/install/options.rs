@@ -1,4 +1,4 @@
-//! The input of `install` for root modules.
+//! The options of `install` for root modules.
 
 use std::path::PathBuf;
 
@@ -11,14 +11,13 @@ use provender_packages::module::{ChangedFiles, is_tracked_file};
 use provender_packages::provider::LockMode;
 use provender_packages::report::WriteMode;
 
+use crate::lock::LockOptions;
 use crate::resolve::{RejectedVersions, UnusedEntries, VersionOverrides};
 use crate::roots::{ConfiguredRoot, DependencyScope};
 
-/// The root modules to install, and the options for all of them.
-#[derive(Debug)]
-pub struct InstallRequest<'s> {
-    /// The root modules, in the order of reports.
-    pub roots: Vec<ConfiguredRoot<'s>>,
+/// What to install in each root module, and how.
+#[derive(Debug, Clone)]
+pub struct InstallOptions {
     /// The system whose provider packages are installed.
     pub platform: Platform,
     /// How strictly each lock file applies.
@@ -41,33 +40,31 @@ pub struct InstallRequest<'s> {
     pub temp_dir: PathBuf,
 }
 
-/// What to install in each root module.
-#[derive(Debug)]
-pub struct InstallOptions {
-    pub platform: Platform,
-    pub lock_mode: LockMode,
-    pub scope: DependencyScope,
-}
-
 impl InstallOptions {
-    /// The request for `roots`, with the settings of the run.
-    pub(crate) fn request<'s>(
-        &self,
-        context: &RunContext<'_>,
-        roots: Vec<ConfiguredRoot<'s>>,
-    ) -> InstallRequest<'s> {
-        InstallRequest {
-            roots,
-            platform: self.platform.clone(),
-            lock_mode: self.lock_mode,
-            lock_update: LockUpdate::LikeInit,
+    /// The options of a plain `provender install`, with the settings of the run.
+    pub fn new(context: &RunContext<'_>) -> Self {
+        Self {
+            platform: Platform::current(),
+            lock_mode: LockMode::Keep,
+            lock_update: LockUpdate::LikeLock,
             unused_entries: UnusedEntries::RemoveIfSafe,
             changed_files: ChangedFiles::Keep,
             write_mode: WriteMode::Write,
             link_mode: context.cache.link_mode,
             jobs: context.settings.jobs,
-            scope: self.scope,
+            scope: DependencyScope::All,
             temp_dir: context.temp_dir(),
+        }
+    }
+
+    /// The options with which the code of `lock` hashes the packages of other platforms.
+    pub(super) fn lock_options(&self) -> LockOptions {
+        LockOptions {
+            write_mode: self.write_mode,
+            is_check: false,
+            requires_all_platforms: false,
+            jobs: self.jobs,
+            temp_dir: self.temp_dir.clone(),
         }
     }
 }
@@ -86,9 +83,9 @@ impl LockUpdate {
     /// Chooses the rules for one root module. `init`'s rules apply to units and stacks, which
     /// another program installs later. They also apply with an untracked override file, which other
     /// checkouts lack.
-    pub(super) async fn for_root(request: &InstallRequest<'_>, root: &ConfiguredRoot<'_>) -> Self {
-        let follows_init = request.lock_update == Self::LikeInit
-            || request.lock_mode == LockMode::Locked
+    pub(super) async fn for_root(options: &InstallOptions, root: &ConfiguredRoot<'_>) -> Self {
+        let follows_init = options.lock_update == Self::LikeInit
+            || options.lock_mode == LockMode::Locked
             || root.module.is_cache_only()
             || has_untracked_override(root).await;
 

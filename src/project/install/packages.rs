@@ -21,15 +21,17 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{WriteMode, package_error, package_span};
 
+use crate::install::lock_files::write_locks_if_finished;
 use crate::install::pending::PendingInstall;
-use crate::install::provider::{ProviderInRoot, ProviderPlan};
+use crate::install::provider::{PackageResult, ProviderInRoot, ProviderPlan};
 use crate::roots::SourceId;
 
 /// The packages, each with the root modules that need it, in their order.
-pub(crate) type PackagesToInstall<'a> = BTreeMap<PackageId, Vec<&'a PendingInstall<'a>>>;
+pub(super) type PackagesToInstall<'a> = BTreeMap<PackageId, Vec<&'a PendingInstall<'a>>>;
 
-/// Installs all packages in their root modules, `jobs` at a time.
-pub(crate) async fn install_providers<'a>(
+/// Installs all packages in their root modules, `jobs` at a time. Writes the lock files of each
+/// root module as soon as it has no pending package.
+pub(super) async fn install_providers_and_write_locks<'a>(
     installs: &[&'a PendingInstall<'a>],
     packages: PackagesToInstall<'a>,
     downloader: &ProviderDownloader<'_>,
@@ -39,8 +41,7 @@ pub(crate) async fn install_providers<'a>(
 
     let with_packages = installs.iter().filter(|install| install.state.has_pending_packages());
     let with_packages = with_packages.filter(|install| install.writes_data_dir());
-    let data_dirs =
-        with_packages.map(|install| install.state.root.module.data_dir.unchecked().to_owned());
+    let data_dirs = with_packages.map(|install| install.module().data_dir.unchecked().to_owned());
     let run = InstallRun {
         downloader,
         check_permits: Semaphore::new(jobs),
@@ -48,9 +49,23 @@ pub(crate) async fn install_providers<'a>(
         temp_cache_dirs: data_dirs.collect(),
     };
 
-    let prepare = |(id, installs)| run.prepare(id, installs);
-    let install = |package, slot| run.install(package, slot);
+    let prepare = |(id, installs)| run.reuse_or_schedule(id, installs);
+    let install = |package, slot| run.install_missing(package, slot);
     run_largest_first(packages, jobs, |(id, _)| package_span(id), prepare, install).await;
+}
+
+/// Records the result of a pending package. If it was the last one, writes the lock files.
+async fn record_and_write_locks(
+    install: &PendingInstall<'_>,
+    id: &PackageId,
+    result: Result<PackageResult, Diagnostic>,
+) {
+    match result {
+        Ok((outcome, lock)) => install.state.record(outcome, Some(lock)),
+        Err(error) => install.state.record_failure(id, error),
+    }
+
+    write_locks_if_finished(install).await;
 }
 
 /// A package that is missing in some root modules.
@@ -59,27 +74,6 @@ struct MissingPackage<'a> {
     missing: Vec<(&'a PendingInstall<'a>, ProviderPlan)>,
     /// The source's description of the package, if the first root module in `missing` downloads it.
     meta: Option<Result<PackageMeta, PackageError>>,
-}
-
-/// Why a package could not be obtained, by source. Another source may still have it.
-#[derive(Default)]
-struct FailuresBySource(BTreeMap<SourceId, Diagnostic>);
-
-impl FailuresBySource {
-    /// Returns the error for a failure, and records it if the other root modules would fail, too.
-    fn record(
-        &mut self,
-        install: &PendingInstall<'_>,
-        id: &PackageId,
-        failure: PackageError,
-    ) -> Diagnostic {
-        let is_package_error = failure.is_package_error();
-        let error = package_error(install.state.options.verb(), id, failure);
-        if is_package_error {
-            self.0.insert(install.state.root.source_id, error.clone());
-        }
-        error
-    }
 }
 
 /// The state that all package tasks share.
@@ -94,9 +88,9 @@ struct InstallRun<'a> {
 }
 
 impl InstallRun<'_> {
-    /// Checks where the package is already installed, and fetches its metadata if it is missing
-    /// anywhere.
-    async fn prepare<'s>(
+    /// Keeps or links the package wherever that is enough. For the other root modules, returns the
+    /// work to schedule, with the size of the download.
+    async fn reuse_or_schedule<'s>(
         &self,
         id: PackageId,
         installs: Vec<&'s PendingInstall<'s>>,
@@ -105,9 +99,9 @@ impl InstallRun<'_> {
         // file lock means polling.
         let cache_entry = Mutex::new(());
         let checks = installs.into_iter().map(async |install| {
-            let is_cache_only = install.state.root.module.is_cache_only();
+            let is_cache_only = install.module().is_cache_only();
             let _guard = if is_cache_only { Some(cache_entry.lock().await) } else { None };
-            (install, self.plan(install, &id).await)
+            (install, self.keep_or_link(install, &id).await)
         });
 
         let mut missing = Vec::new();
@@ -117,7 +111,7 @@ impl InstallRun<'_> {
                 Ok(Some(plan)) => missing.push((install, plan)),
                 Err(failure) => {
                     let error = package_error(install.state.options.verb(), &id, failure);
-                    install.record(&id, Err(error)).await;
+                    record_and_write_locks(install, &id, Err(error)).await;
                 }
             }
         }
@@ -125,7 +119,7 @@ impl InstallRun<'_> {
         let meta = match missing.first() {
             None => return PreparedWork::Done(()),
             Some((install, ProviderPlan::Download)) => {
-                Some(install.state.root.source.package_meta(&id).await.map_err(PackageError::from))
+                Some(install.root().source.package_meta(&id).await.map_err(PackageError::from))
             }
             Some(_) => None,
         };
@@ -136,9 +130,9 @@ impl InstallRun<'_> {
         PreparedWork::Work { size, work: MissingPackage { id, missing, meta } }
     }
 
-    /// Makes the plan for a package in one root module. Applies the plan at once if it needs no worker, and
-    /// returns it otherwise.
-    async fn plan(
+    /// Keeps the installed package, or links it from the plugin cache, and records that. If the
+    /// package needs a worker instead, returns its plan.
+    async fn keep_or_link(
         &self,
         install: &PendingInstall<'_>,
         id: &PackageId,
@@ -146,22 +140,22 @@ impl InstallRun<'_> {
         let _permit = self.check_permits.acquire().await;
         let provider = ProviderInRoot::new(install, id, self.downloader);
 
-        let result = match ProviderPlan::new(provider.observe().await?) {
+        let result = match provider.plan().await? {
             plan @ (ProviderPlan::FromCache | ProviderPlan::Download) => return Ok(Some(plan)),
             plan @ (ProviderPlan::Keep | ProviderPlan::Link(_))
-                if install.request.write_mode == WriteMode::DryRun =>
+                if install.options.write_mode == WriteMode::DryRun =>
             {
                 provider.preview(&plan).await?
             }
             ProviderPlan::Keep => provider.keep().await?,
             ProviderPlan::Link(entry) => provider.link(entry).await?,
         };
-        install.record(id, Ok(result)).await;
+        record_and_write_locks(install, id, Ok(result)).await;
         Ok(None)
     }
 
     /// Obtains the package and installs it wherever it is missing.
-    async fn install(&self, package: MissingPackage<'_>, slot: WorkerSlot) {
+    async fn install_missing(&self, package: MissingPackage<'_>, slot: WorkerSlot) {
         let downloader = ProviderDownloader {
             cache: self.cache_for(package.missing.len()).await,
             sizes: self.downloader.sizes.clone(),
@@ -169,24 +163,32 @@ impl InstallRun<'_> {
         };
 
         let MissingPackage { id, missing, mut meta } = package;
-        let mut failures = FailuresBySource::default();
+
+        // A download that has failed is not repeated for the next root module, unless that one has
+        // another source.
+        let mut failures: BTreeMap<SourceId, Diagnostic> = BTreeMap::new();
         for (install, plan) in missing {
             if plan == ProviderPlan::Download
-                && let Some(earlier_error) = failures.0.get(&install.state.root.source_id)
+                && let Some(earlier_error) = failures.get(&install.root().source_id)
             {
-                install.record(&id, Err(earlier_error.clone())).await;
+                record_and_write_locks(install, &id, Err(earlier_error.clone())).await;
                 continue;
             }
 
             let provider = ProviderInRoot::new(install, &id, &downloader);
-            let result = match (meta.take().transpose(), install.request.write_mode) {
+            let result = match (meta.take().transpose(), install.options.write_mode) {
                 (Err(failure), _) => Err(failure),
                 (Ok(_), WriteMode::DryRun) => provider.preview(&plan).await,
-                (Ok(meta), WriteMode::Write) => provider.fetch(meta, &slot).await,
+                (Ok(meta), WriteMode::Write) => provider.install(meta, &slot).await,
             };
-            install
-                .record(&id, result.map_err(|failure| failures.record(install, &id, failure)))
-                .await;
+
+            let is_package_error = result.as_ref().is_err_and(PackageError::is_package_error);
+            let verb = install.state.options.verb();
+            let result = result.map_err(|failure| package_error(verb, &id, failure));
+            if is_package_error && let Err(error) = &result {
+                failures.insert(install.root().source_id, error.clone());
+            }
+            record_and_write_locks(install, &id, result).await;
         }
     }
 

@@ -1,13 +1,13 @@
-//! The installation of one root module: its state, its providers directory and its lock file.
+//! The state of one root module during `install`, and which providers it gets.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLocks};
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
@@ -17,37 +17,35 @@ use provender_packages::report::{
     Reporter, Summary, WarningMode, WriteMode, outdated_lock_error, update_locks_hint,
 };
 
-use crate::install::lock_files::{difference, is_incomplete, update_module_lock};
 use crate::install::modules::RootWithModules;
-use crate::install::options::{InstallRequest, LockUpdate};
-use crate::install::provider::PackageResult;
+use crate::install::options::{InstallOptions, LockUpdate};
 use crate::resolve::{
     LockDiff, ProviderConstraints, ResolvedRoot, SelectedProviders, UnusedEntries,
     VersionOverrides, contradiction_error, lock_again,
 };
 use crate::roots::{
-    ConfigRequirements, ConfiguredRoot, DependencyScope, LockingCommand, LockingSettings,
-    LockingState, root_requirements, write_if_changed,
+    ConfigRequirements, ConfiguredRoot, LockingCommand, LockingSettings, LockingState,
+    root_requirements,
 };
 
 /// A root module whose packages are being installed.
-pub(crate) struct PendingInstall<'a> {
-    pub(crate) state: LockingState<'a>,
+pub(super) struct PendingInstall<'a> {
+    pub(super) state: LockingState<'a>,
     /// The providers to install.
-    pub(crate) constraints: ProviderConstraints,
+    pub(super) constraints: ProviderConstraints,
     pub(super) overrides: VersionOverrides,
     pub(super) lock_update: LockUpdate,
-    pub(super) request: &'a InstallRequest<'a>,
+    pub(super) options: &'a InstallOptions,
     pub(super) providers_dir: ProvidersDir,
     /// Whether all packages are installed, and the lock file is written if it had to be.
-    is_complete: Cell<bool>,
+    pub(super) is_complete: Cell<bool>,
 }
 
 impl<'a> PendingInstall<'a> {
     /// Reads the requirements of `root`. `modules` are those that were installed for it.
-    pub(super) async fn prepare(
+    pub(super) async fn new(
         root: &'a ConfiguredRoot<'a>,
-        request: &'a InstallRequest<'_>,
+        options: &'a InstallOptions,
         modules: RootWithModules,
         hardlink_pool: HardlinkPool,
         reporter: &'a dyn Reporter,
@@ -70,42 +68,42 @@ impl<'a> PendingInstall<'a> {
         };
 
         root.register(&required, &locks.usable);
-        let mut resolved = ResolvedRoot::new(module, request.scope, locks, required, relocked);
+        let mut resolved = ResolvedRoot::new(module, options.scope, locks, required, relocked);
         resolved.find_private_overrides(root).await;
-        if request.lock_mode == LockMode::Locked {
-            ensure_locks_current(root, &resolved, &results, request.unused_entries, reporter)?;
+        if options.lock_mode == LockMode::Locked {
+            ensure_locks_current(root, &resolved, &results, options.unused_entries, reporter)?;
         }
 
-        let only_for = if request.lock_mode == LockMode::Locked {
+        let only_for = if options.lock_mode == LockMode::Locked {
             let locks = resolved.locks().on_disk.providers.values();
             Some(Arc::new(locks.flat_map(|lock| lock.hashes.iter().cloned()).collect()))
         } else {
             None
         };
-        let hard_links = HardLinks { mode: request.link_mode, pool: hardlink_pool, only_for };
+        let hard_links = HardLinks { mode: options.link_mode, pool: hardlink_pool, only_for };
         let providers_dir =
             ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
 
         let mut constraints = providers_to_install(&resolved, &results, &providers_dir);
-        if request.unused_entries == UnusedEntries::Ignore {
+        if options.unused_entries == UnusedEntries::Ignore {
             exclude_unused_denied(&mut constraints, &resolved, root);
         }
 
         let overridden = exclude_dev_overrides(&mut constraints, root);
-        let dropped = dropped_entries(&resolved, lock_update, request.unused_entries);
+        let dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
         constraints.retain(|addr, _| !dropped.contains(addr));
 
         results.failures.extend(resolved.required().failures.iter().cloned());
-        if request.lock_mode == LockMode::Locked {
+        if options.lock_mode == LockMode::Locked {
             results.failures.extend(resolved.unlocked_downloads());
             results.failures.extend(resolved.unlocked_providers());
         }
-        let options = LockingSettings {
+        let settings = LockingSettings {
             command: LockingCommand::Install,
-            write_mode: request.write_mode,
+            write_mode: options.write_mode,
             reporter,
         };
-        let state = LockingState::new(root, options, resolved, results);
+        let state = LockingState::new(root, settings, resolved, results);
 
         // This run writes the entries of the providers that it installs anew.
         state.retain_locks(|addr| {
@@ -115,36 +113,44 @@ impl<'a> PendingInstall<'a> {
         Ok(Self {
             state,
             constraints,
-            overrides: lock_update.overrides(request.lock_mode),
+            overrides: lock_update.overrides(options.lock_mode),
             lock_update,
-            request,
+            options,
             providers_dir,
             is_complete: Cell::new(false),
         })
     }
 
-    pub(crate) fn with_selection(self, selection: SelectedProviders) -> Self {
+    pub(super) fn with_selection(self, selection: SelectedProviders) -> Self {
         Self { state: self.state.with_selection(selection), ..self }
+    }
+
+    pub(super) fn root(&self) -> &'a ConfiguredRoot<'a> {
+        self.state.root
+    }
+
+    pub(super) fn module(&self) -> &'a RootModule {
+        &self.root().module
+    }
+
+    /// The changes that `lock` would make to its lock files.
+    pub(super) fn lock_diff(&self) -> LockDiff {
+        LockDiff::new(&self.state.resolved, self.options.unused_entries)
     }
 
     /// Whether this run changes the data directory. A preview does not, and the packages of units
     /// and stacks only go to the cache.
     pub(super) fn writes_data_dir(&self) -> bool {
-        self.request.write_mode == WriteMode::Write && !self.state.root.module.is_cache_only()
-    }
-
-    /// Whether all packages are installed, and the lock file is written if it had to be.
-    pub(crate) fn is_complete(&self) -> bool {
-        self.is_complete.get()
+        self.options.write_mode == WriteMode::Write && !self.module().is_cache_only()
     }
 
     /// With `--link-mode copy`, replaces all links of package `id`.
-    pub(crate) async fn replace_forbidden_links(
+    pub(super) async fn replace_forbidden_links(
         &self,
         id: &PackageId,
         cache: Option<&PackageCache>,
     ) {
-        if !self.writes_data_dir() || self.request.link_mode != LinkMode::Copy {
+        if !self.writes_data_dir() || self.options.link_mode != LinkMode::Copy {
             return;
         }
 
@@ -174,79 +180,12 @@ impl<'a> PendingInstall<'a> {
             self.state.fail(error.into());
         }
     }
+}
 
-    /// Records the result for an expected package, and writes the lock file after the last one.
-    pub(super) async fn record(&self, id: &PackageId, result: Result<PackageResult, Diagnostic>) {
-        match result {
-            Ok((outcome, lock)) => self.state.record(outcome, Some(lock)),
-            Err(error) => self.state.record_failure(id, error),
-        }
-        self.finish_if_complete().await;
-    }
-
-    /// Writes the lock files that change, once all packages are installed and hashed.
-    pub(crate) async fn finish_if_complete(&self) {
-        let state = &self.state;
-        let is_read_only = self.request.lock_mode == LockMode::Locked
-            || state.resolved.scope() == DependencyScope::Modules
-            || state.root.module.is_cache_only();
-        let write_mode = if is_read_only { WriteMode::DryRun } else { WriteMode::Write };
-        let Some(new) = state.take_locks(write_mode) else { return };
-
-        let mut diff = LockDiff::new(&state.resolved, self.request.unused_entries);
-        diff.keep_overridden_calls(&state.resolved, |text| tracing::info!("{text}"));
-
-        let is_outdated = !is_read_only && state.resolved.locks().on_disk.is_outdated_by(&new);
-        if self.writes_data_dir() {
-            self.write_lock_file(is_outdated.then_some(&new)).await;
-            if is_incomplete(state, &new) {
-                state.mark_needs_lock();
-            }
-        } else if !state.root.module.is_cache_only() {
-            if is_outdated {
-                state.add_difference(difference(LOCK_FILE_NAME));
-            }
-            self.report_ambiguous_dirs();
-        }
-
-        if self.lock_update == LockUpdate::LikeLock {
-            Box::pin(update_module_lock(state, &diff)).await;
-        } else if !diff.providers.is_empty() || !diff.modules.is_empty() {
-            state.mark_needs_lock();
-        }
-    }
-
-    /// Removes the directories that the lock file would not cover, and writes the `new` locks.
-    async fn write_lock_file(&self, new: Option<&ProviderLocks>) {
-        let text = new.map(|new| self.state.render(new));
-        let providers_dir = self.providers_dir.clone();
-        let path = self.state.root.module.lock_files.providers.own.clone();
-        let write = move || {
-            providers_dir.remove_ambiguous_dirs()?;
-            text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
-        };
-
-        if let Err(error) = run_blocking(write).await {
-            return self.state.fail(error.into());
-        }
-        self.is_complete.set(true);
-
-        if let Some(new) = new {
-            self.state.record_written_locks(new);
-            self.state.mark_written();
-        }
-    }
-
-    fn report_ambiguous_dirs(&self) {
-        match self.providers_dir.find_ambiguous_dirs() {
-            Ok(dirs) => {
-                for (_, dir) in dirs {
-                    self.state.add_difference(difference(dir.user_display()));
-                }
-            }
-            Err(error) => self.state.fail(error.into()),
-        }
-    }
+/// The error with which a dry run reports that `install` would change `path`.
+pub(super) fn difference(path: impl Display) -> Diagnostic {
+    let fact = ReasonDetail::new(format!("`{path}`"), "would change");
+    ErrorKind::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
 }
 
 /// The providers that nothing requires, and whose lock entries are not written again.
@@ -349,8 +288,8 @@ fn read_installed_requirements(root: &RootModule) -> Result<ConfigRequirements, 
     Ok(required)
 }
 
-/// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
-/// for its modules, in which the calls that are not locked have failed already.
+/// `--locked`: fails if `lock` would change the lock files. Makes no request. `modules` are the
+/// results for the modules, in which the calls that are not locked have failed already.
 fn ensure_locks_current(
     root: &ConfiguredRoot<'_>,
     resolved: &ResolvedRoot,

@@ -1,7 +1,9 @@
-//! One provider package in one root module: observes where it is, and previews or applies its
-//! [`ProviderPlan`].
+//! One provider package in one root module: makes its [`ProviderPlan`], and previews or applies it.
+//!
+//! For a Terragrunt unit, this only fills the package cache. The tool runs in a copy that
+//! Terragrunt makes later, so packages in the unit's directory would be of no use. The same holds
+//! for Terraform Stacks.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLock;
@@ -17,27 +19,14 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{Action, PackageOutcome};
 
-use crate::install::installer::{InstallJob, ProviderInstaller};
-use crate::install::lock_files::difference;
-use crate::install::pending::PendingInstall;
+use crate::install::installer::ProviderInstaller;
+use crate::install::pending::{PendingInstall, difference};
 use crate::install::plugin_cache::{self, PluginCacheEntry};
 use crate::lock::{PackageHasher, attribute_cached_hashes};
 use crate::roots::{HashCommand, HashRules, HashedPackage, unattributed_hashes};
 
 /// The result for a package, and its new lock entry.
 pub(super) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
-
-/// Where a package is on this machine. Each field costs disk reads, so the observation ends with
-/// the first copy that it finds.
-#[derive(Debug, Default)]
-pub(super) struct LocalAvailability {
-    /// Whether the destination has the files that the lock file requires.
-    pub(super) is_installed: bool,
-    /// The entry in the tools' plugin cache, if the tools would use it.
-    pub(super) plugin_cache_entry: Option<PluginCacheEntry>,
-    /// Whether the package is locked, and the package cache has that version.
-    pub(super) is_cached: bool,
-}
 
 /// The cheapest way to get a package into its destination.
 #[derive(Debug, PartialEq, Eq)]
@@ -49,17 +38,6 @@ pub(super) enum ProviderPlan {
     /// locked hash, it is downloaded after all.
     FromCache,
     Download,
-}
-
-impl ProviderPlan {
-    pub(super) fn new(observation: LocalAvailability) -> Self {
-        match observation {
-            LocalAvailability { is_installed: true, .. } => Self::Keep,
-            LocalAvailability { plugin_cache_entry: Some(entry), .. } => Self::Link(entry),
-            LocalAvailability { is_cached: true, .. } => Self::FromCache,
-            LocalAvailability { .. } => Self::Download,
-        }
-    }
 }
 
 /// A package that a root module needs. For a unit or a stack, its destination is the package cache.
@@ -75,39 +53,42 @@ impl<'p> ProviderInRoot<'p> {
         id: &'p PackageId,
         downloader: &ProviderDownloader<'p>,
     ) -> Self {
-        Self { install, id, downloader: install.state.root.downloader(downloader) }
+        Self { install, id, downloader: install.root().downloader(downloader) }
     }
 
-    /// Looks for the package on this machine. Changes nothing in the root module.
-    pub(super) async fn observe(&self) -> Result<LocalAvailability, PackageError> {
+    /// Looks for the nearest copy of the package on this machine. Each place costs disk reads, so
+    /// the search ends with the first copy. Changes nothing in the root module.
+    pub(super) async fn plan(&self) -> Result<ProviderPlan, PackageError> {
         let Self { install, id, downloader } = self;
-        let root = install.state.root;
+        let root = install.root();
         let locked = self.locked_hashes();
 
-        let mut found = LocalAvailability::default();
         if root.module.is_cache_only() {
-            found.is_installed = self.cacher().lookup(id, locked).await?.is_some();
-            return Ok(found);
+            let is_cached = self.find_in_cache().await?.is_some();
+            return Ok(if is_cached { ProviderPlan::Keep } else { ProviderPlan::Download });
         }
 
         if let Some(cache) = self.cached_fetcher().cache() {
             cache.keep_provider(id);
         }
-        found.is_installed = self.is_installed().await;
-        if found.is_installed {
-            return Ok(found);
+        if self.is_installed().await {
+            return Ok(ProviderPlan::Keep);
         }
 
-        let write_mode = install.request.write_mode;
-        found.plugin_cache_entry =
-            plugin_cache::find_entry(root.plugin_cache, id, locked, downloader, write_mode).await;
-        if found.plugin_cache_entry.is_none() {
-            let cached =
-                self.cached_fetcher().cached_digests(id, locked, NeededContent::Files).await?;
-            found.is_cached = !cached.is_empty();
+        let write_mode = install.options.write_mode;
+        let entry = plugin_cache::find_entry(root.plugin_cache, id, locked, downloader, write_mode);
+        if let Some(entry) = entry.await {
+            return Ok(ProviderPlan::Link(entry));
         }
 
-        Ok(found)
+        let cached = self.cached_fetcher().cached_digests(id, locked, NeededContent::Files).await?;
+        Ok(if cached.is_empty() { ProviderPlan::Download } else { ProviderPlan::FromCache })
+    }
+
+    /// The cached package that a locked hash matches. Makes no requests.
+    async fn find_in_cache(&self) -> Result<Option<HashedPackage>, PackageError> {
+        let locked = self.locked_hashes().hashes().unwrap_or_default();
+        self.caching_hasher().lookup_cached(self.id, locked).await
     }
 
     /// Whether the lock file has the hash of the installed files.
@@ -175,7 +156,7 @@ impl<'p> ProviderInRoot<'p> {
 
     /// Installs the package from the cache or by download, and replaces any installed copy. `meta`
     /// is the package's metadata, if that has been requested already.
-    pub(super) async fn fetch(
+    pub(super) async fn install(
         &self,
         meta: Option<PackageMeta>,
         slot: &WorkerSlot,
@@ -183,8 +164,8 @@ impl<'p> ProviderInRoot<'p> {
         let PendingInstall { state, providers_dir, .. } = self.install;
         let id = self.id.clone();
 
-        if state.root.module.is_cache_only() {
-            let cached = self.cacher().fetch(&id, meta, self.locked_hashes(), slot).await?;
+        if self.install.module().is_cache_only() {
+            let cached = self.add_to_cache(meta, slot).await?;
             let outcome =
                 PackageOutcome::new(id, Action::Installed, Some(cached.verdict), cached.size);
             return Ok((outcome, state.new_lock(self.id, vec![cached.h1])));
@@ -195,10 +176,32 @@ impl<'p> ProviderInRoot<'p> {
             providers_dir,
             plugin_cache: state.root.plugin_cache,
         };
-        let installed =
-            installer.install(InstallJob { id, meta }, self.locked_hashes(), slot).await?;
+        let installed = installer.install(&id, meta, self.locked_hashes(), slot).await?;
         self.make_executable().await?;
         Ok(self.installed_result(installed).await)
+    }
+
+    /// Adds the package of a unit or a stack to the cache. Fails unless it matches the lock file.
+    async fn add_to_cache(
+        &self,
+        meta: Option<PackageMeta>,
+        slot: &WorkerSlot,
+    ) -> Result<HashedPackage, PackageError> {
+        // Another root module may have added it since the plan was made.
+        if let Some(cached) = self.find_in_cache().await? {
+            return Ok(cached);
+        }
+
+        let meta = match meta {
+            Some(meta) => meta,
+            None => self.install.root().source.package_meta(self.id).await?,
+        };
+        let hashed = self.caching_hasher().hash(meta, slot).await?;
+
+        let locked = self.locked_hashes();
+        let lock_match = compare(&hashed, locked.hashes().unwrap_or_default());
+        locked.check(lock_match, &hashed.archive, &hashed.h1)?;
+        Ok(hashed)
     }
 
     /// Sets the plugin's executable bit, which files that did not come from an archive may lack.
@@ -209,21 +212,23 @@ impl<'p> ProviderInRoot<'p> {
     }
 
     fn cached_fetcher(&self) -> CachedProviderFetcher<'_> {
-        CachedProviderFetcher {
-            source: self.install.state.root.source,
-            downloader: &self.downloader,
-        }
+        CachedProviderFetcher { source: self.install.root().source, downloader: &self.downloader }
     }
 
-    fn cacher(&self) -> ProviderCacher<'_> {
-        ProviderCacher::new(self.cached_fetcher(), &self.install.request.temp_dir)
+    /// A hasher that leaves the package's files in the cache.
+    fn caching_hasher(&self) -> PackageHasher<'_> {
+        PackageHasher {
+            cached_fetcher: self.cached_fetcher(),
+            temp_dir: &self.install.options.temp_dir,
+            needed: NeededContent::Files,
+        }
     }
 
     fn locked_hashes(&self) -> LockedHashes<'_> {
         let state = &self.install.state;
         let hashes = state.existing_hashes(self.id);
 
-        match (self.install.request.lock_mode, state.existing_lock(self.id)) {
+        match (self.install.options.lock_mode, state.existing_lock(self.id)) {
             (LockMode::Locked, _) => LockedHashes::Required(hashes),
             (LockMode::Keep | LockMode::Upgrade, Some(_)) => LockedHashes::Locked(hashes),
             (LockMode::Keep | LockMode::Upgrade, None) => LockedHashes::Unlocked,
@@ -254,7 +259,7 @@ impl<'p> ProviderInRoot<'p> {
     }
 
     fn hash_rules(&self) -> HashRules<'_> {
-        let command = match self.install.request.lock_mode {
+        let command = match self.install.options.lock_mode {
             LockMode::Locked => HashCommand::InstallLocked,
             LockMode::Keep | LockMode::Upgrade => HashCommand::Install,
         };
@@ -280,8 +285,8 @@ impl<'p> ProviderInRoot<'p> {
 
     /// Names the command that lets later runs link the package. The reporter prints it only once.
     fn note_missing_h1(&self) {
-        let root = self.install.state.root;
-        if self.install.request.link_mode == LinkMode::Copy || root.plugin_cache.is_some() {
+        let root = self.install.root();
+        if self.install.options.link_mode == LinkMode::Copy || root.plugin_cache.is_some() {
             return;
         }
 
@@ -294,47 +299,6 @@ impl<'p> ProviderInRoot<'p> {
     }
 }
 
-/// Adds the providers of a unit to the cache.
-pub(super) struct ProviderCacher<'c>(PackageHasher<'c>);
-
-impl<'c> ProviderCacher<'c> {
-    pub(super) fn new(cached_fetcher: CachedProviderFetcher<'c>, temp_dir: &'c Path) -> Self {
-        Self(PackageHasher { cached_fetcher, temp_dir, needed: NeededContent::Files })
-    }
-
-    /// The cached package that a locked hash matches. Makes no requests.
-    pub(super) async fn lookup(
-        &self,
-        id: &PackageId,
-        locked: LockedHashes<'_>,
-    ) -> Result<Option<HashedPackage>, PackageError> {
-        self.0.lookup_cached(id, locked.hashes().unwrap_or_default()).await
-    }
-
-    /// Obtains a package, and fails if it does not match the lock file.
-    pub(super) async fn fetch(
-        &self,
-        id: &PackageId,
-        meta: Option<PackageMeta>,
-        locked: LockedHashes<'_>,
-        slot: &WorkerSlot,
-    ) -> Result<HashedPackage, PackageError> {
-        if let Some(cached) = self.lookup(id, locked).await? {
-            return Ok(cached);
-        }
-
-        let meta = match meta {
-            Some(meta) => meta,
-            None => self.0.cached_fetcher.source.package_meta(id).await?,
-        };
-        let hashed = self.0.hash(meta, slot).await?;
-
-        let lock_match = compare(&hashed, locked.hashes().unwrap_or_default());
-        locked.check(lock_match, &hashed.archive, &hashed.h1)?;
-        Ok(hashed)
-    }
-}
-
 fn compare(hashed: &HashedPackage, locked: &[PackageHash]) -> LockMatch {
     if hashed.hashes().any(|hash| locked.contains(hash)) {
         LockMatch::Matches
@@ -342,25 +306,5 @@ fn compare(hashed: &HashedPackage, locked: &[PackageHash]) -> LockMatch {
         LockMatch::NothingToCompare
     } else {
         LockMatch::Mismatch { got: hashed.hashes().cloned().collect() }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn plan_takes_the_nearest_copy() {
-        let entry = || PluginCacheEntry { h1: "h1:a".parse().unwrap(), verdict: None };
-
-        for (is_installed, plugin_cache_entry, is_cached, expected) in [
-            (true, Some(entry()), true, ProviderPlan::Keep),
-            (false, Some(entry()), true, ProviderPlan::Link(entry())),
-            (false, None, true, ProviderPlan::FromCache),
-            (false, None, false, ProviderPlan::Download),
-        ] {
-            let observation = LocalAvailability { is_installed, plugin_cache_entry, is_cached };
-            assert_eq!(ProviderPlan::new(observation), expected);
-        }
     }
 }

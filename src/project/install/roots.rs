@@ -8,22 +8,23 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use provender_configuration::RootModule;
-use provender_foundation::address::PackageId;
+use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderDownloader, ProvidersDir};
-use provender_packages::report::{Summary, WriteMode};
+use provender_packages::report::{Reporter, Summary, WriteMode};
 
+use crate::install::lock_files::write_locks_if_finished;
 use crate::install::modules::BatchInstaller;
-use crate::install::options::{InstallRequest, LockUpdate};
-use crate::install::packages::{PackagesToInstall, install_providers};
+use crate::install::options::{InstallOptions, LockUpdate};
+use crate::install::packages::{PackagesToInstall, install_providers_and_write_locks};
 use crate::install::pending::PendingInstall;
-use crate::lock::{LockOptions, NeededPackages, PlatformDetector, hash_packages, needed_packages};
+use crate::lock::{NeededPackages, PlatformDetector, hash_packages, needed_packages};
 use crate::resolve::{
-    Batch, KeptProviders, LockDiff, ParsePurpose, ProviderSelection, RootBatcher, select_providers,
+    Batch, KeptProviders, ParsePurpose, ProviderSelection, RootBatcher, select_providers,
 };
 use crate::roots::{ConfiguredRoot, HashCommand, read_locks, warn_about_written_locks};
 
@@ -35,57 +36,64 @@ use crate::roots::{ConfiguredRoot, HashCommand, read_locks, warn_about_written_l
 ///
 /// Fails if a root module cannot be read or resolved as a whole, but only in its own result.
 pub async fn install_roots(
+    roots: &[ConfiguredRoot<'_>],
+    options: &InstallOptions,
     downloader: &ProviderDownloader<'_>,
-    request: &InstallRequest<'_>,
 ) -> Vec<Result<Summary, Diagnostic>> {
-    let writes = request.write_mode == WriteMode::Write;
+    let ProviderDownloader { cache, reporter, .. } = *downloader;
+    let writes = options.write_mode == WriteMode::Write;
     if writes {
-        let dirs: Vec<_> = request.roots.iter().map(|root| root.module.data_dir.clone()).collect();
+        let dirs: Vec<_> = roots.iter().map(|root| root.module.data_dir.clone()).collect();
         run_blocking(move || remove_stale_temps(&dirs)).await;
     }
 
-    let installs = prepare_roots(downloader, request).await;
-    if request.lock_mode == LockMode::Locked {
-        let mut kept = KeptProviders::default();
-        for PendingInstall { state, .. } in installs.iter().flatten() {
-            kept.add(state.root, &LockDiff::new(&state.resolved, request.unused_entries));
-        }
-        kept.note(downloader.reporter);
+    // Modules come first, because they require providers, too.
+    let results = install_modules_and_read_requirements(roots, options, cache, reporter).await;
+    if options.lock_mode == LockMode::Locked {
+        note_kept_providers(&results, reporter);
     }
 
-    let installs = select_versions(installs, request).await;
+    // Select for all root modules at once, so that each version list is requested once.
+    let results = select_versions(results, options.jobs).await;
+    let installs: Vec<_> = results.iter().flatten().collect();
 
-    let readable: Vec<_> = installs.iter().filter_map(|install| install.as_ref().ok()).collect();
-    let packages = register_packages(&readable, request);
-    let other_platforms = Box::pin(OtherPlatforms::find(&readable, downloader, request)).await;
-    for install in &readable {
-        // A root module without requirements may still have to update its lock file.
-        install.finish_if_complete().await;
+    // A root module is finished when none of its packages is pending. So register them all before
+    // the first is installed, or a lock file would be written with hashes missing.
+    let packages = register_packages(&installs, &options.platform);
+    let other_platforms = Box::pin(register_other_platforms(&installs, options, downloader)).await;
+
+    // A root module without packages is finished already, but its lock files may be outdated.
+    for install in &installs {
+        write_locks_if_finished(install).await;
     }
 
-    install_providers(&readable, packages.clone(), downloader, request.jobs).await;
-    Box::pin(other_platforms.hash(&readable, downloader)).await;
+    // Each root module gets its lock files right after its own last package, so that a killed run
+    // keeps its progress.
+    install_providers_and_write_locks(&installs, packages.clone(), downloader, options.jobs).await;
 
+    // The remaining root modules wait for the hashes of other platforms. List them before hashing,
+    // while they are still pending, because the others must not write their lock files twice.
+    let mut waiting = installs.clone();
+    waiting.retain(|install| install.state.has_pending_packages());
+    Box::pin(hash_other_platforms(other_platforms, options, downloader)).await;
+    for install in waiting {
+        write_locks_if_finished(install).await;
+    }
+
+    // Links come last, because what happens to them depends on which packages are locked now.
     for (id, installs) in packages {
         for install in installs {
-            install.replace_forbidden_links(&id, downloader.cache).await;
+            install.replace_forbidden_links(&id, cache).await;
+        }
+    }
+    for (root, result) in roots.iter().zip(&results) {
+        let is_complete = result.as_ref().is_ok_and(|install| install.is_complete.get());
+        if writes && !root.module.is_cache_only() && !is_complete {
+            break_unlocked_links(&root.module, cache).await;
         }
     }
 
-    for (root, install) in request.roots.iter().zip(&installs) {
-        if writes
-            && !root.module.is_cache_only()
-            && !install.as_ref().is_ok_and(PendingInstall::is_complete)
-        {
-            break_unlocked_links(&root.module, downloader.cache).await;
-        }
-    }
-
-    let states: Vec<_> = readable.iter().map(|install| &install.state).collect();
-    warn_about_written_locks(&states);
-
-    let installs = installs.into_iter();
-    installs.map(|install| install.map(|install| install.state.into_summary())).collect()
+    summarise(results)
 }
 
 /// Removes the temporary files that killed runs without a cache have left in data directories.
@@ -97,16 +105,17 @@ fn remove_stale_temps(data_dirs: &[ConfinedPath]) {
     }
 }
 
-/// Reads all root modules, and installs their modules.
-async fn prepare_roots<'a>(
-    downloader: &'a ProviderDownloader<'_>,
-    request: &'a InstallRequest<'_>,
+/// Installs the modules of `roots` in batches, and reads which providers each root module requires.
+async fn install_modules_and_read_requirements<'a>(
+    roots: &'a [ConfiguredRoot<'a>],
+    options: &'a InstallOptions,
+    cache: Option<&'a PackageCache>,
+    reporter: &'a dyn Reporter,
 ) -> Vec<Result<PendingInstall<'a>, Diagnostic>> {
-    let reporter = downloader.reporter;
-    let installer = BatchInstaller::new(downloader, request);
+    let installer = BatchInstaller::new(roots, options, cache, reporter);
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
 
-    let prepare = async |batch: Batch<'a, ConfiguredRoot<'a>>| {
+    let install_batch = async |batch: Batch<'a, ConfiguredRoot<'a>>| {
         let roots: Vec<_> = batch.iter().map(|(root, _)| *root).collect();
         let results = installer.install(batch).await;
 
@@ -114,45 +123,55 @@ async fn prepare_roots<'a>(
         for (root, result) in roots.into_iter().zip(results) {
             let pool = hardlink_pools.entry(root.module.repository.dir()).or_default().clone();
             installs.push(match result {
-                Ok(modules) => {
-                    PendingInstall::prepare(root, request, modules, pool, reporter).await
-                }
+                Ok(modules) => PendingInstall::new(root, options, modules, pool, reporter).await,
                 Err(error) => Err(error),
             });
         }
         installs
     };
 
-    let driver = RootBatcher { scope: request.scope, purpose: ParsePurpose::Install, reporter };
-    driver.run(&request.roots, |root| &root.module, prepare).await
+    let driver = RootBatcher { scope: options.scope, purpose: ParsePurpose::Install, reporter };
+    driver.run(roots, |root| &root.module, install_batch).await
+}
+
+/// Names the providers that stay in the lock files although no configuration requires them.
+fn note_kept_providers(
+    results: &[Result<PendingInstall<'_>, Diagnostic>],
+    reporter: &dyn Reporter,
+) {
+    let mut kept = KeptProviders::default();
+    for install in results.iter().flatten() {
+        kept.add(install.root(), &install.lock_diff());
+    }
+    kept.note(reporter);
 }
 
 async fn select_versions<'a>(
     installs: Vec<Result<PendingInstall<'a>, Diagnostic>>,
-    request: &InstallRequest<'_>,
+    jobs: usize,
 ) -> Vec<Result<PendingInstall<'a>, Diagnostic>> {
     let readable = installs.iter().flatten().map(|install| ProviderSelection {
-        root: install.state.root,
+        root: install.root(),
         overrides: &install.overrides,
         resolved: &install.state.resolved,
         constraints: install.constraints.clone(),
     });
-    let mut selections = select_providers(readable.collect(), request.jobs).await.into_iter();
+    let mut selections = select_providers(readable.collect(), jobs).await.into_iter();
 
     let mut next = || selections.next().expect("each readable root module has one");
     installs.into_iter().map(|install| Ok(install?.with_selection(next()))).collect()
 }
 
-/// The selected packages, each with the root modules that need it.
+/// Registers the package of each selected version as pending in its root modules.
 fn register_packages<'a>(
     installs: &[&'a PendingInstall<'a>],
-    request: &InstallRequest<'_>,
+    platform: &Platform,
 ) -> PackagesToInstall<'a> {
     let mut packages = PackagesToInstall::new();
     for &install in installs {
         for (addr, version) in install.state.selected_versions() {
             if install.state.add_pending_package() {
-                let platform = request.platform.clone();
+                let platform = platform.clone();
                 let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
                 packages.entry(id).or_default().push(install);
             }
@@ -162,66 +181,41 @@ fn register_packages<'a>(
     packages
 }
 
-/// The packages that new lock entries need besides the installed ones. Their root modules write no
-/// lock file before [`Self::hash`].
-pub(super) struct OtherPlatforms<'a> {
-    packages: NeededPackages<'a>,
-    options: LockOptions,
+/// Registers a pending package for each further platform that a new lock entry needs.
+async fn register_other_platforms<'a>(
+    installs: &[&'a PendingInstall<'a>],
+    options: &InstallOptions,
+    downloader: &ProviderDownloader<'_>,
+) -> NeededPackages<'a> {
+    let mut changed = Vec::new();
+    for install in installs {
+        let state = &install.state;
+        if install.lock_update == LockUpdate::LikeInit || !install.writes_data_dir() {
+            continue;
+        }
+
+        let locks = &state.resolved.locks().on_disk.providers;
+        for (addr, version) in state.selected_versions() {
+            if !state.has_failed() && locks.get(addr).is_none_or(|lock| lock.version != *version) {
+                changed.push((state, addr, version));
+            }
+        }
+    }
+
+    let lock_options = options.lock_options();
+    let locked_platforms = PlatformDetector::new(downloader, &lock_options);
+    needed_packages(changed, Some(&options.platform), &lock_options, &locked_platforms).await
 }
 
-impl<'a> OtherPlatforms<'a> {
-    pub(super) async fn find(
-        installs: &[&'a PendingInstall<'a>],
-        downloader: &ProviderDownloader<'_>,
-        request: &InstallRequest<'_>,
-    ) -> Self {
-        let options = LockOptions {
-            write_mode: request.write_mode,
-            is_check: false,
-            requires_all_platforms: false,
-            jobs: request.jobs,
-            temp_dir: request.temp_dir.clone(),
-        };
-
-        let mut changed = Vec::new();
-        for install in installs {
-            let state = &install.state;
-            if install.lock_update == LockUpdate::LikeInit || !install.writes_data_dir() {
-                continue;
-            }
-
-            let locks = &state.resolved.locks().on_disk.providers;
-            for (addr, version) in state.selected_versions() {
-                if !state.has_failed()
-                    && locks.get(addr).is_none_or(|lock| lock.version != *version)
-                {
-                    changed.push((state, addr, version));
-                }
-            }
-        }
-
-        let locked_platforms = PlatformDetector::new(downloader, &options);
-        let packages =
-            needed_packages(changed, Some(&request.platform), &options, &locked_platforms).await;
-        Self { packages, options }
-    }
-
-    /// Adds the hashes to the new entries, and writes the lock files that have waited for them.
-    pub(super) async fn hash(
-        mut self,
-        installs: &[&PendingInstall<'_>],
-        downloader: &ProviderDownloader<'_>,
-    ) {
-        let mut waiting = installs.to_vec();
-        waiting.retain(|install| install.state.has_pending_packages());
-
-        self.packages.retain(|_, states| !states.iter().all(|state| state.has_failed()));
-        hash_packages(self.packages, HashCommand::Install, downloader, &self.options).await;
-
-        for install in waiting {
-            install.finish_if_complete().await;
-        }
-    }
+/// Adds the hashes of `packages` to the new lock entries. Writes nothing in the checkout.
+async fn hash_other_platforms(
+    mut packages: NeededPackages<'_>,
+    options: &InstallOptions,
+    downloader: &ProviderDownloader<'_>,
+) {
+    // A root module that has failed keeps its old lock file, and needs no more hashes.
+    packages.retain(|_, states| !states.iter().all(|state| state.has_failed()));
+    hash_packages(packages, HashCommand::Install, downloader, &options.lock_options()).await;
 }
 
 /// Replaces hard links with copies for packages whose hashes are not locked after a failure. A
@@ -237,4 +231,14 @@ async fn break_unlocked_links(root: &RootModule, cache: Option<&PackageCache>) {
     if let Err(error) = result {
         tracing::warn!("{error}: {}", error.source);
     }
+}
+
+/// Warns about the written lock files, and returns the summary of each root module.
+fn summarise(
+    results: Vec<Result<PendingInstall<'_>, Diagnostic>>,
+) -> Vec<Result<Summary, Diagnostic>> {
+    let states: Vec<_> = results.iter().flatten().map(|install| &install.state).collect();
+    warn_about_written_locks(&states);
+
+    results.into_iter().map(|install| Ok(install?.state.into_summary())).collect()
 }

@@ -15,8 +15,8 @@ use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Action, Summary, WriteMode};
 
-use crate::install::lock_files::difference;
-use crate::install::options::{InstallOptions, InstallRequest, LockUpdate};
+use crate::install::options::InstallOptions;
+use crate::install::pending::difference;
 use crate::install::roots::install_roots;
 use crate::lock::OutdatedFile;
 use crate::roots::{
@@ -47,7 +47,65 @@ pub async fn install(
     options: &InstallOptions,
 ) -> Result<InstallReport, Diagnostic> {
     let mode = SearchMode::strict_if(options.lock_mode == LockMode::Locked);
-    run(context, options, mode, WriteMode::Write).await
+    find_and_install_roots(context, options, mode).await
+}
+
+async fn find_and_install_roots(
+    context: &RunContext<'_>,
+    options: &InstallOptions,
+    mode: SearchMode,
+) -> Result<InstallReport, Diagnostic> {
+    let start = Instant::now();
+    let write_mode = options.write_mode;
+    let writes = write_mode == WriteMode::Write;
+    let is_locked = options.lock_mode == LockMode::Locked;
+    if options.lock_mode == LockMode::Upgrade {
+        context.note_configured_mirror();
+    }
+
+    let found = SelectedRoots::find(context, mode, FetchRules::INSTALL).await?;
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let downloader = found.downloader(&*reporter, cache.as_ref());
+
+    let roots = found.with_sources(context).await;
+    ensure_separate_data_dirs(roots.iter().map(|root| &root.module))?;
+
+    // Mark before the first lock file is written, so that the run after a killed one finds the same
+    // root modules.
+    let markers = (writes && !is_locked).then(|| found.mark_assumed_roots(context));
+    let mut results = Box::pin(install_roots(&roots, options, &downloader)).await;
+
+    // The lock files are final now, so write their copies in the directories of Terragrunt units.
+    let modules = || roots.iter().map(|root| &root.module);
+    for (unit, copy) in update_copies(context, modules(), write_mode).await {
+        if let Some((_, Ok(summary))) =
+            modules().zip(&mut results).find(|(root, _)| root.dir == unit)
+        {
+            summary.differences.push(difference(copy.user_display()));
+        }
+    }
+    if writes {
+        note_cache_only_roots(context, &roots);
+    }
+
+    if !is_locked {
+        note_needed_lock(context, &results);
+    }
+
+    for (root, result) in roots.iter().zip(&mut results) {
+        explain_other_tool(context, root, result.as_mut());
+    }
+    if let ([Err(error)], false) = (&results[..], context.settings.has_many_roots()) {
+        return Err(error.clone().in_root(write_mode.verb("install"), roots[0].name.as_deref()));
+    }
+
+    let roots = RunSummary::new(write_mode.verb("install"), &roots, results);
+    if let (Some(markers), None) = (markers, roots.error_kind()) {
+        markers.remove();
+    }
+
+    Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed(), write_mode })
 }
 
 /// Finds what [`install`] would do, by a dry run of it. With `is_check`, any change is a failure.
@@ -61,7 +119,8 @@ pub async fn preview_install(
     is_check: bool,
 ) -> Result<InstallReport, Diagnostic> {
     let mode = SearchMode::strict_if(is_check || options.lock_mode == LockMode::Locked);
-    let mut report = run(context, options, mode, WriteMode::DryRun).await?;
+    let options = InstallOptions { write_mode: WriteMode::DryRun, ..options.clone() };
+    let mut report = find_and_install_roots(context, &options, mode).await?;
 
     for root in &mut report.roots.roots {
         let name = Some(root.name.as_str()).filter(|name| !name.is_empty());
@@ -104,68 +163,6 @@ fn add_install_to_lock_hints(summary: &mut Summary) {
     for error in modules.chain(&mut summary.failures).filter(|error| error.is_outdated_lock()) {
         *error = error.clone().map_hints(|hint| hint.and(install.clone()));
     }
-}
-
-async fn run(
-    context: &RunContext<'_>,
-    options: &InstallOptions,
-    mode: SearchMode,
-    write_mode: WriteMode,
-) -> Result<InstallReport, Diagnostic> {
-    let start = Instant::now();
-    let writes = write_mode == WriteMode::Write;
-    let is_locked = options.lock_mode == LockMode::Locked;
-    if options.lock_mode == LockMode::Upgrade {
-        context.note_configured_mirror();
-    }
-
-    let found = SelectedRoots::find(context, mode, FetchRules::INSTALL).await?;
-    let reporter = context.reporter();
-    let cache = context.writable_cache();
-    let downloader = found.downloader(&*reporter, cache.as_ref());
-
-    let roots = found.with_sources(context).await;
-    let request = InstallRequest {
-        write_mode,
-        lock_update: LockUpdate::LikeLock,
-        ..options.request(context, roots)
-    };
-    ensure_separate_data_dirs(request.roots.iter().map(|root| &root.module))?;
-
-    let markers = (writes && !is_locked).then(|| found.mark_assumed_roots(context));
-    let mut results = Box::pin(install_roots(&downloader, &request)).await;
-
-    let modules = || request.roots.iter().map(|root| &root.module);
-    for (unit, copy) in update_copies(context, modules(), write_mode).await {
-        if let Some((_, Ok(summary))) =
-            modules().zip(&mut results).find(|(root, _)| root.dir == unit)
-        {
-            summary.differences.push(difference(copy.user_display()));
-        }
-    }
-    if writes {
-        note_cache_only_roots(context, &request.roots);
-    }
-
-    if !is_locked {
-        note_needed_lock(context, &results);
-    }
-
-    for (root, result) in request.roots.iter().zip(&mut results) {
-        explain_other_tool(context, root, result.as_mut());
-    }
-    if let ([Err(error)], false) = (&results[..], context.settings.has_many_roots()) {
-        return Err(error
-            .clone()
-            .in_root(write_mode.verb("install"), request.roots[0].name.as_deref()));
-    }
-
-    let roots = RunSummary::new(write_mode.verb("install"), &request.roots, results);
-    if let (Some(markers), None) = (markers, roots.error_kind()) {
-        markers.remove();
-    }
-
-    Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed(), write_mode })
 }
 
 /// Fails if two root modules have the same data directory, under any name. Each would replace the

@@ -11,7 +11,7 @@ use provender_packages::module::ChangedFiles;
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Finding, Fixability, Reporter, VerifyReport};
 
-use crate::install::{InstallOptions, ensure_separate_data_dirs, install_roots};
+use crate::install::{InstallOptions, LockUpdate, ensure_separate_data_dirs, install_roots};
 use crate::resolve::NamedRoot;
 use crate::roots::{DependencyScope, RunSummary, SourcePool};
 
@@ -60,9 +60,9 @@ impl Reinstaller<'_> {
         // Modules are the same on all platforms. Those without a lock entry are already reported,
         // and must not stop the others.
         let options = InstallOptions {
-            platform: Platform::current(),
             lock_mode: LockMode::Keep,
             scope: DependencyScope::Modules,
+            ..self.install_options()
         };
         self.reinstall(&roots, &[options]).await
     }
@@ -81,8 +81,17 @@ impl Reinstaller<'_> {
             platform: platform.clone(),
             lock_mode: LockMode::Locked,
             scope: DependencyScope::Providers,
+            ..self.install_options()
         });
         self.reinstall(&locked.collect::<Vec<_>>(), &runs.collect::<Vec<_>>()).await
+    }
+
+    fn install_options(&self) -> InstallOptions {
+        InstallOptions {
+            lock_update: LockUpdate::LikeInit,
+            changed_files: ChangedFiles::MoveAside,
+            ..InstallOptions::new(self.context)
+        }
     }
 
     async fn reinstall(
@@ -106,11 +115,10 @@ impl Reinstaller<'_> {
 
         let mut failures = Vec::new();
         for options in runs {
-            let mut request = options.request(self.context, sources.attach(copies.iter().cloned()));
-            request.changed_files = ChangedFiles::MoveAside;
-            let results = Box::pin(install_roots(&downloader, &request)).await;
+            let roots = sources.attach(copies.iter().cloned());
+            let results = Box::pin(install_roots(&roots, options, &downloader)).await;
 
-            let installed = RunSummary::new("install", &request.roots, results);
+            let installed = RunSummary::new("install", &roots, results);
             failures
                 .extend(installed.roots.into_iter().flat_map(|root| root.summary.into_errors()));
         }

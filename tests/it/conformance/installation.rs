@@ -16,7 +16,7 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{SilentReporter, Summary, WriteMode};
 use provender_project::{
-    ConfiguredRoot, DependencyScope, InstallRequest, LockUpdate, UnusedEntries, install_roots,
+    ConfiguredRoot, DependencyScope, InstallOptions, LockUpdate, UnusedEntries, install_roots,
 };
 use provender_protocols::git::GitClient;
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
@@ -139,8 +139,7 @@ pub(super) async fn install_root(
         expired_keys: downloader.expired_keys,
     };
 
-    let request = InstallRequest {
-        roots: vec![root],
+    let options = InstallOptions {
         platform: platform.parse().expect("a platform"),
         lock_mode: LockMode::Keep,
         lock_update: LockUpdate::LikeInit,
@@ -153,7 +152,7 @@ pub(super) async fn install_root(
         temp_dir: std::env::temp_dir(),
     };
 
-    install_roots(downloader, &request).await.remove(0)
+    install_roots(&[root], &options, downloader).await.remove(0)
 }
 
 impl InstalledProvider {
