@@ -11,8 +11,8 @@
 //! Each command is a function that takes a request and returns a report: `add`, `copy`, `list`,
 //! `verify`, `prune`, `receipt`, `export`, `import`, `publish` and `delete`.
 //!
-//! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, write the
-//! index. Packages are written first and index files last, so clients can use the mirror at every
+//! Every command is one loop: read the catalog, compare it with the files (`MirrorPlan`), write.
+//! Packages are written first and index files last, so that clients can use the mirror at every
 //! moment. Packages that another program has listed are added to the catalog first (`adopt`).
 //! `requirements` finds the packages that `add` stores, `verify` requires and `prune` keeps.
 //! `store` has the steps of that loop, and only `backend` knows where a mirror is stored. Start

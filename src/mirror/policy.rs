@@ -12,6 +12,7 @@ use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_packages::context::RunContext;
 use provender_packages::provider::{ReleasePolicy, RetainedVersions};
 use provender_packages::report::{
     Action, PackageOutcome, PolicyDecision, PolicyOutcome, Summary, WriteMode,
@@ -21,6 +22,7 @@ use provender_settings::{
     RuleAction,
 };
 
+use crate::add::update::MirrorUpdate;
 use crate::catalog::{ModuleRelease, ProviderRelease, ReservationState};
 use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Status};
 
@@ -40,10 +42,11 @@ impl PolicyApplier {
     /// Denies and allows the versions that the mirror has, so that clients lose a denied one before
     /// anything is downloaded.
     pub(crate) async fn write_initial_statuses(
+        context: &RunContext<'_>,
         mirror: &Mirror,
-        policy: Arc<ReleasePolicy>,
         mode: WriteMode,
     ) -> Result<Self, Diagnostic> {
+        let policy = context.for_mirroring().policy();
         policy.hide_warnings();
 
         let mut run = Self {
@@ -57,14 +60,13 @@ impl PolicyApplier {
         Ok(run)
     }
 
-    /// Whether the rules deny or allow a version that had another status before the run.
-    pub(super) fn changes_status(&self) -> bool {
-        !self.outcomes.is_empty()
-    }
-
     /// Stores which versions the run has skipped as denied or too new, and adds all decisions and
-    /// failures to `summary`.
-    pub(crate) async fn write_final_statuses(mut self, summary: &mut Summary) {
+    /// failures to `update`.
+    pub(crate) async fn write_final_statuses(mut self, update: &mut MirrorUpdate) {
+        // Skipped versions are no change for `--check`, so look at the outcomes before adding them.
+        update.changes_status |= !self.outcomes.is_empty();
+
+        let summary = &mut update.summary;
         let added = summary.count(Action::WouldFetch) + summary.count_modules(Action::WouldFetch);
 
         // Apply the rules now if they were postponed, or if the run may have added a version that

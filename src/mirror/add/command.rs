@@ -1,4 +1,12 @@
 //! `mirror [ADDRESS…]`: adds providers and modules to a mirror.
+//!
+//! [`AddRequest::add_groups`] has the steps of a run, and [`AddRequest::add_group`] those that
+//! download. Each of their steps that changes the mirror has `store`, `write` or `adopt` in its
+//! name. In a dry run, these steps write nothing.
+//!
+//! A future contains the futures that it awaits, and those of these steps are large. `Box::pin`
+//! moves them to the heap, so that their callers need little stack (`clippy::large_futures`). It
+//! starts no task, and does not change the order.
 
 use std::collections::BTreeSet;
 use std::slice;
@@ -7,19 +15,20 @@ use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{MirrorLocation, RunContext};
-use provender_packages::provider::{RequirementKind, VersionLimit};
+use provender_packages::provider::{
+    PlatformChoice, ProviderDownloader, RequirementKind, VersionLimit,
+};
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
 use provender_settings::{
     BlockedRelease, PROJECT_FILE_NAME, ReleaseName, display_path_in_repository,
 };
 
-use crate::add::destination::{PackageSelection, ProviderWriter};
 use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
 use crate::add::update::MirrorUpdate;
 use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
 use crate::policy::PolicyApplier;
-use crate::providers::mirrored_platforms;
+use crate::providers::{MirrorProviderWriter, mirrored_platforms};
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
     TargetGroups, suggest_direct, trust_named_hosts,
@@ -66,11 +75,10 @@ pub async fn add(
     match Box::pin(find_groups(context, targets, &mirror)).await {
         Ok(groups) => Box::pin(request.add_groups(context, &mirror, &groups)).await,
         Err(error) => {
-            // Record the `deny` rules even though the targets are invalid, so that clients lose a
+            // Write the `deny` rules even though the targets are invalid, so that clients lose a
             // denied version at once.
             let mode = request.destination.mode.write_mode();
-            let policy = context.for_mirroring().policy();
-            Box::pin(PolicyApplier::write_initial_statuses(&mirror, policy, mode)).await?;
+            Box::pin(PolicyApplier::write_initial_statuses(context, &mirror, mode)).await?;
             Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await?;
             Err(error)
         }
@@ -122,34 +130,36 @@ impl AddRequest<'_> {
         all: &TargetGroups<'_>,
     ) -> Result<UpdateReport, Diagnostic> {
         let mode = self.destination.mode;
+
+        // First adopt what other programs have stored, so that the rules apply to those packages
+        // too, and their platforms count as mirrored.
         let adoption = Box::pin(mirror.adopt_all(context, mode.write_mode())).await;
         let mut mirrored = adoption.platforms.clone();
         if self.targets.uses_mirrored_platforms(all) {
             mirrored.extend(mirrored_platforms(mirror).await?);
         }
-        let policy = context.for_mirroring().policy();
+
+        // Clients lose a denied version before the downloads begin, which may be slow or fail.
         let policy =
-            PolicyApplier::write_initial_statuses(mirror, policy, mode.write_mode()).await?;
+            PolicyApplier::write_initial_statuses(context, mirror, mode.write_mode()).await?;
 
         let mut update = MirrorUpdate::from_adoption(adoption);
         update.summary.failures.extend(all.unresolved.iter().cloned());
 
         let from = context.settings.source_mirror().map(|from| StoredNames::new(context, from));
         for group in &all.groups {
-            let selection = PackageSelection {
-                platforms: self.targets.platforms(group, all, &mirrored),
-                prereleases: self.prereleases,
-            };
+            let platforms = self.targets.platforms(group, all, &mirrored);
 
-            let policy = group.context.policy();
-            policy.hide_warnings();
-            Box::pin(self.add_group(group, from.as_ref(), mirror, &selection, &mut update)).await?;
-            update.selected.add_skipped(&policy.skipped_releases());
+            let group_policy = group.context.policy();
+            group_policy.hide_warnings();
+            Box::pin(self.add_group(group, from.as_ref(), mirror, &platforms, &mut update)).await?;
+            update.selected.add_skipped(&group_policy.skipped_releases());
         }
 
-        update.changes_status = policy.changes_status();
-        policy.write_final_statuses(&mut update.summary).await;
+        // This follows the groups, because it writes which versions they have skipped, and why.
+        policy.write_final_statuses(&mut update).await;
 
+        // The remaining steps only read. They come last, so that they see what clients will get.
         let warned = Box::pin(warn_about_unrecorded_rules(context, &all.groups, mirror)).await;
         update.summary.failures.extend(warned.err());
 
@@ -163,21 +173,24 @@ impl AddRequest<'_> {
         Ok(UpdateReport { has_unresolved_modules, ..update.into_report(mirror, mode).await })
     }
 
+    /// Stores the modules and providers of one group, and lists them in their catalogs.
     async fn add_group(
         &self,
         group: &TargetGroup<'_>,
         from: Option<&StoredNames<'_>>,
         mirror: &Mirror,
-        selection: &PackageSelection,
+        platforms: &PlatformChoice,
         update: &mut MirrorUpdate,
     ) -> Result<(), Diagnostic> {
         let context = &group.context;
         let options = self.requirement_options();
-        let writer = ProviderWriter::new(context, self.destination, mirror)?;
+        let destination = &self.destination;
 
-        let module_rules = self.destination.module_fetch_rules();
+        let clients = context.clients(destination.fetch_rules())?;
+        let trust = &destination.trust(context)?;
+        let module_rules = destination.module_fetch_rules();
         let module_clients = from.map(|_| context.clients(module_rules)).transpose()?;
-        let module_clients = module_clients.as_ref().unwrap_or(&writer.clients);
+        let module_clients = module_clients.as_ref().unwrap_or(&clients);
 
         let source = match from {
             Some(providers) => NameSource::SourceMirror { providers, modules: module_clients },
@@ -191,32 +204,45 @@ impl AddRequest<'_> {
         let origins = &module_clients.modules;
         let offered = OfferedVersions::ListedOrPruned;
         let run = ModuleMirrorRun::new(origins, mirror, offered, &*reporter, &module_options);
-        let mut requirements = Box::pin(MirrorRequirements::find_and_store_modules(
-            group,
-            named.clone(),
-            options,
-            run,
-        ))
-        .await;
+        let storing =
+            MirrorRequirements::find_and_store_modules(group, named.clone(), options, run);
+        let mut requirements = Box::pin(storing).await;
 
-        update.omitted.merge(omitted_packages(&requirements, &named, options));
+        report_omitted(&requirements, &named, options, update);
         report_matches(&named, update);
-        update.omitted.merge(std::mem::take(&mut requirements.modules.skipped));
-        let hints = context.settings.source_mirror().map(module_hints).unwrap_or_default();
-        update.summary.merge(take_module_results(&mut requirements, options, &hints));
-        update.selected.add_modules(&requirements.modules.entries);
+        report_modules(context, &mut requirements, options, update);
 
         // With `--from`, providers have their own HTTP client, which does not know these hosts yet.
-        trust_named_hosts(&writer.clients.modules, &requirements.providers, &[]);
-        let mut providers =
-            Box::pin(writer.add(&requirements.providers, selection, &*reporter)).await;
+        trust_named_hosts(&clients.modules, &requirements.providers, &[]);
+
+        let cache = context.existing_cache();
+        let downloader = &ProviderDownloader {
+            signatures: destination.signatures,
+            ..clients.downloader(&*reporter, cache.as_ref())
+        };
+        let options = destination.provider_options(context);
+        let writer =
+            MirrorProviderWriter { mirror, source: &*clients.source, downloader, trust, options };
+
+        let temp_dir = &context.temp_dir();
+        let storing =
+            writer.store_required(&requirements.providers, platforms, self.prereleases, temp_dir);
+        let (mut providers, signers) = Box::pin(storing).await;
+
+        // Write the signers after the catalogs, which can still reject a package and its key.
+        if destination.mode == UpdateMode::Apply {
+            let written = destination.write_signers(context, signers).await;
+            providers.summary.failures.extend(written.err());
+        }
+
         update.summary.failures.extend(providers.summary.unusable_module_errors());
         for refused in providers.refused.drain(..) {
             update.summary.failures.push(refusal_error(refused, &group.roots, &requirements));
         }
         update.add_providers(providers);
 
-        if self.destination.mode == UpdateMode::Apply
+        // This marks only catalogs that exist, so it follows the steps that create them.
+        if destination.mode == UpdateMode::Apply
             && let Some(registry) = &origins.registry
         {
             let hosts = registry.discovery().hosts_with_other_services();
@@ -286,13 +312,14 @@ fn report_matches(named: &NamedPackages, update: &mut MirrorUpdate) {
     }
 }
 
-/// Collects the packages that are deliberately not mirrored: modules on the local disk, and
+/// Reports the packages that are deliberately not mirrored: modules on the local disk, and
 /// packages that the `direct` setting or an option excludes.
-fn omitted_packages(
+fn report_omitted(
     requirements: &MirrorRequirements<'_>,
     named: &NamedPackages,
     options: RequirementOptions,
-) -> OmittedPackages {
+    update: &mut MirrorUpdate,
+) {
     let mut omitted = OmittedPackages::default();
     for local in requirements.modules.outcomes.iter().filter(|row| row.action == Action::Skipped) {
         omitted.omit(PackageName::new(&local.source), OmissionReason::Local);
@@ -312,7 +339,7 @@ fn omitted_packages(
         }
     }
 
-    omitted
+    update.omitted.merge(omitted);
 }
 
 /// The hints for a module that cannot be fetched while providers come `from` another mirror.
@@ -323,13 +350,15 @@ pub(crate) fn module_hints(from: &MirrorLocation) -> Vec<&'static str> {
     hints
 }
 
-/// Moves the outcomes and errors of modules from `requirements` into a summary, and adds an error
-/// for each unresolved requirement. The errors of modules get `hints`.
-fn take_module_results(
+/// Moves the outcomes and errors of modules from `requirements` into `update`, and adds an error
+/// for each unresolved requirement.
+fn report_modules(
+    context: &RunContext<'_>,
     requirements: &mut MirrorRequirements<'_>,
     options: RequirementOptions,
-    hints: &[&str],
-) -> Summary {
+    update: &mut MirrorUpdate,
+) {
+    let hints = context.settings.source_mirror().map(module_hints).unwrap_or_default();
     let with_hints = |error: Diagnostic| error.with_hints(hints.iter().copied());
 
     let mut summary = Summary::default();
@@ -353,5 +382,7 @@ fn take_module_results(
         outcome.error = outcome.error.take().map(with_hints);
     }
 
-    summary
+    update.summary.merge(summary);
+    update.omitted.merge(std::mem::take(&mut requirements.modules.skipped));
+    update.selected.add_modules(&requirements.modules.entries);
 }

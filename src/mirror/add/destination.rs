@@ -4,20 +4,14 @@
 use std::path::Path;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::Prereleases;
 use provender_packages::context::{
-    Clients, FetchRules, IgnoredSettings, MirrorAccess, RunContext, SourceChoice,
+    FetchRules, IgnoredSettings, MirrorAccess, RunContext, SourceChoice,
 };
-use provender_packages::provider::{
-    PlatformChoice, ProviderDownloader, ProviderRequirement, SignaturePolicy, add_signers,
-};
-use provender_packages::report::Reporter;
+use provender_packages::provider::{SignaturePolicy, add_signers};
 use provender_protocols::signature::KnownSigners;
 
 use crate::add::update::MirrorUpdate;
-use crate::providers::{
-    ExistingPackageCheck, MirrorProviderWriter, MirroredProviders, ProviderOptions,
-};
+use crate::providers::{ExistingPackageCheck, ProviderOptions};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, UpdateReport, open_mirror};
 
@@ -34,22 +28,6 @@ pub struct Destination<'a> {
     /// How closely to check the providers that the mirror already has.
     pub check: ExistingPackageCheck,
     pub mode: UpdateMode,
-}
-
-/// The platforms to mirror of each required provider, and whether pre-releases are eligible.
-#[derive(Clone)]
-pub(crate) struct PackageSelection {
-    pub(crate) platforms: PlatformChoice,
-    pub(crate) prereleases: Prereleases,
-}
-
-/// Adds providers to a destination, with the sources and the keys of one tool.
-pub(crate) struct ProviderWriter<'a> {
-    context: &'a RunContext<'a>,
-    destination: Destination<'a>,
-    mirror: &'a Mirror,
-    trust: TrustPolicy,
-    pub(crate) clients: Clients,
 }
 
 impl Destination<'_> {
@@ -92,7 +70,7 @@ impl Destination<'_> {
         Some(MirrorUpdate::from_adoption(adoption).into_report(&mirror, self.mode).await)
     }
 
-    fn fetch_rules(&self) -> FetchRules<'static> {
+    pub(super) fn fetch_rules(&self) -> FetchRules<'static> {
         if self.new_keys == NewKeyPolicy::Accept
             || self.overwrite == Overwrite::Replace
             || self.check == ExistingPackageCheck::Bytes
@@ -116,69 +94,30 @@ impl Destination<'_> {
             ..TrustPolicy::load(context, context.tool, &files)?
         })
     }
-}
 
-impl<'a> ProviderWriter<'a> {
-    pub(crate) fn new(
-        context: &'a RunContext<'a>,
-        destination: Destination<'a>,
-        mirror: &'a Mirror,
-    ) -> Result<Self, Diagnostic> {
-        let clients = context.clients(destination.fetch_rules())?;
-        let trust = destination.trust(context)?;
-
-        Ok(Self { context, destination, mirror, trust, clients })
-    }
-
-    /// Adds the packages that the mirror lacks, and saves the keys that have signed them.
-    pub(crate) async fn add(
-        &self,
-        requirements: &[ProviderRequirement],
-        selection: &PackageSelection,
-        reporter: &dyn Reporter,
-    ) -> MirroredProviders {
-        let Self { context, destination, mirror, trust, clients } = self;
-
-        let cache = context.existing_cache();
-        let downloader = &ProviderDownloader {
-            signatures: destination.signatures,
-            ..clients.downloader(reporter, cache.as_ref())
-        };
-        let options = ProviderOptions {
-            check: destination.check,
-            overwrite: destination.overwrite,
-            mode: destination.mode.write_mode(),
-            collects_keys: destination.keys_file.is_some() && reads_registries(context),
+    pub(super) fn provider_options(&self, context: &RunContext<'_>) -> ProviderOptions {
+        ProviderOptions {
+            check: self.check,
+            overwrite: self.overwrite,
+            mode: self.mode.write_mode(),
+            collects_keys: self.keys_file.is_some() && reads_registries(context),
             jobs: context.settings.jobs,
             tool: context.tool,
-        };
-
-        let providers =
-            MirrorProviderWriter { mirror, source: &*clients.source, downloader, trust, options };
-        let (mut mirrored, signers) = providers
-            .store_required(
-                requirements,
-                &selection.platforms,
-                selection.prereleases,
-                &context.temp_dir(),
-            )
-            .await;
-
-        if destination.mode == UpdateMode::Apply {
-            mirrored.summary.failures.extend(self.write_signers(signers).await.err());
         }
-
-        mirrored
     }
 
     /// Adds `signers` to the file of `--keys`. Further keys of a provider that the file already
     /// lists are added only with `--accept-new-keys`.
-    async fn write_signers(&self, mut signers: KnownSigners) -> Result<(), Diagnostic> {
-        let Some(file) = self.context.signer_files(self.destination.keys_file).named else {
+    pub(super) async fn write_signers(
+        &self,
+        context: &RunContext<'_>,
+        mut signers: KnownSigners,
+    ) -> Result<(), Diagnostic> {
+        let Some(file) = context.signer_files(self.keys_file).named else {
             return Ok(());
         };
 
-        if self.destination.new_keys == NewKeyPolicy::Refuse {
+        if self.new_keys == NewKeyPolicy::Refuse {
             signers.remove_providers_in(&file.read()?);
         }
         add_signers(&file, &signers).await
@@ -186,6 +125,6 @@ impl<'a> ProviderWriter<'a> {
 }
 
 /// Whether providers come from their origins, and not from the mirror of `--from`.
-pub(crate) fn reads_registries(context: &RunContext<'_>) -> bool {
+fn reads_registries(context: &RunContext<'_>) -> bool {
     context.settings.source_mirror().is_none()
 }

@@ -31,15 +31,6 @@ struct SelectedEntries {
     skipped: BTreeMap<EntryId, Status>,
 }
 
-/// The state of a run that decides whether a missing package is an error. It is no error in a dry
-/// run, or after another failure.
-#[derive(Clone, Copy)]
-pub(crate) struct OmissionContext {
-    pub(crate) mode: WriteMode,
-    /// Whether the run already has errors, which explain any missing package.
-    pub(crate) has_failed: bool,
-}
-
 impl SelectedByCatalog {
     pub(crate) fn add_package(&mut self, PackageId { addr, version, platform }: PackageId) {
         let entries = self.0.entry(CatalogId::Provider(addr)).or_default();
@@ -65,23 +56,24 @@ impl SelectedByCatalog {
     }
 
     /// Reads the catalogs after the run, and returns the selected or skipped packages that they do
-    /// not list.
+    /// not list. A missing package is no error in a dry run, or if the run already `has_failed`.
     pub(crate) async fn find_omitted(
         &self,
         mirror: &Mirror,
-        run: OmissionContext,
+        mode: WriteMode,
+        has_failed: bool,
     ) -> Result<OmittedPackages, Diagnostic> {
         let mut omitted = OmittedPackages::default();
 
         let mut catalogs = self.read(mirror);
         while let Some(result) = catalogs.next().await {
             let (entries, snapshot) = match result {
-                Err(_) if run.has_failed => continue,
+                Err(_) if has_failed => continue,
                 result => result?,
             };
 
             entries.omit_skipped(&snapshot.catalog, &mut omitted);
-            if run.mode == WriteMode::Write && !run.has_failed {
+            if mode == WriteMode::Write && !has_failed {
                 entries.fail_unlisted(&snapshot.catalog, &mut omitted);
             }
         }

@@ -8,7 +8,7 @@ use provender_foundation::address::PackagePattern;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::{Action, Summary, WriteMode};
 
-use crate::add::omissions::{OmissionContext, SelectedByCatalog};
+use crate::add::omissions::SelectedByCatalog;
 use crate::adopt::{AdoptedProvider, Adoption};
 use crate::providers::MirroredProviders;
 use crate::{MatchCount, Mirror, OmissionReason, OmittedPackages};
@@ -103,9 +103,7 @@ impl MirrorUpdate {
 
     /// Records as omitted each selected or skipped package that the mirror does not list.
     pub(super) async fn find_omitted(&mut self, mirror: &Mirror, mode: WriteMode) {
-        let run = OmissionContext { mode, has_failed: self.has_failed() };
-
-        match self.selected.find_omitted(mirror, run).await {
+        match self.selected.find_omitted(mirror, mode, self.has_failed()).await {
             Ok(omitted) => self.omitted.merge(omitted),
             Err(error) => self.summary.failures.push(error),
         }

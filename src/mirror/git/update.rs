@@ -106,7 +106,7 @@ impl RepositoryWriter<'_> {
         Ok(Some((commit, action)))
     }
 
-    /// Stores the `new` refs, and the objects in the copy that they add.
+    /// Stores a bundle with the objects that the `new` refs add, then writes the catalog.
     async fn store_refs(
         &self,
         snapshot: &mut CatalogSnapshot,

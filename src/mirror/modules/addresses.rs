@@ -45,7 +45,8 @@ impl ModuleMirrorRun<'_> {
             MirrorRoute::Client(loader) => loader.offline_versions(),
         };
 
-        Box::pin(NamedModuleWalk::new(self).store(modules, offline)).await;
+        let walk = NamedModuleWalk { run: self, trees: Vec::new() };
+        Box::pin(walk.store(modules, offline)).await;
     }
 }
 
@@ -54,11 +55,7 @@ struct NamedModuleWalk<'w, 'r> {
     trees: Vec<MirroredModuleTree>,
 }
 
-impl<'w, 'r> NamedModuleWalk<'w, 'r> {
-    fn new(run: &'w mut ModuleMirrorRun<'r>) -> Self {
-        Self { run, trees: Vec::new() }
-    }
-
+impl NamedModuleWalk<'_, '_> {
     async fn store(mut self, modules: &[ModuleMirrorRequirement], offline: OfflineVersions<'_>) {
         let jobs = self.run.options.jobs;
         let selecting = stream::iter(modules).map(|module| self.select_versions(module, offline));
@@ -83,8 +80,8 @@ impl<'w, 'r> NamedModuleWalk<'w, 'r> {
         self.store_trees(offline).await;
     }
 
-    /// Follows all module calls in the pending trees, records their provider requirements and
-    /// failures, and drops the trees.
+    /// Stores all modules that the pending trees call, and writes their catalogs after each level.
+    /// Then collects the provider requirements and failures of the trees, and drops them.
     async fn store_trees(&mut self, offline: OfflineVersions<'_>) {
         let ModuleMirrorRun { origins, options, .. } = *self.run;
         let visit = VisitDriver { visitor: &mut *self, resolver: origins, offline };
@@ -98,7 +95,7 @@ impl<'w, 'r> NamedModuleWalk<'w, 'r> {
         }
     }
 
-    /// Adds a tree for each version, and walks each batch that is full.
+    /// Adds a tree for each version, and stores each batch that is full.
     async fn store_in_batches(
         &mut self,
         module: &ModuleMirrorRequirement,
@@ -233,6 +230,7 @@ impl ModuleVisitor for NamedModuleWalk<'_, '_> {
     type Error = ModuleInstallError;
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
+        // List the packages of the previous level now, so that a killed run keeps its progress.
         let failures = self.run.access.write_catalogs().await;
         self.run.results.failures.extend(failures);
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use provender_foundation::address::Getter;
-use provender_foundation::diagnostic::{Diagnostic, Location};
+use provender_foundation::diagnostic::Location;
 use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModulePackage, ResolvedModuleJob,
@@ -32,7 +32,7 @@ pub(super) trait CallLabels {
 }
 
 pub(super) struct ModulePackages<'r> {
-    writer: MirrorModuleWriter<'r>,
+    pub(super) writer: MirrorModuleWriter<'r>,
     reporter: &'r dyn Reporter,
     /// The state of each package, by [`ModulePackage::key`]. A state is locked while its package is
     /// stored.
@@ -97,16 +97,7 @@ impl<'r> ModulePackages<'r> {
         }
     }
 
-    pub(super) fn scratch(&self) -> &ScratchDir {
-        &self.writer.scratch
-    }
-
-    /// Adds the packages stored so far to their catalogs and index files. Returns the failures.
-    pub(super) async fn write_catalogs(&mut self) -> Vec<Diagnostic> {
-        self.writer.write_catalogs().await
-    }
-
-    /// Deletes the unpacked files of registry modules. Call [`Self::write_catalogs`] first, so that later
+    /// Deletes the unpacked files of registry modules. Write the catalogs first, so that later
     /// calls find these packages in the mirror.
     pub(super) async fn discard_unpacked(&mut self) {
         for states in self.states.get_mut().values() {

@@ -167,7 +167,7 @@ impl<'r> ModuleMirrorRun<'r> {
 impl MirrorRoute<'_> {
     pub(super) fn scratch(&self) -> &ScratchDir {
         match self {
-            Self::Storage(packages, _) => packages.scratch(),
+            Self::Storage(packages, _) => &packages.writer.scratch,
             Self::Client(loader) => loader.scratch(),
         }
     }
@@ -175,7 +175,7 @@ impl MirrorRoute<'_> {
     /// Adds the packages stored so far to their catalogs and index files. Returns the failures.
     pub(super) async fn write_catalogs(&mut self) -> Vec<Diagnostic> {
         match self {
-            Self::Storage(packages, _) => packages.write_catalogs().await,
+            Self::Storage(packages, _) => packages.writer.write_catalogs().await,
             Self::Client(_) => Vec::new(),
         }
     }

@@ -36,7 +36,8 @@ use crate::{
 /// How many catalogs are written at once. Each has several open files.
 const MAX_CONCURRENT_UPDATES: usize = 8;
 
-/// Adds packages to a mirror. Registry versions and archives are listed by [`Self::write_catalogs`].
+/// Stores module packages in a mirror. A repository is listed in its catalog at once. Registry
+/// versions and archives wait for [`Self::write_catalogs`].
 pub(crate) struct MirrorModuleWriter<'w> {
     origins: &'w ModuleResolver,
     mirror: &'w Mirror,
@@ -82,8 +83,8 @@ impl<'w> MirrorModuleWriter<'w> {
         }
     }
 
-    /// Stores a package if the mirror lacks it, unless it differs from the `expected` one. `None` if
-    /// a dry run would have to fetch it.
+    /// Stores a package if the mirror lacks it, unless it differs from the `expected` one. `None`
+    /// if a dry run would have to fetch it.
     pub(crate) async fn store(
         &self,
         package: &ModulePackage,
@@ -273,7 +274,8 @@ impl<'w> MirrorModuleWriter<'w> {
         Ok(dir)
     }
 
-    /// Records that a root module or file needs a package, so that `mirror prune` keeps it.
+    /// Notes for [`Self::write_catalogs`] that a root module or file needs a package, so that
+    /// `mirror prune` keeps it.
     pub(crate) fn request(&self, package: &StoredPackage, required_by: Option<&String>) {
         let mut pending = self.pending.lock();
         for (catalog, entry) in &package.entries {

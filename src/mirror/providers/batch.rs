@@ -10,16 +10,16 @@ use jiff::Timestamp;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
-use provender_packages::provider::PackageSource;
 use provender_protocols::signature::Signer;
 
 use crate::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
 use crate::index::entry_files;
 use crate::policy::apply_rules;
-use crate::trust::{TrustPolicy, check_consistency};
+use crate::providers::MirrorProviderWriter;
+use crate::trust::check_consistency;
 use crate::{
-    Catalog, CatalogSnapshot, Entry, EntryContents, EntryId, EntryOrigin, Mirror, MirrorPath,
-    Overwrite, today,
+    Catalog, CatalogSnapshot, Entry, EntryContents, EntryId, EntryOrigin, MirrorPath, Overwrite,
+    today,
 };
 
 const MIN_BATCH_LEN: usize = 16;
@@ -45,13 +45,6 @@ pub(super) struct PendingPackage {
     pub(crate) written: Option<MirrorPath>,
 }
 
-/// The mirror that a batch is written to, and the policies that its packages have to pass.
-pub(super) struct BatchContext<'a> {
-    pub(crate) mirror: &'a Mirror,
-    pub(crate) source: &'a dyn PackageSource,
-    pub(crate) trust: &'a TrustPolicy,
-}
-
 /// The changes of one run to the catalog of one provider.
 #[derive(Debug)]
 pub(super) struct CatalogBatch {
@@ -59,7 +52,6 @@ pub(super) struct CatalogBatch {
     requests: RequestedEntries,
     /// The entries that contradict their signatures. Nothing is written until they are repaired.
     damaged: Vec<EntryId>,
-    overwrite: Overwrite,
     pending: Vec<PendingPackage>,
     /// The number of pending packages that triggers a write of the catalog.
     batch_len: usize,
@@ -120,7 +112,6 @@ impl CatalogBatch {
             snapshot,
             requests,
             damaged,
-            overwrite,
             pending: Vec::new(),
             keys,
             obsolete,
@@ -128,8 +119,8 @@ impl CatalogBatch {
         }
     }
 
-    /// Adds a package, and writes the catalog if the batch is full.
-    pub(super) async fn push(&mut self, mut new: PendingPackage, context: &BatchContext<'_>) {
+    /// Adds a package to the batch, in memory. Equal keys and checksums share one allocation.
+    pub(super) fn push(&mut self, mut new: PendingPackage) {
         if let Some(key) = &mut new.key {
             *key = Arc::clone(self.keys.entry(key.digest()).or_insert_with(|| Arc::clone(key)));
         }
@@ -140,10 +131,13 @@ impl CatalogBatch {
         }
 
         self.pending.push(new);
+    }
+
+    pub(super) async fn write_if_full(&mut self, writer: &MirrorProviderWriter<'_>) {
         if self.pending.len() >= self.batch_len
-            && let Err(error) = self.write_catalog(context).await
+            && let Err(error) = self.write_catalog(writer).await
         {
-            // The packages stay pending, so `write_and_clean_up` tries again and reports the error.
+            // The packages stay pending, so the last write tries again and reports the error.
             tracing::info!("{error}");
         }
     }
@@ -151,23 +145,24 @@ impl CatalogBatch {
     /// Writes the pending packages, deletes obsolete files, and returns the rejected packages.
     pub(super) async fn write_and_clean_up(
         &mut self,
-        context: &BatchContext<'_>,
+        writer: &MirrorProviderWriter<'_>,
     ) -> Result<Vec<(PackageId, Diagnostic)>, Diagnostic> {
-        self.write_catalog(context).await?;
+        self.write_catalog(writer).await?;
 
         if !self.obsolete.is_empty() {
             let catalog = &self.snapshot.catalog;
             let needed = paths(catalog, catalog.entries());
             let obsolete: Vec<MirrorPath> = self.obsolete.difference(&needed).cloned().collect();
-            context.mirror.backend().delete(&catalog.id, &obsolete).await?;
+            writer.mirror.backend().delete(&catalog.id, &obsolete).await?;
         }
 
         Ok(mem::take(&mut self.rejected))
     }
 
-    async fn write_catalog(&mut self, context: &BatchContext<'_>) -> Result<(), Diagnostic> {
-        let BatchContext { mirror, source, trust } = context;
-        let Self { snapshot, requests, damaged, overwrite, pending, keys, .. } = self;
+    /// Writes the pending packages and the requests to the catalog, and then its index files.
+    async fn write_catalog(&mut self, writer: &MirrorProviderWriter<'_>) -> Result<(), Diagnostic> {
+        let MirrorProviderWriter { mirror, source, trust, options, .. } = writer;
+        let Self { snapshot, requests, damaged, pending, keys, .. } = self;
 
         let versions = pending.iter().map(|new| EntryId::Provider(new.id.version.clone()));
         let unrequested: Vec<_> = versions.filter(|id| !requests.contains_key(id)).collect();
@@ -183,7 +178,7 @@ impl CatalogBatch {
                 if let Some(trust) = &trust {
                     trust.check_signer(&new.id.addr, new.signer.as_ref())?;
                 }
-                new.apply(catalog, *overwrite)
+                new.apply(catalog, options.overwrite)
             };
             let results: Vec<Result<(), Diagnostic>> = pending.iter().map(add).collect();
 

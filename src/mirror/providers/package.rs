@@ -29,22 +29,19 @@ use crate::catalog::{AdoptedArchivePath, Checksums, PinnedKey, ProviderPackage};
 use crate::layout::{provider_archive, stored_archive};
 use crate::policy::date_or_warn;
 use crate::providers::batch::{PendingPackage, find_package};
-use crate::providers::run::{FileState, PackageJob, ProviderMirrorRun};
+use crate::providers::run::{FileState, JobResult, PackageJob, ProviderMirrorRun};
 use crate::providers::{ExistingPackageCheck, MirrorProviderWriter};
 use crate::trust::{TrustError, TrustPolicy, verify_release};
 use crate::{Catalog, CatalogId, Entry, EntryId, Overwrite, PackageFile};
 
-/// The outcome for a package, and the addition to its catalog, if any.
-type MirroredOutcome = (PackageOutcome, Option<PendingPackage>);
-
 impl ProviderMirrorRun<'_> {
-    /// Adds the package that `meta` describes to the mirror, unless it is already stored.
+    /// Stores the package that `meta` describes, unless the mirror has it. Writes no catalog.
     pub(super) async fn store_package(
         &self,
         job: &PackageJob,
         meta: &PackageMeta,
         slot: &WorkerSlot,
-    ) -> Result<MirroredOutcome, Diagnostic> {
+    ) -> JobResult {
         let signer = meta.shasums().and_then(|sums| sums.verified.signer());
         job.provider.trust.check_signer(&job.id.addr, signer)?;
         if !matches!(meta.location, PackageLocation::Url(_)) {
@@ -76,8 +73,11 @@ impl ProviderMirrorRun<'_> {
         date_or_warn(addr, date.map_err(Diagnostic::from)).max(meta.signed_at())
     }
 
-    /// Compares the digest of an adopted archive with its registry, so that it is not read again.
-    /// `None` if the archive still has to be verified or downloaded.
+    /// Authenticates an archive that the catalog lists as `unauthenticated`, such as one that
+    /// another program has stored. The catalog already has its digest, so if the registry announces
+    /// the same one, the archive gets the registry's verdict without being read or downloaded.
+    ///
+    /// Returns `None` for any other package, and if the run has to check the bytes of files.
     fn authenticate_by_digest(
         &self,
         job: &PackageJob,
@@ -89,11 +89,11 @@ impl ProviderMirrorRun<'_> {
             return Ok(None);
         };
 
-        let is_settled = job.state == FileState::Cataloged
+        let is_digest_enough = job.state == FileState::Cataloged
             && options.check == ExistingPackageCheck::Size
             && stored.verdict == Verdict::Unauthenticated
             && stored.sha256 == expected.announced;
-        if !is_settled {
+        if !is_digest_enough {
             return Ok(None);
         }
 
@@ -109,7 +109,7 @@ impl ProviderMirrorRun<'_> {
         job: &PackageJob,
         meta: &PackageMeta,
         slot: &WorkerSlot,
-    ) -> Result<MirroredOutcome, Diagnostic> {
+    ) -> JobResult {
         let MirrorProviderWriter { mirror, downloader, .. } = self.writer;
 
         let staging = mirror.backend().staging_path(&provider_archive(&job.id));
@@ -130,11 +130,7 @@ impl ProviderMirrorRun<'_> {
 
     /// Handles a package whose source has failed with `error`. Keeps the mirror's copy if there is
     /// a usable one, even if the registry has withdrawn the package. Otherwise skips it or fails.
-    pub(super) async fn without_source(
-        &self,
-        job: &PackageJob,
-        error: SourceError,
-    ) -> Result<MirroredOutcome, Diagnostic> {
+    pub(super) async fn without_source(&self, job: &PackageJob, error: SourceError) -> JobResult {
         let may_keep = error.kind() != ErrorKind::Verification;
         if may_keep && self.is_intact(job).await {
             return Ok((self.kept(&job.provider, job.id.clone()), None));
@@ -380,7 +376,7 @@ pub fn preview_package(
     Ok(preview)
 }
 
-fn finished(addition: PendingPackage, action: Action) -> MirroredOutcome {
+fn finished(addition: PendingPackage, action: Action) -> (PackageOutcome, Option<PendingPackage>) {
     let verdict = Some(addition.package.verdict.clone());
     let size = Some(addition.package.size);
     (PackageOutcome::new(addition.id.clone(), action, verdict, size), Some(addition))

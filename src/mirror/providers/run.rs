@@ -1,4 +1,5 @@
-//! One run over many providers: read each catalog, keep what is there, and schedule the rest.
+//! One run over many providers: update each catalog, keep what is there, and store the rest.
+//! [`ProviderMirrorRun::store_resolved`] has the steps.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -30,7 +31,7 @@ use crate::adopt::UnindexedPackage;
 use crate::layout::provider_archive;
 use crate::policy::{check_refused, refused_releases, warn_about_typos};
 use crate::providers::batch::{
-    BatchContext, CatalogBatch, PendingPackage, RequestedEntries, find_package, record_requests,
+    CatalogBatch, PendingPackage, RequestedEntries, find_package, record_requests,
 };
 use crate::providers::locks::HashesByVersion;
 use crate::providers::{ExistingPackageCheck, MirrorProviderWriter, ProviderOptions};
@@ -73,18 +74,8 @@ pub(super) struct ProviderMirrorRun<'a> {
 pub(super) struct UnindexedPackages<'a> {
     pub(super) temp_dir: &'a Path,
     pub(super) found: OnceCell<Vec<UnindexedPackage>>,
+    /// The packages that the run has accepted as they are.
     pub(super) kept: Mutex<BTreeSet<PackageId>>,
-}
-
-impl<'a> UnindexedPackages<'a> {
-    pub(super) fn new(temp_dir: &'a Path) -> Self {
-        Self { temp_dir, found: OnceCell::new(), kept: Mutex::default() }
-    }
-
-    /// Whether the run has accepted this package as it is.
-    pub(super) fn is_kept(&self, id: &PackageId) -> bool {
-        self.kept.lock().contains(id)
-    }
 }
 
 /// The state that the jobs of one provider share. It is dropped after the last job.
@@ -106,6 +97,9 @@ pub(super) struct PackageJob {
     pub(crate) is_requested: bool,
 }
 
+/// The outcome for a package, and the addition to its catalog, if any.
+pub(super) type JobResult = Result<(PackageOutcome, Option<PendingPackage>), Diagnostic>;
+
 /// Whether a package's file exists in the mirror, and whether the catalog records it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FileState {
@@ -118,7 +112,7 @@ pub(super) enum FileState {
 }
 
 impl MirrorProviderWriter<'_> {
-    /// Resolves `requirements`, and mirrors the packages that are missing. A failure does not stop
+    /// Resolves `requirements`, and stores the packages that are missing. A failure does not stop
     /// the others. Also returns the keys with which registries have signed them.
     pub(crate) async fn store_required(
         &self,
@@ -145,7 +139,8 @@ impl MirrorProviderWriter<'_> {
         let matched = std::mem::take(&mut resolution.matched);
         let optional = std::mem::take(&mut resolution.optional);
 
-        let unindexed = UnindexedPackages::new(temp_dir);
+        let unindexed =
+            UnindexedPackages { temp_dir, found: OnceCell::new(), kept: Mutex::default() };
         let run = ProviderMirrorRun {
             unindexed: Some(&unindexed),
             matched,
@@ -153,7 +148,7 @@ impl MirrorProviderWriter<'_> {
             ..ProviderMirrorRun::new(self, &locked)
         };
         let summary = run.store_resolved(resolution).await;
-        selected.retain(|id| !unindexed.is_kept(id));
+        selected.retain(|id| !unindexed.kept.lock().contains(id));
 
         let mut summary = Summary { optional, matched: run.matched, ..summary };
         summary.suggest_denials();
@@ -176,7 +171,7 @@ impl MirrorProviderWriter<'_> {
 
         let policy = self.source.policy();
         let refuse = |id| async move {
-            // `ProviderMirrorRun::plan` reports a catalog that cannot be read.
+            // `update_catalog_and_list_jobs` reports a catalog that cannot be read.
             if let Ok(snapshot) = self.mirror.read(&id).await {
                 policy.refuse(refused_releases(&snapshot.catalog, &policy.rules));
             }
@@ -184,7 +179,7 @@ impl MirrorProviderWriter<'_> {
         stream::iter(ids).for_each_concurrent(self.options.jobs, refuse).await;
     }
 
-    /// Mirrors exactly these packages, unless the mirror has them.
+    /// Stores exactly these packages, unless the mirror has them.
     pub async fn store_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
         let resolution = Resolution { packages, ..Resolution::default() };
         let locked = HashesByVersion::default();
@@ -193,10 +188,6 @@ impl MirrorProviderWriter<'_> {
         let mut summary = run.store_resolved(resolution).await;
         summary.failures.extend(run.refused.into_inner().into_iter().map(Diagnostic::from));
         summary
-    }
-
-    fn batch_context(&self) -> BatchContext<'_> {
-        BatchContext { mirror: self.mirror, source: self.source, trust: self.trust }
     }
 }
 
@@ -215,6 +206,7 @@ impl<'a> ProviderMirrorRun<'a> {
         }
     }
 
+    /// Stores the packages of `resolution` that the mirror lacks, and lists them in their catalogs.
     async fn store_resolved(&self, mut resolution: Resolution) -> Summary {
         let ProviderOptions { mode, jobs: limit, .. } = self.writer.options;
         self.refused.lock().append(&mut resolution.refused);
@@ -223,11 +215,15 @@ impl<'a> ProviderMirrorRun<'a> {
             self.writer.downloader.reporter.on_plan(resolution.packages.len());
         }
 
+        // List the jobs of all providers first, so that they share one schedule.
         let unlisted = std::mem::take(&mut resolution.unlisted);
         let providers = stream::iter(group_by_provider(resolution));
-        let planned = providers.map(|(addr, (ids, requests))| {
-            let span = provider_span(&addr);
-            self.plan_or_fail(addr, ids, requests).instrument(span)
+        let planned = providers.map(|(addr, (ids, requests))| async move {
+            let jobs = self.update_catalog_and_list_jobs(&addr, ids, requests);
+            jobs.instrument(provider_span(&addr)).await.unwrap_or_else(|error| {
+                self.summary.lock().failures.push(error.context(format!("cannot mirror `{addr}`")));
+                Vec::new()
+            })
         });
         let jobs: Vec<PackageJob> = planned.buffered(limit).concat().await;
 
@@ -247,32 +243,51 @@ impl<'a> ProviderMirrorRun<'a> {
         summary
     }
 
-    async fn plan_or_fail(
-        &self,
-        addr: ProviderAddr,
-        ids: Vec<PackageId>,
-        requests: RequestedEntries,
-    ) -> Vec<PackageJob> {
-        warn_about_port(&addr);
-        self.plan(&addr, ids, requests).await.unwrap_or_else(|error| {
-            self.summary.lock().failures.push(error.context(format!("cannot mirror `{addr}`")));
-            Vec::new()
-        })
-    }
-
-    /// Reports the packages that are kept, and returns a job for each of the others.
-    async fn plan(
+    /// Makes the catalog and the index files of one provider agree with the packages that the
+    /// mirror has. Reports the packages that are kept, and returns a job for each of the others.
+    async fn update_catalog_and_list_jobs(
         &self,
         addr: &ProviderAddr,
         mut ids: Vec<PackageId>,
         mut requests: RequestedEntries,
     ) -> Result<Vec<PackageJob>, Diagnostic> {
         let MirrorProviderWriter { mirror, trust, options, .. } = self.writer;
+        let may_write = options.mode == WriteMode::Write;
+        warn_about_port(addr);
+
         let mut snapshot = mirror.read_for_update(&CatalogId::Provider(addr.clone())).await?;
         self.remove_refused(&snapshot.catalog, &mut requests);
         ids.retain(|id| requests.contains_key(&EntryId::Provider(id.version.clone())));
 
-        let (plan, damaged) = self.observe(&mut snapshot, &requests).await?;
+        // Restore pruned versions first, because the plan reports missing files only for versions
+        // that are listed.
+        if may_write && snapshot.revision.is_some() {
+            write_restored_versions(mirror, &mut snapshot, &requests).await?;
+        }
+
+        let compared = match options.check {
+            ExistingPackageCheck::Size => BTreeSet::new(),
+            ExistingPackageCheck::Bytes => requests.keys().cloned().collect(),
+        };
+        let scope = IndexScope::Entries(compared.clone());
+        let mut plan = mirror.backend().plan(&snapshot.catalog, &scope).await?;
+
+        // Adopt before writing the index, which would drop what only another program has listed.
+        if !plan.is_empty() {
+            self.adopt(&mut snapshot, &scope, &mut plan).await?;
+        }
+
+        // A killed run may have written the catalog but not the index files. Leave them alone if
+        // an entry is damaged, because they may have its only intact copy.
+        let mut damaged = Vec::new();
+        if may_write && snapshot.revision.is_some() && !plan.is_index_current() {
+            let catalog = Arc::clone(&snapshot.catalog);
+            damaged = run_blocking(move || damaged_entries(&catalog)).await;
+            if damaged.is_empty() {
+                plan = mirror.write_index(&mut snapshot, compared).await?;
+            }
+        }
+
         let needs_update = !damaged.is_empty() || !are_recorded(&snapshot.catalog, &requests);
         let provider = Arc::new(ProviderState {
             catalog: Arc::clone(&snapshot.catalog),
@@ -284,9 +299,9 @@ impl<'a> ProviderMirrorRun<'a> {
         let jobs = self.list_jobs(&provider, addr, ids, &plan);
         provider.open_jobs.store(jobs.len(), Ordering::Relaxed);
 
-        // Write the catalog only if it has changes, so that the run succeeds on a read-only mirror
-        // that is up to date.
-        if jobs.is_empty() && needs_update && options.mode == WriteMode::Write {
+        // The last job writes the catalog. Without jobs, write it here, but only if it has changes,
+        // so that the run succeeds on a read-only mirror that is up to date.
+        if may_write && jobs.is_empty() && needs_update {
             self.write_last_batch(&provider).await;
         }
 
@@ -303,62 +318,12 @@ impl<'a> ProviderMirrorRun<'a> {
         });
     }
 
-    /// Restores requested versions that were pruned, and indexes the changes of a killed run.
-    ///
-    /// Returns the remaining plan, and the entries that contradict their signatures. If there are
-    /// such entries, no index is written, because the index files may have the only intact copy.
-    async fn observe(
-        &self,
-        snapshot: &mut CatalogSnapshot,
-        requests: &RequestedEntries,
-    ) -> Result<(MirrorPlan, Vec<EntryId>), Diagnostic> {
-        let MirrorProviderWriter { mirror, options, .. } = self.writer;
-        let may_write = options.mode == WriteMode::Write && snapshot.revision.is_some();
-
-        let is_pruned = |id| snapshot.catalog.get(id).is_some_and(|entry| entry.status.is_pruned());
-        if may_write && requests.keys().any(is_pruned) {
-            let request = |catalog: &mut Catalog| {
-                record_requests(catalog, requests);
-                Ok(())
-            };
-            mirror.update(snapshot, request).await?;
-        }
-
-        let compared = match options.check {
-            ExistingPackageCheck::Size => BTreeSet::new(),
-            ExistingPackageCheck::Bytes => requests.keys().cloned().collect(),
-        };
-        let check = IndexScope::Entries(compared.clone());
-        let mut plan = mirror.backend().plan(&snapshot.catalog, &check).await?;
-        if !plan.is_empty() {
-            self.adopt(snapshot, &check, &mut plan).await?;
-        }
-
-        if options.mode == WriteMode::DryRun
-            || snapshot.revision.is_none()
-            || plan.is_index_current()
-        {
-            return Ok((plan, Vec::new()));
-        }
-
-        let catalog = Arc::clone(&snapshot.catalog);
-        let damaged: Vec<_> = run_blocking(move || {
-            let is_damaged = |entry: &&Entry| check_consistency(&catalog, [*entry]).is_err();
-            catalog.entries().filter(is_damaged).map(Entry::id).collect()
-        })
-        .await;
-
-        let plan =
-            if damaged.is_empty() { mirror.write_index(snapshot, compared).await? } else { plan };
-        Ok((plan, damaged))
-    }
-
     /// Adopts the packages that another program has listed, and updates `plan`. A dry run treats
     /// these packages as uncataloged archives, which need no download either.
     async fn adopt(
         &self,
         snapshot: &mut CatalogSnapshot,
-        check: &IndexScope,
+        scope: &IndexScope,
         plan: &mut MirrorPlan,
     ) -> Result<(), Diagnostic> {
         let MirrorProviderWriter { mirror, options, .. } = self.writer;
@@ -368,7 +333,7 @@ impl<'a> ProviderMirrorRun<'a> {
                 plan.strays.extend(scan.stored_packages().map(provider_archive));
             }
         } else if mirror.adopt(snapshot).await? {
-            *plan = mirror.backend().plan(&snapshot.catalog, check).await?;
+            *plan = mirror.backend().plan(&snapshot.catalog, scope).await?;
         }
 
         Ok(())
@@ -421,6 +386,7 @@ impl<'a> ProviderMirrorRun<'a> {
         jobs
     }
 
+    /// Downloads and stores the packages, the largest first.
     async fn store_jobs(&self, jobs: Vec<PackageJob>) {
         let prepare = |job: PackageJob| async move {
             match self.writer.source.package_meta(&job.id).await {
@@ -430,7 +396,8 @@ impl<'a> ProviderMirrorRun<'a> {
                 }
                 Err(error) => {
                     let result = Box::pin(self.without_source(&job, error)).await;
-                    self.finish_job(job, result).await;
+                    let addition = self.report_job(&job, result);
+                    self.write_catalog_if_due(&job.provider, addition).await;
                     PreparedWork::Done(())
                 }
             }
@@ -438,48 +405,53 @@ impl<'a> ProviderMirrorRun<'a> {
 
         let work = |(job, meta): (PackageJob, Box<_>), slot| async move {
             let result = self.store_package(&job, &meta, &slot).await;
-            self.finish_job(job, result).await;
+            let addition = self.report_job(&job, result);
+            self.write_catalog_if_due(&job.provider, addition).await;
         };
 
         let span = |job: &PackageJob| package_span(&job.id);
         run_largest_first(jobs, self.writer.options.jobs, span, prepare, work).await;
     }
 
-    async fn finish_job(
-        &self,
-        job: PackageJob,
-        result: Result<(PackageOutcome, Option<PendingPackage>), Diagnostic>,
-    ) {
-        let PackageJob { provider, id, is_requested, .. } = job;
-        let (outcome, addition) =
-            result.unwrap_or_else(|error| (PackageOutcome::failed("mirror", id, error), None));
+    /// Reports the outcome of a job, and returns the package that its catalog has to list, if any.
+    fn report_job(&self, job: &PackageJob, result: JobResult) -> Option<PendingPackage> {
+        let failed = |error| (PackageOutcome::failed("mirror", job.id.clone(), error), None);
+        let (outcome, addition) = result.unwrap_or_else(failed);
 
         // Do not fail for an unrequested archive that is denied, so that a `deny` block can silence
         // a broken release.
         let rules = &self.writer.source.policy().rules;
         let is_denied = rules.check_provider(&outcome.id.addr, &outcome.id.version).is_err();
 
-        if is_requested || (outcome.is_refused && !is_denied) {
+        if job.is_requested || (outcome.is_refused && !is_denied) {
             self.report_or_defer(outcome);
         } else if let Some(error) = &outcome.error {
             let reason = provender_foundation::diagnostic::with_causes(error);
             tracing::warn!("an archive in the mirror is not listed: {reason}");
         }
 
-        if let Some(addition) = addition {
-            let context = self.writer.batch_context();
-            Box::pin(provider.batch.lock().await.push(addition, &context)).await;
+        addition
+    }
+
+    /// Ends a job. Writes the catalog and its index files after each full batch and after the
+    /// provider's last job, so that a killed run keeps its progress.
+    async fn write_catalog_if_due(&self, provider: &ProviderState, new: Option<PendingPackage>) {
+        if let Some(new) = new {
+            let mut batch = provider.batch.lock().await;
+            batch.push(new);
+            Box::pin(batch.write_if_full(self.writer)).await;
         }
+
         if provider.open_jobs.fetch_sub(1, Ordering::Relaxed) == 1 {
-            Box::pin(self.write_last_batch(&provider)).await;
+            Box::pin(self.write_last_batch(provider)).await;
         }
     }
 
+    /// Writes the catalog and its index files, and reports the packages that it has rejected.
     async fn write_last_batch(&self, provider: &ProviderState) {
-        let context = self.writer.batch_context();
-        let finished = provider.batch.lock().await.write_and_clean_up(&context).await;
+        let written = provider.batch.lock().await.write_and_clean_up(self.writer).await;
 
-        match finished {
+        match written {
             Ok(rejected) => {
                 for (id, error) in rejected {
                     self.signers.lock().remove(&id.addr);
@@ -583,6 +555,30 @@ fn group_by_provider(
     }
 
     providers
+}
+
+/// Lists the requested versions that were pruned again, in the catalog and the index files.
+async fn write_restored_versions(
+    mirror: &Mirror,
+    snapshot: &mut CatalogSnapshot,
+    requests: &RequestedEntries,
+) -> Result<(), Diagnostic> {
+    let is_pruned = |id| snapshot.catalog.get(id).is_some_and(|entry| entry.status.is_pruned());
+    if !requests.keys().any(is_pruned) {
+        return Ok(());
+    }
+
+    let restore = |catalog: &mut Catalog| {
+        record_requests(catalog, requests);
+        Ok(())
+    };
+    mirror.update(snapshot, restore).await
+}
+
+/// The entries that contradict their signatures. Blocks the thread.
+fn damaged_entries(catalog: &Catalog) -> Vec<EntryId> {
+    let is_damaged = |entry: &&Entry| check_consistency(catalog, [*entry]).is_err();
+    catalog.entries().filter(is_damaged).map(Entry::id).collect()
 }
 
 fn are_recorded(catalog: &Catalog, requests: &RequestedEntries) -> bool {

@@ -103,6 +103,7 @@ impl PackagesToKeep {
         };
         let run = ModuleMirrorRun::new(&origins, mirror, offered, &SilentReporter, &module_options);
 
+        // This is a dry run, so it stores nothing.
         let options = RequirementOptions::new(VERB);
         let mut requirements = Box::pin(MirrorRequirements::find_and_store_modules(
             group,

@@ -39,7 +39,7 @@ use crate::modules::{MirroredModules, ModuleMirrorRequirement, ModuleMirrorRun};
 
 /// The providers and modules that one [`TargetGroup`] requires.
 ///
-/// `mirror`, `mirror verify` and `mirror prune` all get this from [`Self::find_and_store_modules`], so they agree on
+/// `mirror`, `mirror verify` and `mirror prune` all get this from one function, so they agree on
 /// the packages that a mirror needs. Finding them never fails as a whole. Callers must check
 /// `unresolved` and the errors of modules before they treat the lists as complete.
 #[derive(Default)]
@@ -96,8 +96,10 @@ impl RequirementOptions {
 }
 
 impl<'g> MirrorRequirements<'g> {
-    /// Combines the `named` packages with the required packages of the group. Modules require
-    /// further packages, so `run` has to supply them, and may store them as it does.
+    /// Combines the `named` packages with the required packages of the group.
+    ///
+    /// Only the files of a module show what it requires, so `run` stores each module on the way,
+    /// and writes its catalog. `mirror verify` and `mirror prune` pass a run that only reads.
     pub(crate) async fn find_and_store_modules(
         group: &'g TargetGroup<'_>,
         named: NamedPackages,

@@ -185,11 +185,8 @@ pub async fn import(
     }
 
     if update.summary.error_kind().is_none() {
-        let policy =
-            PolicyApplier::write_initial_statuses(&mirror, context.for_mirroring().policy(), mode)
-                .await?;
-        update.changes_status |= policy.changes_status();
-        policy.write_final_statuses(&mut update.summary).await;
+        let policy = PolicyApplier::write_initial_statuses(context, &mirror, mode).await?;
+        policy.write_final_statuses(&mut update).await;
     }
 
     let warned = Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await;

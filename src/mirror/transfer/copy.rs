@@ -40,9 +40,7 @@ pub async fn copy(
     let source = existing_mirror(context, source).await?;
     let source = SourceMirror::open(source, filter.clone(), context).await?;
 
-    let policy =
-        PolicyApplier::write_initial_statuses(&mirror, context.for_mirroring().policy(), mode)
-            .await?;
+    let policy = PolicyApplier::write_initial_statuses(context, &mirror, mode).await?;
     let reporter = context.reporter();
     let importer = Importer {
         mirror: &mirror,
@@ -58,8 +56,7 @@ pub async fn copy(
     };
     let mut update = Box::pin(importer.copy(&source)).await;
 
-    update.changes_status |= policy.changes_status();
-    policy.write_final_statuses(&mut update.summary).await;
+    policy.write_final_statuses(&mut update).await;
 
     let warned = Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await;
     update.summary.failures.extend(warned.err());

@@ -98,6 +98,8 @@ impl CheckedRequirements {
         self.findings.extend(named.unmatched.iter().map(unmatched_pattern));
 
         remove_unusable_modules(&mut named, &group.context, reader).await;
+
+        // The run is a client of the mirror, so it stores nothing.
         let requirements =
             Box::pin(MirrorRequirements::find_and_store_modules(group, named, options, run)).await;
 
