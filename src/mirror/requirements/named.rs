@@ -120,7 +120,7 @@ impl NamedPackageCollector<'_> {
                 request.pattern = providers;
             }
             (Some(_), _) if !self.options.providers_only => {
-                warn_if_only_providers(text, &request.pattern)
+                warn_if_only_providers(text, &request.pattern);
             }
             (_, _) => {}
         }
