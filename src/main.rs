@@ -32,8 +32,7 @@
 //! - A *unit* is a root module that Terragrunt runs.
 //! - A *shim* is this program under the name `terraform` or `tofu`.
 //! - A *catalog* holds everything that a mirror knows about one provider or module source.
-//! - "Blocks the thread." marks a function that blocks its thread. See `run_blocking` for async
-//! callers.
+//! - "Blocks the thread." marks a function that async code calls through `run_blocking`.
 //!
 //! # Tests
 //!

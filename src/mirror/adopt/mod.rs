@@ -3,8 +3,7 @@
 //!
 //! Index files are a function of a catalog, so writing them would drop the packages that only they
 //! list. Therefore [`Mirror::update`] adopts a provider's packages first, and fails if it cannot.
-//! Adopting changes only the catalog, so the other program's index stays until the catalog has all
-//! of its packages.
+//! The other program's index files are rewritten only once the catalog has all of their packages.
 //!
 //! All commands find such packages with the same scan:
 //!

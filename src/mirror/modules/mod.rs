@@ -4,6 +4,8 @@
 //!   other modules. Both get their packages from `packages`, which handles each once.
 //! - `writer` stores one registry version, archive or repository, after comparing it with module
 //!   locks.
+//! - The stored packages enter their catalogs in batches: `addresses` writes these after each level
+//!   of calls, and `run` writes the rest at its end.
 //! - `download` turns an origin's package into one file, and `reader` unpacks such files.
 
 mod addresses;

@@ -146,8 +146,9 @@ impl<'r> ModuleMirrorRun<'r> {
             .await
     }
 
-    /// Adds the stored packages to their catalogs, and returns the results of the run.
-    pub(crate) async fn write_catalogs_and_finish(mut self) -> MirroredModules {
+    /// Adds the remaining stored packages to their catalogs, and returns the results of the run. The
+    /// walk of named modules in `addresses` has written catalogs after each level already.
+    pub(crate) async fn write_last_catalogs(mut self) -> MirroredModules {
         let mut results = self.results;
         results.failures.extend(self.access.write_catalogs().await);
         if let MirrorRoute::Storage(packages, _) = self.access {

@@ -129,7 +129,7 @@ impl<'g> MirrorRequirements<'g> {
         trust_named_hosts(run.resolver(), &requirements.providers, &modules);
         run.store_named_modules(&modules).await;
 
-        requirements.modules = run.write_catalogs_and_finish().await;
+        requirements.modules = run.write_last_catalogs().await;
         requirements.providers.append(&mut requirements.modules.providers);
 
         // A package that an argument or a block names is mirrored even if `direct` matches it.

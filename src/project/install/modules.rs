@@ -151,7 +151,8 @@ impl<'a> BatchInstaller<'a> {
         results.collect()
     }
 
-    /// Resolves the calls whose lock entries change, as `lock` does. Writes nothing.
+    /// Resolves the calls whose lock entries change, as `lock` does. Downloads their packages into
+    /// the cache, and writes nothing in the checkout.
     async fn resolve_changed_calls(
         &self,
         roots: &mut [Result<RootAwaitingModules<'_>, Diagnostic>],

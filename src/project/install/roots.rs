@@ -146,10 +146,10 @@ fn note_kept_providers(
     kept.note(reporter);
 }
 
-async fn select_versions<'a>(
-    installs: Vec<Result<PendingInstall<'a>, Diagnostic>>,
+async fn select_versions(
+    installs: Vec<Result<PendingInstall<'_>, Diagnostic>>,
     jobs: usize,
-) -> Vec<Result<PendingInstall<'a>, Diagnostic>> {
+) -> Vec<Result<PendingInstall<'_>, Diagnostic>> {
     let readable = installs.iter().flatten().map(|install| ProviderSelection {
         root: install.root(),
         overrides: &install.overrides,
@@ -181,7 +181,8 @@ fn register_packages<'a>(
     packages
 }
 
-/// Registers a pending package for each further platform that a new lock entry needs.
+/// Registers a pending package for each further platform that a new lock entry needs. To learn the
+/// platforms of the old version, this may download its packages into the cache.
 async fn register_other_platforms<'a>(
     installs: &[&'a PendingInstall<'a>],
     options: &InstallOptions,

@@ -426,7 +426,8 @@ impl TreeInstaller<'_, '_> {
         own.or_else(|| find_entry_of_source(self.tree.finder.lock, call, &self.walk, rules))
     }
 
-    /// Compares the installed module with the call and its lock entry.
+    /// Compares the installed module with the call and its lock entry. To find changed files, this
+    /// may fetch the locked package into the cache, and save its list of files.
     async fn check_installed(
         &self,
         call: &UnresolvedCall,
