@@ -31,8 +31,8 @@ use super::runner::{self, Settings, run_sequences};
 use super::step::{Constraint, Dependency, Root};
 use fixture::MirrorFixture;
 use step::{
-    DeltaDelivery, Destination, Disk, MirrorOptions, MirrorStep, Name, PackageVersion, Parts,
-    Platforms, ProjectEdit, ProviderLocks, Retention, Scope, Variables, Versions,
+    DeltaDelivery, Destination, Disk, Locks, MirrorOptions, MirrorStep, Name, PackageVersion,
+    Parts, Platforms, ProjectEdit, Retention, Scope, Variables, Versions,
 };
 use strategy::mirror_steps;
 
@@ -63,8 +63,8 @@ fn usual_workflow_succeeds_and_prunes_the_old_version() {
         MirrorStep::Publish(PackageVersion(Name::OwnProvider, "1.0.0")),
         MirrorStep::Publish(PackageVersion(Name::OwnModule, "1.0.0")),
         MirrorStep::ExportSinceReceipt,
-        MirrorStep::Edit(Root::Dev, keep_major, ProviderLocks::Updated),
-        MirrorStep::Edit(Root::Dev, downgrade, ProviderLocks::Updated),
+        MirrorStep::Edit(Root::Dev, keep_major, Locks::Updated),
+        MirrorStep::Edit(Root::Dev, downgrade, Locks::Updated),
         MirrorStep::Mirror(Scope::One(Root::Dev), options),
         MirrorStep::Delete(PackageVersion(Name::OwnModule, "1.0.0")),
         MirrorStep::ExportSinceReceipt,

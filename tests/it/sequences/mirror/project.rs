@@ -10,7 +10,7 @@ use provender_test_support::terraform::RealTool;
 use provender_test_support::tree::{self, remove_path};
 
 use super::directory::MirrorDir;
-use super::step::{Name, PackageVersion, ProjectEdit, ProviderLocks, Variables};
+use super::step::{Locks, Name, PackageVersion, ProjectEdit, Variables};
 use crate::sequences::checkout::{COMMITTED_FILES, Checkout, Transcript};
 use crate::sequences::configuration::{
     Dependencies, SHARED_FILE, initial_dependencies, providers_block, root_configuration,
@@ -94,12 +94,7 @@ impl<'a> Project<'a> {
         }
     }
 
-    pub(super) fn edit(
-        &mut self,
-        root: Root,
-        edit: ProjectEdit,
-        locks: ProviderLocks,
-    ) -> Transcript {
+    pub(super) fn edit(&mut self, root: Root, edit: ProjectEdit, locks: Locks) -> Transcript {
         let dependencies = self.dependencies.entry(root).or_default();
         match edit {
             ProjectEdit::Constrain(dependency, constraint) => {
@@ -110,7 +105,7 @@ impl<'a> Project<'a> {
         self.write_root_module(root);
         self.current.remove(&root);
 
-        if locks == ProviderLocks::Stale {
+        if locks == Locks::Stale {
             return Transcript::default();
         }
 

@@ -41,7 +41,7 @@ pub(super) enum MirrorStep {
     ImportLateDelta,
     /// Copies the replica back to the source, if it offers anything.
     Restore(Disk),
-    Edit(Root, ProjectEdit, ProviderLocks),
+    Edit(Root, ProjectEdit, Locks),
     /// Runs `lock --upgrade`.
     Upgrade(Root),
     DeleteLockFiles(Root),
@@ -138,7 +138,7 @@ pub(super) enum ProjectEdit {
 
 /// What happens to the lock files after an edit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ProviderLocks {
+pub(super) enum Locks {
     Updated,
     Stale,
 }

@@ -7,8 +7,8 @@ use proptest::sample::select;
 use proptest::{collection, prop_oneof};
 
 use super::step::{
-    DeltaDelivery, Destination, Disk, MirrorOptions, MirrorStep, Name, PackageVersion, Parts,
-    Platforms, ProjectEdit, ProviderLocks, Retention, Scope, Variables, Versions,
+    DeltaDelivery, Destination, Disk, Locks, MirrorOptions, MirrorStep, Name, PackageVersion,
+    Parts, Platforms, ProjectEdit, Retention, Scope, Variables, Versions,
 };
 use crate::sequences::step::{Constraint, Dependency, Package, Root, constraints};
 
@@ -107,7 +107,7 @@ fn changes() -> impl Strategy<Value = MirrorStep> {
             .prop_map(|(dependency, constraint)| ProjectEdit::Constrain(dependency, constraint)),
         1 => dependencies().prop_map(ProjectEdit::Remove),
     ];
-    let locks = prop_oneof![3 => Just(ProviderLocks::Updated), 2 => Just(ProviderLocks::Stale)];
+    let locks = prop_oneof![3 => Just(Locks::Updated), 2 => Just(Locks::Stale)];
 
     prop_oneof![
         1 => Just(MirrorStep::DeleteCache),
