@@ -48,7 +48,7 @@ fn mismatch_needs_evidence_from_the_publisher() {
         ("h9:f", [PlatformNotLocked; 3]),
         ("h1:b", [PlatformNotLocked, Unknown, PlatformNotLocked]),
         ("h1:b zh:b zh:c", [PlatformNotLocked, Unknown, Unknown]),
-        ("zh:b", [PlatformNotLocked, Unknown, Unknown]),
+        ("zh:b", [PlatformNotLocked, Unknown, PlatformNotLocked]),
         ("h1:b zh:b zh:f", [Mismatch, Mismatch, Unknown]),
         ("h1:f", [Mismatch, Unknown, Unknown]),
         ("h1:f zh:c", [Mismatch, Unknown, Unknown]),

@@ -57,7 +57,10 @@ fn deploy(page: &mut Page, laptop: &Machine<'_>, dir: &str) {
 }
 
 fn check_a_missing_platform(page: &mut Page, laptop: &Machine<'_>) {
-    laptop.run("rm envs/*/.terraform.lock.hcl && provender lock --platform linux_amd64");
+    // New entries would get all platforms of the project file.
+    laptop.run("rm provender.hcl envs/*/.terraform.lock.hcl");
+    laptop.run("provender lock --root envs/dev --root envs/prod --platform linux_amd64");
+    laptop.run("git checkout provender.hcl");
 
     let [check] = page.steps("Check lock files");
     follow_hints(laptop, &laptop.try_follow(&check).expect_code(exit_code::DIFFERENCE));
