@@ -402,10 +402,11 @@ pub(crate) fn no_matching_version(
     let unlisted =
         constraints.matching(available.unlisted.keys().rev(), Prereleases::ExactOnly).next();
     if let Some(version) = unlisted {
+        let add = if constraints.exact_version().is_none() { add } else { None };
         let hint = "allow another version, or ask the mirror's operator for this one";
         return error(format!("`{addr}` {version} is {}", available.unlisted[version]))
             .hint(hint)
-            .with_hints(add.filter(|_| constraints.exact_version().is_none()));
+            .with_hints(add);
     }
 
     let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());
