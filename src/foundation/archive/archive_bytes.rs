@@ -97,6 +97,11 @@ impl ArchiveBytes {
         Self { file, size, streaming: Some((tail, download)), permit: Mutex::default() }
     }
 
+    /// The size of the complete archive in bytes.
+    pub(crate) fn size(&self) -> u64 {
+        self.size
+    }
+
     /// A reader that starts at `position`.
     pub(crate) fn reader(&self, position: u64) -> ArchiveCursor<'_> {
         ArchiveCursor { bytes: self, position }

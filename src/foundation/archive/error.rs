@@ -19,8 +19,9 @@ pub enum ArchiveError {
     /// The file is not a zip archive, is truncated, or contradicts itself.
     #[error("the archive is not a valid zip file")]
     InvalidZip { path: PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
-    #[error("the archive has more entries than the {declared} that it declares")]
-    HiddenEntries { declared: usize },
+    /// The tools could unpack other files from the archive than we do (promise 3).
+    #[error("the archive is not a valid zip file")]
+    AmbiguousZip(#[from] ZipAmbiguity),
     #[error("the archive is empty")]
     Empty,
     /// The number of entries, including their parent directories, exceeds the limit.
@@ -55,6 +56,27 @@ pub enum ArchiveError {
     NoExecutable { ty: String },
 }
 
+/// The rule that an archive breaks if programs may read different files from it.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ZipAmbiguity {
+    #[error("its central directory does not match its last end record")]
+    MisplacedDirectory,
+    #[error("its zip64 locator does not name disk 0 of 1")]
+    LocatorDisks,
+    #[error("its zip64 locator does not point to the record directly before it")]
+    LocatorOffset,
+    #[error("its end record has placeholders, but none for the total count or the offset")]
+    Placeholders,
+    #[error("its zip64 end record contradicts its plain end record")]
+    ContradictoryEnd,
+    #[error("the zip64 field of entry `{entry}` is missing or contradicts its header")]
+    ContradictoryField { entry: String },
+    #[error("entry `{entry}` has more than one zip64 field")]
+    RepeatedField { entry: String },
+    #[error("entry `{entry}` is a directory, but its size is not 0")]
+    DirectoryWithContent { entry: String },
+}
+
 impl Classify for ArchiveError {
     fn classify(&self) -> Classification {
         match self {
@@ -62,8 +84,9 @@ impl Classify for ArchiveError {
                 ErrorKind::Local.hints(fs::io_error_hint(source))
             }
             Self::DestinationNotEmpty { .. } => ErrorKind::Local.into(),
+            Self::AmbiguousZip(_) => ErrorKind::Verification
+                .hint("programs may unpack different files from this archive; ask its source to pack it again, for example with `zip -r`"),
             Self::InvalidZip { .. }
-            | Self::HiddenEntries { .. }
             | Self::Empty
             | Self::TooManyEntries { .. }
             | Self::MetadataTooLarge { .. }

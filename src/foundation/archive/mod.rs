@@ -22,9 +22,10 @@ mod tests;
 mod unpack;
 mod zip_extract;
 mod zip_reader;
+mod zip_records;
 
 pub use archive_bytes::DownloadState;
-pub use error::ArchiveError;
+pub use error::{ArchiveError, ZipAmbiguity};
 pub use h1::{DirectoryHashError, hash_directory, hash_zip};
 pub use module::{
     ChecksumSource, FileChanges, FileList, HiddenFiles, ModuleArchiveError, ModuleChecksum,

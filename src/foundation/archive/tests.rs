@@ -14,6 +14,8 @@ use crate::archive::unpack::{PackageContents, inspect, unpack};
 use crate::diagnostic::{Classify as _, ErrorKind};
 use crate::fs::{ConfinedPath, UnsafePathReason};
 
+mod ambiguous;
+
 const PLUGIN: &str = "terraform-provider-net_v1.0.0";
 
 /// An entry whose every field an attacker may choose.
@@ -328,7 +330,7 @@ fn links_and_devices_become_regular_files() {
 #[test]
 fn directory_is_marked_by_its_name_or_its_mode() {
     for (name, mode) in [("docs/", 0o120_777), ("docs/", 0o100_644), ("docs", 0o040_755)] {
-        let docs = entry(name, b"/etc").with(|docs| docs.mode = mode);
+        let docs = entry(name, b"").with(|docs| docs.mode = mode);
         let archive = TestArchive::from_entries(&[plugin(), docs, entry("docs/a", b"x")]);
 
         let contents = archive.unpack().unwrap();
@@ -402,19 +404,6 @@ fn name_in_a_unicode_path_field_is_ignored() {
 
     let unpacked = |file| TestArchive::from_entries(&[plugin(), file]).unpack().unwrap();
     assert_eq!(unpacked(renamed), unpacked(plain));
-}
-
-#[test]
-fn directory_at_the_declared_offset_wins_over_the_one_before_the_end_record() {
-    let [mut first, second] =
-        ["a", "b"].map(|name| build_zip(&[plugin(), entry(name, b"x")], None));
-    let expected = TestArchive::new(&first).unpack().unwrap();
-
-    first.truncate(first.len() - 22);
-    assert_eq!(TestArchive::new(&[first, second.clone()].concat()).unpack().unwrap(), expected);
-
-    let prefixed = TestArchive::new(&[b"#!/bin/sh\n", &second[..]].concat());
-    assert_eq!(prefixed.unpack().unwrap(), TestArchive::new(&second).unpack().unwrap());
 }
 
 #[test]
@@ -501,16 +490,6 @@ fn parent_directories_count_toward_the_entry_limit() {
         TestArchive::from_entries(&entries).expect_rejection(),
         ArchiveError::TooManyEntries { .. }
     ));
-}
-
-#[test]
-fn refuses_a_directory_with_hidden_or_missing_entries() {
-    let error = |count| {
-        TestArchive::new(&build_zip(&[plugin(), entry("a", b"x")], Some(count))).expect_rejection()
-    };
-
-    assert!(matches!(error(1), ArchiveError::HiddenEntries { declared: 1 }));
-    assert!(matches!(error(3), ArchiveError::InvalidZip { .. }));
 }
 
 #[test]

@@ -10,25 +10,26 @@
 //!   overlap;
 //! - zip bomb by count or by names: the number of entries, the length of each name and the sum of
 //!   all names, extra fields and comments are capped;
-//! - a central directory with more or fewer entries than declared, so that some stay hidden:
-//!   refused;
+//! - an archive in which the tools would see other files, such as two joined ones: refused by the
+//!   rules in `zip_records`;
 //! - content that does not match its CRC-32 or size, encrypted content, rare compression methods:
 //!   refused;
 //! - names that contain terminal escape sequences: printed escaped and shortened.
 
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use zip::read::{ArchiveOffset, Config, ZipFileEntry};
-use zip::result::{ZipError, ZipResult};
+use zip::result::ZipError;
 use zip::unstable::read::ZipIterable;
 use zip::{CompressionMethod, HasZipMetadata as _};
 
 use crate::fs::SafePath;
 
-use crate::archive::archive_bytes::{ArchiveBytes, ArchiveCursor};
-use crate::archive::error::ArchiveError;
+use crate::archive::archive_bytes::ArchiveBytes;
+use crate::archive::error::{ArchiveError, ZipAmbiguity};
+use crate::archive::zip_records::{CentralHeader, DeclaredDirectory, EndRecordError};
 
 const TYPE_MASK: u32 = 0o170_000;
 const DIRECTORY: u32 = 0o040_000;
@@ -69,10 +70,14 @@ impl ZipEntry {
         display_name(&self.name)
     }
 
-    /// Builds an entry. Fails if its name is unsafe, or its content is encrypted or has an
-    /// unsupported compression method.
+    /// Builds an entry. Fails if it is ambiguous, its name is unsafe, or its content is encrypted
+    /// or has an unsupported compression method.
     fn new(record: ZipFileEntry<'static>, header: CentralHeader) -> Result<Self, ArchiveError> {
-        let CentralHeader { name, system, method, .. } = header;
+        header.check_zip64_field(&record)?;
+
+        let mode = unix_mode(header.system(), record.external_attributes());
+        let method = header.method();
+        let name = header.name;
         let entry = || display_name(&name);
 
         let path = SafePath::from_entry(&name)
@@ -84,46 +89,23 @@ impl ZipEntry {
             return Err(ArchiveError::UnsupportedMethod { entry: entry(), method });
         }
 
-        let mode = unix_mode(system, record.external_attributes());
-        Ok(Self { name, path, mode, size: record.size(), crc: record.crc32(), record })
+        // The content of a directory would count for `h1:`, although no file gets it.
+        let entry = Self { name, path, mode, size: record.size(), crc: record.crc32(), record };
+        if entry.is_directory() && entry.size != 0 {
+            return Err(ZipAmbiguity::DirectoryWithContent { entry: entry.escaped_name() }.into());
+        }
+        Ok(entry)
     }
 }
 
 /// The mode of an entry as the tools read it, by the system that made it (APPNOTE 4.4.2).
-fn unix_mode(system: u8, attributes: u32) -> u32 {
+fn unix_mode(system: u16, attributes: u32) -> u32 {
     match system {
         // Unix and macOS.
         3 | 19 => attributes >> 16,
-        // DOS and Windows.
-        0 | 10 | 11 | 14 if attributes & DOS_DIRECTORY != 0 => DIRECTORY | 0o777,
+        // DOS and Windows. Go takes 11 for NTFS, although the specification says 10.
+        0 | 11 | 14 if attributes & DOS_DIRECTORY != 0 => DIRECTORY | 0o777,
         _ => 0o644,
-    }
-}
-
-/// The fields of a central directory header that `zip` does not give as stored (APPNOTE 4.3.12).
-struct CentralHeader {
-    /// The name as stored in the header. The `zip` crate prefers a Unicode Path field, which the
-    /// tools ignore when they compute `h1:`.
-    name: Vec<u8>,
-    system: u8,
-    method: u16,
-    /// The size of name, extra fields and comment.
-    variable_size: usize,
-}
-
-impl CentralHeader {
-    const SIGNATURE: [u8; 4] = *b"PK\x01\x02";
-    const FIXED_SIZE: usize = 46;
-
-    fn read(mut reader: impl Read) -> io::Result<Self> {
-        let mut fixed = [0; Self::FIXED_SIZE];
-        reader.read_exact(&mut fixed)?;
-        let field = |at: usize| u16::from_le_bytes([fixed[at], fixed[at + 1]]);
-        let sizes = [28, 30, 32].map(|at| usize::from(field(at)));
-
-        let mut name = vec![0; sizes[0]];
-        reader.read_exact(&mut name)?;
-        Ok(Self { name, system: fixed[5], method: field(10), variable_size: sizes.iter().sum() })
     }
 }
 
@@ -217,39 +199,47 @@ fn check_no_overlap(mut ranges: Vec<(u64, u64, &ZipEntry)>) -> Result<(), Archiv
     Ok(())
 }
 
-/// Finds the central directory. Like the tools, this assumes that other bytes precede the archive
-/// only if there is no directory at the declared offset.
-///
-/// `ZipArchive` would keep only one of the entries that share a name, but `h1` counts them all.
-fn find_central_directory(bytes: &ArchiveBytes) -> ZipResult<ZipIterable<ArchiveCursor<'_>>> {
-    let open = |archive_offset| ZipIterable::try_new(bytes.reader(0), Config { archive_offset });
-    open(ArchiveOffset::Known(0)).or_else(|_| open(ArchiveOffset::Detect))
-}
-
 /// Reads the central directory and enforces the limits.
 fn read_central_directory(
     path: &Path,
     bytes: &ArchiveBytes,
 ) -> Result<Vec<ZipEntry>, ArchiveError> {
     let invalid = |error| classify_zip_error(path, error);
-    let mut zip = find_central_directory(bytes).map_err(invalid)?;
-    let declared = zip.len();
-    if declared as u64 > MAX_ENTRIES {
+    let misplaced = || ArchiveError::from(ZipAmbiguity::MisplacedDirectory);
+
+    let declared = DeclaredDirectory::read(bytes).map_err(|error| match error {
+        EndRecordError::Unreadable(error) => invalid(error),
+        EndRecordError::Ambiguous(ambiguity) => ambiguity.into(),
+    })?;
+    if declared.entry_count > MAX_ENTRIES {
         return Err(ArchiveError::TooManyEntries { limit: MAX_ENTRIES });
+    }
+
+    // `ZipArchive` would keep only one of the entries that share a name, but `h1` counts them all.
+    let config = Config { archive_offset: ArchiveOffset::Known(0) };
+    let mut zip = ZipIterable::try_new(bytes.reader(0), config).map_err(|error| {
+        if matches!(error, ZipError::Io(_)) { invalid(error) } else { misplaced() }
+    })?;
+
+    // If the crate dislikes the last end record, it takes an earlier one. So compare the count and
+    // the offsets that it has used.
+    if zip.len() as u64 != declared.entry_count {
+        return Err(misplaced());
     }
 
     let mut entries = Vec::new();
     let mut metadata_size = 0;
     let mut content_size = 0_u64;
-    let mut end = None;
+    let mut position = declared.start;
     for record in zip.files().map_err(invalid)? {
         let record = record.map_err(invalid)?;
-        let start = record.central_header_start();
-        let header =
-            CentralHeader::read(bytes.reader(start)).map_err(|error| invalid(error.into()))?;
+        if record.central_header_start() != position {
+            return Err(misplaced());
+        }
 
-        end = Some(start + (CentralHeader::FIXED_SIZE + header.variable_size) as u64);
-        metadata_size += header.variable_size;
+        let header = CentralHeader::read(bytes.reader(position)).map_err(invalid)?;
+        position += header.size();
+        metadata_size += header.variable_size();
         content_size = content_size.saturating_add(record.size());
         entries.push(ZipEntry::new(record, header)?);
 
@@ -262,12 +252,8 @@ fn read_central_directory(
     }
 
     // `zip` stops after the declared number of entries, whereas the tools read on.
-    let mut next = [0; 4];
-    if let Some(end) = end {
-        bytes.reader(end).read_exact(&mut next).map_err(|error| invalid(error.into()))?;
-    }
-    if next == CentralHeader::SIGNATURE {
-        return Err(ArchiveError::HiddenEntries { declared });
+    if position != declared.end {
+        return Err(misplaced());
     }
 
     Ok(entries)

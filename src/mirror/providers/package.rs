@@ -277,6 +277,7 @@ impl ProviderMirrorRun<'_> {
 
         let reported = self.reported_h1(meta);
         let (h1, h1_directory) = if let Some(h1) = reported {
+            run_cpu_bound(move || package.check_records()).await?;
             (h1.clone(), h1.clone())
         } else {
             let contents = run_cpu_bound(move || package.content_hashes_or_inspect()).await?;

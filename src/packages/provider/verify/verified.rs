@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use provender_foundation::address::PackageId;
 use provender_foundation::archive::{
-    ArchiveError, PackageContents, StreamedContents, hash_zip, inspect, unpack,
+    ArchiveError, PackageContents, StreamedContents, ZipReader, hash_zip, inspect, unpack,
 };
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
@@ -83,6 +83,11 @@ impl VerifiedPackage {
             Some(hashes) => Ok(hashes.clone()),
             None => Ok(ContentHashes::new(self.id().addr.ty(), &self.inspect()?)),
         }
+    }
+
+    /// Checks the records of the archive as [`unpack`] would, but reads no content.
+    pub fn check_records(&self) -> Result<(), ArchiveError> {
+        ZipReader::open(self.path()).map(drop)
     }
 
     /// The provider, version and platform that the archive was verified for.

@@ -4,12 +4,15 @@ use insta::assert_snapshot;
 #[cfg(target_os = "linux")]
 use provender_test_support::archive;
 use provender_test_support::archive::{archive_entry, zip};
-use provender_test_support::fixtures::basic::without_random_names;
-#[cfg(target_os = "linux")]
-use provender_test_support::fixtures::names::LINUX;
-use provender_test_support::fixtures::provider_archives::assert_rejected_by_install_and_mirror;
+use provender_test_support::fixtures::basic::{Fixture, without_random_names};
+use provender_test_support::fixtures::names::{EXECUTABLE, LINUX};
 #[cfg(target_os = "linux")]
 use provender_test_support::fixtures::provider_archives::with_archive;
+use provender_test_support::fixtures::provider_archives::{
+    NET_1_0_0, assert_rejected_by_install_and_mirror,
+};
+use provender_test_support::module::call;
+use provender_test_support::{Dialect, ProviderSpec, Reply, TestRegistry, exit_code};
 
 #[test]
 fn invalid_archive_is_rejected() {
@@ -21,10 +24,52 @@ fn invalid_archive_is_rejected() {
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive is not a valid zip file
-      caused by: invalid Zip archive: Could not find EOCD
+      caused by: it has no end record
 
     hint: do not use this package: it was published broken or damaged in storage; report it to its source
     ");
+}
+
+/// Two archives in one file, large enough to be unpacked during their download.
+fn joined_archives() -> Vec<u8> {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(12 << 20);
+    let genuine = TestRegistry::new([net]).archive_bytes("acme/net", "1.0.0", LINUX);
+    [genuine, zip(&[archive_entry(EXECUTABLE, 0o755, b"another program")])].concat()
+}
+
+#[test]
+fn joined_archives_are_rejected() {
+    let archive = joined_archives();
+    assert_snapshot!(assert_rejected_by_install_and_mirror(archive.clone()), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the archive is not a valid zip file
+      caused by: its central directory does not match its last end record
+
+    hint: programs may unpack different files from this archive; ask its source to pack it again, for example with `zip -r`
+    ");
+
+    let fixture = Fixture::standard();
+    fixture.registry.route("/m.zip", Reply::body(archive));
+    fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip")));
+    fixture.install([]).expect_failure(exit_code::VERIFICATION, "pack it again");
+    assert!(!fixture.cx.work_dir().join(".terraform/modules/m").exists());
+}
+
+/// `mirror` does not unpack a package whose `h1:` the registry reports.
+#[test]
+fn ambiguous_archive_with_a_reported_hash_is_not_mirrored() {
+    let archive = zip(&[archive_entry(EXECUTABLE, 0o755, b"program")]).repeat(2);
+    let net = ProviderSpec::new("acme/net").version("1.0.0").archive(LINUX, archive);
+    let registry = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(net);
+    let fixture = Fixture::from_builder(registry);
+
+    let outcome = fixture.mirror([NET_1_0_0, "--tool", "tofu"]);
+
+    outcome.expect_failure(exit_code::VERIFICATION, "pack it again");
 }
 
 #[test]
