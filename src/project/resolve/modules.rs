@@ -378,9 +378,10 @@ async fn hash_module(
 
     let mut locked = job.locked.clone();
     if let Some(old) = old {
-        let has_changed = check_downloaded(&downloaded, hashes, old.entry).is_err();
+        let entry = old.entry_for(job);
+        let has_changed = check_downloaded(&downloaded, hashes, &entry).is_err();
         if Box::pin(old.is_binding(resolver, job, has_changed)).await? {
-            locked = Some(old.entry.clone());
+            locked = Some(entry);
         }
     }
 
@@ -407,9 +408,9 @@ async fn hash_module(
             directory,
         };
         let old = old
-            .map(|old| old.entry)
+            .map(|old| old.entry_for(job))
             .filter(|old| is_equivalent(old, &job.call, &new, &downloaded, hashes));
-        old.cloned().unwrap_or(new)
+        old.unwrap_or(new)
     };
 
     Ok(HashedModule { dir, package: downloaded.root_dir.clone(), entry })

@@ -1,10 +1,10 @@
 //! Decides whether a module that is selected again may get other content than the module lock has.
 //!
 //! A release may only if the user names the module (promise 4). A release is a registry version, or
-//! a git tag that contains a version with three numbers. All other sources are expected to move.
+//! a git tag that contains three numbers joined by dots. All other sources are expected to move.
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_foundation::version::VersionTag;
+use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     GitModule, ModuleInstallError, ModuleJob, ModuleResolver, RefsCache,
 };
@@ -14,7 +14,7 @@ use crate::resolve::overrides::VersionOverrides;
 /// The lock entry with the source and the version that a call has selected again.
 #[derive(Clone, Copy)]
 pub(super) struct OldEntry<'l> {
-    pub(super) entry: &'l LockedModule,
+    entry: &'l LockedModule,
     /// Whether the user has named the module, and so accepts other content.
     is_named: bool,
 }
@@ -38,10 +38,16 @@ impl<'l> OldEntry<'l> {
 
         let entry = own.into_iter().chain(others.into_iter().flatten()).find(|entry| {
             entry.source == source
-                && entry.version == job.version
+                && is_same_release(entry.version.as_ref(), job.version.as_ref())
                 && job.call.source.matches_dir(&entry.directory)
         })?;
         Some(Self { entry, is_named: overrides.names_call(&job.call) })
+    }
+
+    /// The entry, with the version spelled as the registry now lists it for `job`.
+    pub(super) fn entry_for(self, job: &ModuleJob) -> LockedModule {
+        let version = job.version.as_ref().map(ModuleVersion::normalized);
+        LockedModule { version, ..self.entry.clone() }
     }
 
     /// Whether the package of `job` has to match this entry.
@@ -61,8 +67,7 @@ impl<'l> OldEntry<'l> {
             return Ok(self.entry.version.is_some());
         };
 
-        let tag = VersionTag::parse(module.reference());
-        if tag.is_none_or(|tag| tag.version().segment_count() < 3) {
+        if !has_three_numbers(module.reference()) {
             return Ok(false);
         }
         if !has_changed || resolver.is_offline() {
@@ -73,5 +78,40 @@ impl<'l> OldEntry<'l> {
         let refs = RefsCache::default().get(resolver, &module).await;
         let refs = refs.map_err(ModuleInstallError::Call)?;
         Ok(module.branch_head(&refs).is_none())
+    }
+}
+
+/// Whether no constraint can tell two versions apart, such as `1.0.0`, `1.0` and `1.0.0+x`. Only
+/// registry modules have a version.
+fn is_same_release(locked: Option<&ModuleVersion>, selected: Option<&ModuleVersion>) -> bool {
+    match (locked, selected) {
+        (Some(locked), Some(selected)) => locked.cmp_precedence(selected).is_eq(),
+        (locked, selected) => locked == selected,
+    }
+}
+
+/// Whether a git ref contains three numbers that are joined by dots, whatever surrounds them.
+fn has_three_numbers(reference: &str) -> bool {
+    let is_digit = |c: char| c.is_ascii_digit();
+    let is_number = |text: &str| !text.is_empty() && text.chars().all(is_digit);
+
+    let parts: Vec<&str> = reference.split('.').collect();
+    parts.windows(3).any(|parts| {
+        parts[0].ends_with(is_digit) && is_number(parts[1]) && parts[2].starts_with(is_digit)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn release_tag_has_three_numbers_anywhere() {
+        for tag in ["1.2.3", "v.1.2.3", "vpc1.2.3", "v1.2.3.RELEASE", "1.2.3/v2", "2026.01.02-a"] {
+            assert!(has_three_numbers(tag), "{tag}");
+        }
+        for tag in ["", "main", "v1", "v1.2", "1.2.x", "1..3", "1.2-3.4", "v.1.2"] {
+            assert!(!has_three_numbers(tag), "{tag}");
+        }
     }
 }

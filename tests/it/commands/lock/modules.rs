@@ -148,6 +148,33 @@ fn repacked_registry_archive_with_the_locked_files_is_accepted() {
 }
 
 #[test]
+fn version_in_another_spelling_is_the_same_release() {
+    for (listed, normalized) in [("1.0", "1.0.0"), ("v1.0.0+x", "1.0.0+x"), ("1.0.0.0", "1.0.0.0")]
+    {
+        let fixture = registry_with_remote_module();
+        fixture.cx.write("main.tf", remote_module_call());
+        run_lock(&fixture, &[]).expect_code(0);
+        let before = fixture.cx.read(MODULE_LOCK);
+
+        publish_versions(&fixture, &[listed]);
+        let location = Reply::status(204).header("X-Terraform-Get", "../1.0.0/module.zip");
+        fixture.registry.route(&format!("{REMOTE_MODULE_PATH}/{normalized}/download"), location);
+
+        change_archive(&fixture);
+        for command in ["lock", "install"] {
+            let outcome = fixture.run([command, "--upgrade", "--platform", LINUX]);
+            outcome.expect_failure(exit_code::VERIFICATION, "--upgrade module.far");
+            assert_eq!(fixture.cx.read(MODULE_LOCK), before, "{listed}");
+        }
+
+        repack_archive(&fixture);
+        run_lock(&fixture, &["--upgrade"]).expect_code(0);
+        assert_eq!(fixture.cx.read(MODULE_LOCK), before.replace("1.0.0", normalized));
+        fixture.install(["--locked", "--no-cache"]).expect_code(0);
+    }
+}
+
+#[test]
 fn moved_tag_is_refused_with_both_commits() {
     let fixture = registry_with_remote_module();
     let dir = repository(&fixture);
