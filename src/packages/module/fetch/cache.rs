@@ -26,7 +26,7 @@ use crate::module::download::ModuleDownloader;
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
-use crate::module::lock::verify::{UnverifiedModule, check_package};
+use crate::module::lock::verify::{UnverifiedModule, check_package, may_be_repacked};
 use crate::provider::tolerate_cache_error;
 
 /// How long to wait for another process that downloads the same module. That process may be stopped
@@ -115,7 +115,7 @@ impl ModuleCacheClient {
         }
     }
 
-    /// Like [`Self::restore_locked`], for a mirror's archive of the locked files. Its digest
+    /// Like [`Self::restore_locked`], for another archive of the locked files. Its digest
     /// differs from the locked one.
     pub(crate) async fn restore_repacked(
         &self,
@@ -123,17 +123,14 @@ impl ModuleCacheClient {
         origin: &ModulePackageSource,
         dest: &ConfinedPath,
     ) -> Option<PackageIdentity> {
-        if !matches!(origin, ModulePackageSource::Mirrored(_) | ModulePackageSource::Cached { .. })
-        {
+        let cache = self.for_job(job)?;
+        let locked = job.locked_package()?;
+        let latest = cache.latest(origin.cache_key(package))?;
+        if latest.identity == locked.identity || !may_be_repacked(&latest.identity, locked) {
             return None;
         }
 
-        let cache = self.for_job(job)?;
-        let locked = job.locked_package()?;
-        let latest = cache.latest(origin.cache_key(package));
-        let pointer = latest.filter(|latest| latest.identity != locked.identity)?;
-
-        restore_verified(cache, pointer, locked, dest).await
+        restore_verified(cache, latest, locked, dest).await
     }
 
     /// Like [`Self::restore_locked`], but for the package that the source points to now, if that is

@@ -332,8 +332,14 @@ impl<'g> CachedModuleFetcher<'g> {
         };
 
         if let Some(identity) = cached {
-            // Calls that are not locked must not get a copy from an untrusted cache.
-            let is_current = self.cache.is_trusted();
+            // Calls that are not locked must not get a copy from an untrusted cache, nor one of an
+            // archive that its server may have replaced since.
+            let may_be_replaced = resolved.job.locked_package().is_some()
+                && matches!(
+                    origin,
+                    ModulePackageSource::Source(_) | ModulePackageSource::Direct(_)
+                );
+            let is_current = self.cache.is_trusted() && !may_be_replaced;
             return Ok(FreshPackage { is_current, ..FreshPackage::from_cache(identity) });
         }
 

@@ -1,10 +1,9 @@
 //! Compares a module package with its lock entry.
 //!
-//! The package's identity and the hash of its files, including hidden ones, both have to match. So
-//! a tag that was moved to another commit and an archive that was packed again are reported even if
-//! the files are the same. The exception is an archive of a registry's module: `mirror` packs these
-//! again, and a module lock has to work on both sides of an air gap. The hash of the files must
-//! still match, so the content cannot change (promise 4).
+//! The hash of the package's files, including hidden ones, always has to match (promise 4). So does
+//! its commit: a tag that was moved is reported even if the files are the same. The digest of an
+//! archive need not match, because servers build archives on demand, and `mirror` packs registry
+//! modules again.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -149,10 +148,14 @@ pub fn check_directory(
     Err(ModuleInstallError::Call(error.hint(changed_hint(locked, None))))
 }
 
-/// Whether either package may be an archive that `mirror` packed from the other's files. This
-/// happens if the module is downloaded from a mirror, or was locked from one. The digest of such
-/// an archive depends on the compressor, so it cannot be computed from the files.
-fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
-    let is_archive = |identity| matches!(identity, &PackageIdentity::Archive(_));
-    locked.version.is_some() && (is_archive(downloaded) || is_archive(&locked.identity))
+/// Whether one package may be the other's files, packed again. Only a registry module can be both
+/// a commit and an archive, because `mirror` packs its repository.
+pub(crate) fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
+    match (downloaded, &locked.identity) {
+        (PackageIdentity::Archive(_), PackageIdentity::Archive(_)) => true,
+        (PackageIdentity::Archive(_), _) | (_, PackageIdentity::Archive(_)) => {
+            locked.version.is_some()
+        }
+        (_, _) => false,
+    }
 }

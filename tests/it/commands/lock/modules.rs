@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
-use provender_test_support::archive::{ArchiveEntry, archive_file, zip};
+use provender_test_support::archive::{ArchiveEntry, archive_digest, archive_file, zip};
 use provender_test_support::fixtures::basic::{Fixture, required_providers, run_lock, uninstall};
 use provender_test_support::fixtures::names::{HOST, LINUX, MODULE_LOCK};
 use provender_test_support::fixtures::remote_module::{
@@ -145,6 +145,47 @@ fn repacked_registry_archive_with_the_locked_files_is_accepted() {
 
     fixture.install(["--locked", "--no-cache"]).expect_code(0);
     assert!(is_installed(&fixture, "far"));
+}
+
+#[test]
+fn repacked_archive_at_a_url_is_accepted_also_offline() {
+    let fixture = registry_with_remote_module();
+    let url = fixture.registry.url(&format!("{REMOTE_MODULE_PATH}/1.0.0/module.zip"));
+    fixture.cx.write("main.tf", call("a", &url) + &call("b", &url));
+    run_lock(&fixture, &["--no-cache"]).expect_code(0);
+    let before = module_lock(&fixture);
+    repack_archive(&fixture);
+
+    fixture.install([]).expect_code(0);
+    uninstall(&fixture);
+    fixture.install(["--locked", "--offline"]).expect_code(0);
+    fixture.run(["verify", "--platform", LINUX]).expect_code(0);
+    fixture.run(["verify", "--registry"]).expect_code(0);
+    run_lock(&fixture, &["--upgrade"]).expect_code(0);
+    assert_eq!(module_lock(&fixture), before);
+
+    // The cached archive of `a` must not pass for the current one. If `b` is downloaded first, `a`
+    // is refused, as it is without a cache.
+    change_archive(&fixture);
+    let outcome = run_lock(&fixture, &["--upgrade", "module.b"]);
+    assert!(
+        outcome.code == exit_code::VERIFICATION || module_lock(&fixture) != before,
+        "{outcome}"
+    );
+}
+
+#[test]
+fn checksum_in_the_source_refuses_a_repacked_archive() {
+    let fixture = registry_with_remote_module();
+    let pack = |mode| zip(&[ArchiveEntry { mode, ..archive_file("main.tf", "") }]);
+    let path = format!("/m.zip?checksum=sha256:{}", archive_digest(&pack(0o644)));
+    fixture.registry.route("/m.zip", Reply::body(pack(0o644)));
+    fixture.cx.write("main.tf", call("m", &fixture.registry.url(&path)));
+    run_lock(&fixture, &["--no-cache"]).expect_code(0);
+
+    fixture.registry.route("/m.zip", Reply::body(pack(0o640)));
+
+    fixture.install(["--locked"]).expect_failure(exit_code::VERIFICATION, "checksum");
 }
 
 #[test]

@@ -204,8 +204,8 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
 
     // A mismatch with the lock is also reported for an archive that is already mirrored.
     let lock = fixture.cx.read(&format!("root/{MODULE_LOCK}"));
-    let digest = lock.split("sha256:").nth(1).unwrap()[..64].to_owned();
-    let other = lock.replace(&digest, &"0".repeat(64));
+    let hash = lock.split("h1:").nth(1).unwrap()[..43].to_owned();
+    let other = lock.replace(&hash, &"A".repeat(43));
     fixture.cx.write(&format!("root/{MODULE_LOCK}"), other);
     mirror(&fixture, &["--dry-run"])
         .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
