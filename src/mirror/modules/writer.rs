@@ -16,8 +16,8 @@ use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    ModuleDownload, ModuleDownloadError, ModuleInstallError, ModuleMismatch, ModulePackage,
-    ModuleResolver, ScratchDir, UnverifiedModule, check_directory, check_downloaded,
+    ModuleDownloadError, ModuleInstallError, ModuleMismatch, ModulePackage, ModuleResolver,
+    ScratchDir, UnverifiedModule, check_directory, check_downloaded,
 };
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{GitCheckout, GitSource, LockedCommit, source_errors};
@@ -256,12 +256,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
         let dir = self.create_temp_dir().await?;
         let locked = expected.commit();
-        let files = match self.origins.downloader.fetch(module, locked.as_ref(), &dir).await? {
-            ModuleDownload::Files(identity) => {
-                UnverifiedModule::new(identity, dir.unchecked().to_owned())
-            }
-            ModuleDownload::Symlink(dir) => UnverifiedModule::new(PackageIdentity::Directory, dir),
-        };
+        let files = self.origins.downloader.fetch(module, locked.as_ref(), &dir).await?.files(&dir);
 
         let prefix = PackageSubdir::root();
         expected.check(&files, &prefix).await?;

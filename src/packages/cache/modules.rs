@@ -127,8 +127,8 @@ impl ModuleCache {
         Ok(copied.map(|_| false)?)
     }
 
-    /// Adds the package with the files in `dir`. `source` is its text without secrets. Blocks the
-    /// thread.
+    /// Adds the package with the files in `dir`. They replace any other files of that `identity`.
+    /// `source` is its text without secrets. Blocks the thread.
     pub(crate) fn insert(
         &self,
         key: ModuleCacheKey,
@@ -138,7 +138,7 @@ impl ModuleCache {
     ) -> Result<ModulePointer, CacheError> {
         // An archive that is not locked is downloaded in every run, and need not be copied again.
         if let Some(known) = self.find(key, identity)
-            && (self.is_trusted() || fs::hash_tree(dir)?.digest == known.tree)
+            && fs::hash_tree(dir)?.digest == known.tree
             && self.is_intact(known.tree)
         {
             self.cache.mark_used(known.tree);

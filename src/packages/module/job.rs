@@ -22,9 +22,9 @@ pub struct ModuleJob {
     pub commit_scope: CommitScope,
     /// The version of a registry module; `None` until it is selected.
     pub version: Option<ModuleVersion>,
-    /// The version in the module lock, if another one may be selected. The minimum age does not
-    /// apply to it.
-    pub previous: Option<ModuleVersion>,
+    /// The lock entry, if another package may be selected. The minimum age does not apply to its
+    /// version.
+    pub previous: Option<Box<LockedModule>>,
     /// The version to select instead of the newest one, if it is available and the rules allow it.
     pub preferred: Option<ModuleVersion>,
     /// The locked version that the call no longer allows. Its major version is preferred.

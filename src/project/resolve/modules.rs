@@ -209,6 +209,7 @@ impl<'t> ModuleTree<'t> {
         }
 
         if self.overrides.unpins_call(&call) {
+            let previous = locked.cloned().map(Box::new);
             return Some(ModuleJob { previous, ..ModuleJob::new(call, None) });
         }
 

@@ -28,6 +28,7 @@ use crate::module::download::file::LocalModule;
 use crate::module::download::http::HttpModuleDownloader;
 use crate::module::download::subdir::find_subdir;
 use crate::module::download::{file, http, oci};
+use crate::module::lock::verify::UnverifiedModule;
 
 /// The maximum number of redirects (facts/modules 2.5).
 const MAX_REDIRECTS: usize = 10;
@@ -68,6 +69,12 @@ impl ModuleDownload {
             Self::Files(identity) => identity.clone(),
             Self::Symlink(_) => PackageIdentity::Directory,
         }
+    }
+
+    /// The files of the package, after a fetch into `dest`.
+    pub fn files(&self, dest: &ConfinedPath) -> UnverifiedModule {
+        let dir = if let Self::Symlink(dir) = self { dir } else { dest.unchecked() };
+        UnverifiedModule::new(self.identity(), dir.to_owned())
     }
 }
 

@@ -4,6 +4,10 @@
 //! the source pins it (a full commit id, a checksum), or the git server confirms that the ref still
 //! points to it. Under `--offline`, the latest cached package is used.
 //!
+//! The files of a commit depend on the settings of git, which the user may have corrected since. So
+//! a cached package that contradicts its lock entry counts as missing, unless the run is offline.
+//! The download then replaces it.
+//!
 //! An untrusted cache supplies only locked packages, and only to `install` and `exec`. The files
 //! are copied first, and the copy is compared with the lock (promise 4). A pull request can bring a
 //! lock that fits its cache, so those files never reach a lock entry or a mirror (promise 3).
@@ -40,11 +44,12 @@ pub(crate) struct ModuleCacheClient {
     cache: Option<ModuleCache>,
     /// Whether locked packages may come from an untrusted cache.
     pub(super) accepts_untrusted: bool,
+    is_offline: bool,
 }
 
 impl ModuleCacheClient {
-    pub(crate) fn new(cache: Option<&PackageCache>) -> Self {
-        Self { cache: cache.map(PackageCache::modules), accepts_untrusted: false }
+    pub(crate) fn new(cache: Option<&PackageCache>, is_offline: bool) -> Self {
+        Self { cache: cache.map(PackageCache::modules), accepts_untrusted: false, is_offline }
     }
 
     pub(crate) fn is_trusted(&self) -> bool {
@@ -96,19 +101,20 @@ impl ModuleCacheClient {
         None
     }
 
-    /// If the cache has the locked package, puts it into the new directory `dest` and returns its
-    /// identity. Otherwise `dest` does not exist. Makes no requests.
+    /// If the cache has the locked package, puts it into the new directory `dest` and returns
+    /// that copy. Otherwise `dest` does not exist. Makes no requests.
     pub(crate) async fn restore_locked(
         &self,
         ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         dest: &ConfinedPath,
-    ) -> Option<PackageIdentity> {
+    ) -> Option<UnverifiedModule> {
         let cache = self.for_job(job)?;
         let locked = job.locked_package()?;
         let pointer = cache.find(origin.cache_key(package), &locked.identity)?;
 
-        if cache.is_trusted() {
+        // Offline, the caller reports a mismatch, which says more than a missing package would.
+        if cache.is_trusted() && self.is_offline {
             restore(cache, pointer, dest).await
         } else {
             restore_verified(cache, pointer, locked, dest).await
@@ -122,7 +128,7 @@ impl ModuleCacheClient {
         ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         dest: &ConfinedPath,
-    ) -> Option<PackageIdentity> {
+    ) -> Option<UnverifiedModule> {
         let cache = self.for_job(job)?;
         let locked = job.locked_package()?;
         let latest = cache.latest(origin.cache_key(package))?;
@@ -141,7 +147,7 @@ impl ModuleCacheClient {
         origin: &ModulePackageSource,
         downloader: &ModuleDownloader,
         dest: &ConfinedPath,
-    ) -> Option<PackageIdentity> {
+    ) -> Option<UnverifiedModule> {
         let cache = self.cache.clone().filter(ModuleCache::is_trusted)?;
         let key = origin.cache_key(&resolved.package);
 
@@ -150,11 +156,16 @@ impl ModuleCacheClient {
         let pointer =
             cache.find(key, &current_identity(origin, latest.identity, downloader).await?)?;
 
-        let identity = restore(&cache, pointer.clone(), dest).await?;
+        let copy = match &resolved.job.previous {
+            Some(previous) if previous.identity == pointer.identity && !self.is_offline => {
+                restore_verified(&cache, pointer.clone(), previous, dest).await?
+            }
+            Some(_) | None => restore(&cache, pointer.clone(), dest).await?,
+        };
         run_blocking(move || cache.set_latest(&pointer))
             .await
             .unwrap_or_else(|error| tracing::info!("{error}"));
-        Some(identity)
+        Some(copy)
     }
 
     /// Adds a fetched package to the cache. Its files are in `tree`.
@@ -195,7 +206,7 @@ async fn restore(
     cache: &ModuleCache,
     pointer: ModulePointer,
     dest: &ConfinedPath,
-) -> Option<PackageIdentity> {
+) -> Option<UnverifiedModule> {
     let cache = cache.clone();
     let dest = dest.to_owned();
 
@@ -205,7 +216,7 @@ async fn restore(
         if !matches!(copied, Ok(true)) {
             fs::remove_dir_all(&dest)?;
         }
-        Ok(copied?.then_some(pointer.identity))
+        Ok(copied?.then(|| UnverifiedModule::new(pointer.identity, dest.unchecked().to_owned())))
     });
     ok_or_warn(restored.await).flatten()
 }
@@ -216,12 +227,10 @@ async fn restore_verified(
     pointer: ModulePointer,
     locked: &LockedModule,
     dest: &ConfinedPath,
-) -> Option<PackageIdentity> {
-    let identity = restore(cache, pointer, dest).await?;
-    let copy = UnverifiedModule::new(identity, dest.unchecked().to_owned());
-
+) -> Option<UnverifiedModule> {
+    let copy = restore(cache, pointer, dest).await?;
     let Err(error) = check_copy(cache, &copy, locked).await else {
-        return Some(copy.identity);
+        return Some(copy);
     };
 
     tracing::info!("not using the cached package of {}: {error}", locked.label());

@@ -41,6 +41,8 @@ struct PackageCopy {
 /// A package that was just restored or downloaded.
 struct FreshPackage {
     fetched: ModuleDownload,
+    /// Its files before they are moved into place. A restored package may already have their hash.
+    files: UnverifiedModule,
     /// See [`PackageCopy::is_current`].
     is_current: bool,
     /// The new location from the registry, if the first URL was refused. The package is recorded
@@ -50,8 +52,9 @@ struct FreshPackage {
 }
 
 impl FreshPackage {
-    fn from_cache(identity: PackageIdentity) -> Self {
-        Self { fetched: ModuleDownload::Files(identity), is_current: false, renewed: None }
+    fn from_cache(files: UnverifiedModule) -> Self {
+        let fetched = ModuleDownload::Files(files.identity.clone());
+        Self { fetched, files, is_current: false, renewed: None }
     }
 }
 
@@ -96,7 +99,7 @@ impl<'g> CachedModuleFetcher<'g> {
         Self {
             resolver,
             releases: cache.map(PackageCache::module_releases),
-            cache: ModuleCacheClient::new(cache),
+            cache: ModuleCacheClient::new(cache, resolver.is_offline()),
             in_place: cache.map(InPlacePackages::new),
             copies: SyncMutex::default(),
             downloads: SyncMutex::default(),
@@ -285,8 +288,8 @@ impl<'g> CachedModuleFetcher<'g> {
         let has_locked_commit = resolved.job.locked_commit().is_some();
         let current = find_copy(&copies, target, None)
             .filter(|copy| !has_locked_commit || copy.downloaded.identity.commit().is_none());
-        let FreshPackage { fetched, is_current, renewed } = match (restored, current) {
-            (Some(identity), _) => FreshPackage::from_cache(identity),
+        let FreshPackage { fetched, files, is_current, renewed } = match (restored, current) {
+            (Some(files), _) => FreshPackage::from_cache(files),
             (None, Some(current)) => return Ok(current),
             (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
         };
@@ -295,7 +298,8 @@ impl<'g> CachedModuleFetcher<'g> {
         if matches!(fetched, ModuleDownload::Files(_)) {
             run_blocking(move || check_installable(content.unchecked())).await?;
         }
-        persist_package(fetched, staged, target, required).await?;
+        check_package(&files, required).await?;
+        persist_package(fetched, staged, target).await?;
 
         let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current };
         if let Some(renewed) = renewed {
@@ -331,7 +335,7 @@ impl<'g> CachedModuleFetcher<'g> {
             self.cache.restore_current(resolved, origin, downloader, content).await
         };
 
-        if let Some(identity) = cached {
+        if let Some(files) = cached {
             // Calls that are not locked must not get a copy from an untrusted cache, nor one of an
             // archive that its server may have replaced since.
             let may_be_replaced = resolved.job.locked_package().is_some()
@@ -340,7 +344,7 @@ impl<'g> CachedModuleFetcher<'g> {
                     ModulePackageSource::Source(_) | ModulePackageSource::Direct(_)
                 );
             let is_current = self.cache.is_trusted() && !may_be_replaced;
-            return Ok(FreshPackage { is_current, ..FreshPackage::from_cache(identity) });
+            return Ok(FreshPackage { is_current, ..FreshPackage::from_cache(files) });
         }
 
         let located;
@@ -374,7 +378,8 @@ impl<'g> CachedModuleFetcher<'g> {
             self.cache.insert(resolved, origin, identity, content.unchecked()).await;
         }
 
-        Ok(FreshPackage { fetched, is_current, renewed })
+        let files = fetched.files(content);
+        Ok(FreshPackage { fetched, files, is_current, renewed })
     }
 
     /// Downloads a package into `content`. Also returns the registry's new location, if the first

@@ -328,7 +328,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                     }
 
                     let locked = self.entry_to_install(&call).cloned();
-                    let previous = self.lock_check.locked_version(&call);
+                    let previous = self.lock_check.previous_entry(&call).cloned().map(Box::new);
                     level.push(ModuleJob { previous, ..ModuleJob::new(call, locked) });
                 }
             }

@@ -2,32 +2,21 @@
 
 use std::path::PathBuf;
 
-use provender_configuration::lockfile::LockedModule;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, CopyOptions, Durability, TempDir};
 use provender_foundation::task::run_blocking;
 
 use crate::module::download::ModuleDownload;
 use crate::module::error::ModuleInstallError;
-use crate::module::lock::verify::{UnverifiedModule, check_package};
 
-/// Moves the package to `target`, if it is the `locked` one.
+/// Moves the package to `target`.
 pub(crate) async fn persist_package(
     fetched: ModuleDownload,
     staged: TempDir,
     target: &ConfinedPath,
-    locked: Option<&LockedModule>,
 ) -> Result<(), ModuleInstallError> {
     let target = target.to_owned();
-    let identity = fetched.identity();
     let content = staged.path().join("package");
-
-    let files = match &fetched {
-        ModuleDownload::Files(_) => content.unchecked().to_owned(),
-        ModuleDownload::Symlink(dir) => dir.clone(),
-    };
-    let downloaded = UnverifiedModule::new(identity, files);
-    check_package(&downloaded, locked).await?;
 
     run_blocking(move || {
         // Dropped at the end, which removes the staged files.

@@ -14,7 +14,6 @@ use provender_foundation::diagnostic::{
     Diagnostic, Hint, LockSuggestion, ReasonDetail, Suggestion, hint,
 };
 use provender_foundation::hash::PackageIdentity;
-use provender_foundation::version::ModuleVersion;
 use provender_settings::ReleaseRules;
 
 use crate::module::error::ModuleInstallError;
@@ -205,9 +204,9 @@ impl<'l> ModuleLockCheck<'l> {
         find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))
     }
 
-    /// The version that is locked now, whether it may change or not.
-    pub(crate) fn locked_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
-        find_lock_entry(self.lock?, call)?.version.clone()
+    /// The entry that the call has now, whether it may change or not.
+    pub(crate) fn previous_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
+        find_lock_entry(self.lock?, call)
     }
 
     /// Splits the calls into allowed and rejected ones. Under `--locked`, calls that are not locked

@@ -114,7 +114,12 @@ impl ModuleMismatch {
     }
 
     pub(crate) fn hint(&self, relock: Option<LockSuggestion>) -> Hint {
-        match self.identity {
+        match &self.identity {
+            // Locking these files would only move the error to the other machines.
+            Some(commit @ PackageIdentity::Commit(_)) if *commit == self.locked.identity => hint!(
+                "the commit is the locked one, but its files depend on git-lfs and `core.symlinks`"
+            )
+            .and("turn on both, here and wherever you lock"),
             Some(_) => changed_hint(&self.locked, relock),
             None => hint!("find out who changed the files")
                 .and(hint!(Suggestion::RepairInstalled, " installs the locked files again")),

@@ -242,7 +242,8 @@ impl ModuleResolver {
             return Ok(version);
         }
 
-        self.select_version(addr, constraints, offline, job.previous.as_ref()).await
+        let previous = job.previous.as_ref().and_then(|entry| entry.version.as_ref());
+        self.select_version(addr, constraints, offline, previous).await
     }
 
     /// The newest match with the major version of `old`; `None` if all are denied, or none exists.

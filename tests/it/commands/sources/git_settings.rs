@@ -4,14 +4,13 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use provender_test_support::Reply;
-use provender_test_support::exit_code;
 use provender_test_support::fixtures::git::{add_submodule, mirror_root_a, require_password};
 use provender_test_support::fixtures::module_mirror::{locate, publish_module_files};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::private_server::PrivateServerFixture;
 use provender_test_support::module::call;
 use provender_test_support::repository::{Repository, git};
+use provender_test_support::{Reply, exit_code, tree};
 
 /// `ci:hunter2`
 const HEADER: &str = "Basic Y2k6aHVudGVyMg==";
@@ -290,4 +289,35 @@ fn pointers_of_git_lfs_are_not_cached_and_a_stalled_download_ends() {
     }
 
     assert!(outcome.stderr.contains("stopped `git lfs`"), "{outcome}");
+}
+
+#[test]
+fn cached_checkout_that_contradicts_the_lock_is_replaced() {
+    for command in ["install --locked", "lock --check", "lock --upgrade"] {
+        let fixture = ModuleFixture::new();
+        let run = |line: &str| fixture.base.cx.run(line.split(' '));
+        let smudge_to = |text: &str| {
+            let filter = format!("[filter \"lfs\"]\nsmudge = \"cat >/dev/null; echo {text}\"\n");
+            write_settings(&fixture, &filter);
+        };
+
+        let repository = fixture.repository("net");
+        let files = [("main.tf", ""), ("big", ""), (".gitattributes", "big filter=lfs\n")];
+        repository.commit(files, "v1.0.0");
+        fixture.root(".", [("x", &repository.source("?ref=v1.0.0"))]);
+        smudge_to("right");
+        run("lock --no-cache").expect_code(0);
+
+        smudge_to("wrong");
+        for line in ["install --locked", "lock --check --offline"] {
+            let outcome = run(line).expect_failure(exit_code::VERIFICATION, "`core.symlinks`");
+            assert!(!outcome.stderr.contains("--upgrade"), "{outcome}");
+        }
+
+        smudge_to("right");
+        run(command).expect_code(0);
+        tree::remove_path(&fixture.base.cx.work_dir().join(".terraform"));
+        run("install --locked --offline").expect_code(0);
+        assert_eq!(fixture.content(".", "x/big"), "right\n");
+    }
 }
