@@ -160,11 +160,11 @@ async fn check_files(
     fetched: ModuleDownload,
     dir: &ConfinedPath,
 ) -> Result<UnverifiedModule, ModuleInstallError> {
-    let ModuleDownload::Files(identity) = fetched else {
+    if matches!(fetched, ModuleDownload::Symlink(_)) {
         return Err(ModuleDownloadError::local_path_in_download().into());
-    };
+    }
 
-    let files = UnverifiedModule::new(identity, dir.unchecked().to_owned());
+    let files = fetched.files(dir);
     let dir = files.root_dir.clone();
     run_blocking(move || check_size(&dir)).await?;
     Ok(files)

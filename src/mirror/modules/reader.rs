@@ -12,9 +12,11 @@ use provender_foundation::archive::{
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
-use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
+use provender_foundation::hash::{CommitId, Sha256Digest};
 use provender_foundation::task::run_blocking;
-use provender_packages::module::{ModuleDownloadError, ModuleDownloader, verify_checksum};
+use provender_packages::module::{
+    ModuleDownload, ModuleDownloadError, ModuleDownloader, verify_checksum,
+};
 use provender_packages::provider::AIR_GAP_HINT;
 use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
@@ -76,7 +78,7 @@ impl MirrorModuleReader {
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
         dest: &ConfinedPath,
-    ) -> Result<PackageIdentity, Diagnostic> {
+    ) -> Result<ModuleDownload, Diagnostic> {
         let source = &module.module;
         if source.getter() == Getter::Git {
             return self.check_out(GitSource::from_module(module)?.with_locked(locked), dest).await;
@@ -90,7 +92,7 @@ impl MirrorModuleReader {
 
         unpack_package(&self.mirror, &file, checksum(source)?, dest, self.downloader.limits)
             .await?;
-        Ok(package.identity())
+        Ok(ModuleDownload::Files(package.identity()))
     }
 
     /// The branches and tags that the mirror has of a repository. Annotated tags are peeled only if
@@ -115,10 +117,9 @@ impl MirrorModuleReader {
         &self,
         source: GitSource,
         dest: &ConfinedPath,
-    ) -> Result<PackageIdentity, Diagnostic> {
+    ) -> Result<ModuleDownload, Diagnostic> {
         let mut checkout = GitCheckout::new(source, dest, self.downloader.limits)
             .with_lfs_pointers(self.downloader.git.mirrored_lfs_pointers);
-        let mut identity = None;
 
         while let Some(job) = checkout.next_job() {
             let (id, name) = source_id(&job.source)?;
@@ -131,10 +132,9 @@ impl MirrorModuleReader {
                     .await?;
             let commit = self.find_commit(copy, &job.source).await?;
             checkout.check_out(&job, copy.repository(), &commit).await?;
-            identity.get_or_insert(PackageIdentity::Commit(commit));
         }
 
-        identity.ok_or_else(source_errors::bad_url)
+        Ok(ModuleDownload::Checkout(checkout.finish()?))
     }
 
     /// The commit to check out for `source`.

@@ -215,7 +215,6 @@ impl<'w> MirrorModuleWriter<'w> {
         let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());
         let mut checkout = GitCheckout::new(source, &dir, downloader.limits);
 
-        let mut identity = None;
         let mut action = Action::Kept;
         let mut entries = Vec::new();
         while let Some(job) = checkout.next_job() {
@@ -232,11 +231,10 @@ impl<'w> MirrorModuleWriter<'w> {
             }
 
             checkout.check_out(&job, copy.repository(), &commit).await?;
-            identity.get_or_insert(PackageIdentity::Commit(commit));
             entries.push((id, EntryId::Source));
         }
 
-        let identity = identity.ok_or_else(source_errors::bad_url)?;
+        let identity = PackageIdentity::Commit(checkout.finish()?.commit);
         let files = UnverifiedModule::new(identity, dir.unchecked().to_owned());
         let prefix = PackageSubdir::root();
         expected.check(&files, &prefix).await?;

@@ -13,7 +13,8 @@ use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    CatalogSource, MirroredRelease, ModuleDownloadError, ModuleDownloader, ModuleMirror,
+    CatalogSource, MirroredRelease, ModuleDownload, ModuleDownloadError, ModuleDownloader,
+    ModuleMirror,
 };
 use provender_packages::provider::add_to_mirror_hint;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, source_errors};
@@ -212,7 +213,7 @@ impl ModuleMirror for MirrorModules {
         locked: Option<&LockedCommit>,
         downloader: &ModuleDownloader,
         dest: &ConfinedPath,
-    ) -> Result<PackageIdentity, ModuleDownloadError> {
+    ) -> Result<ModuleDownload, ModuleDownloadError> {
         Ok(self.sources(downloader).await?.fetch_remote(module, locked, dest).await?)
     }
 }

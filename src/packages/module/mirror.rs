@@ -14,7 +14,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit, Refs};
 use provender_protocols::registry::SpecifiedModule;
 
-use crate::module::download::{ModuleDownloadError, ModuleDownloader};
+use crate::module::download::{ModuleDownload, ModuleDownloadError, ModuleDownloader};
 
 /// A version of a registry module in a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -126,5 +126,5 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         locked: Option<&LockedCommit>,
         downloader: &ModuleDownloader,
         dest: &ConfinedPath,
-    ) -> Result<PackageIdentity, ModuleDownloadError>;
+    ) -> Result<ModuleDownload, ModuleDownloadError>;
 }

@@ -27,6 +27,7 @@ use crate::git::checkout_job::CheckoutJob;
 use crate::git::client::{GitClient, LfsPointers};
 use crate::git::command::GitWorkspace;
 use crate::git::error::GitError;
+use crate::git::lfs::find_pointer;
 use crate::git::repository::{GitRepository, require_utf8};
 use crate::git::source::GitSource;
 use crate::git::source_errors;
@@ -50,6 +51,18 @@ pub struct GitCheckout {
     pending: Vec<CheckoutJob>,
     submodule_count: usize,
     lfs_pointers: LfsPointers,
+    /// The commit of the main repository, once its files are written.
+    commit: Option<CommitId>,
+    has_lfs_pointers: bool,
+}
+
+/// The result of a [`GitCheckout`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FinishedCheckout {
+    /// The commit of the main repository.
+    pub commit: CommitId,
+    /// Whether any repository has git-lfs pointers in place of its large files.
+    pub has_lfs_pointers: bool,
 }
 
 /// The total size of a repository and its submodules.
@@ -61,8 +74,7 @@ struct SizeCounter {
 }
 
 impl GitClient {
-    /// Writes the files of `source` with all submodules to the empty directory `dest`, and returns
-    /// their commit.
+    /// Writes the files of `source` with all submodules to the empty directory `dest`.
     ///
     /// Fails if a repository cannot be cloned or lacks the ref or commit, or
     /// [`GitCheckout::check_out`] fails.
@@ -71,20 +83,18 @@ impl GitClient {
         source: GitSource,
         dest: &ConfinedPath,
         limits: ModuleLimits,
-    ) -> Result<CommitId, GitError> {
+    ) -> Result<FinishedCheckout, GitError> {
         let is_for_mirror = self.mirroring_client().is_some() && !source.is_local();
         let pointers = if is_for_mirror { self.mirrored_lfs_pointers } else { LfsPointers::Warn };
 
         let mut checkout = GitCheckout::new(source, dest, limits).with_lfs_pointers(pointers);
-        let mut root_commit = None;
         while let Some(job) = checkout.next_job() {
             let (repository, commit) = self.clone_for_job(&job).await?;
             checkout.check_out(&job, &repository, &commit).await?;
             repository.remove().await;
-            root_commit.get_or_insert(commit);
         }
 
-        Ok(root_commit.ok_or_else(source_errors::bad_url)?)
+        checkout.finish()
     }
 }
 
@@ -97,6 +107,8 @@ impl GitCheckout {
             pending: vec![CheckoutJob::root(source)],
             submodule_count: 0,
             lfs_pointers: LfsPointers::Warn,
+            commit: None,
+            has_lfs_pointers: false,
         }
     }
 
@@ -127,9 +139,13 @@ impl GitCheckout {
         let dir = self.prepare_dir(job.submodule_path.clone()).await?;
         self.write_files_limited(&repository.workspace, dir.unchecked(), &commit.to_string())
             .await?;
+        self.commit.get_or_insert_with(|| commit.clone());
 
-        if has_attributes && repository.workspace.lfs_config.is_empty() {
-            self.lfs_pointers.check(&repository.workspace, &job.source, dir.unchecked()).await?;
+        if has_attributes
+            && let Some(file) = find_pointer(&repository.workspace, dir.unchecked()).await?
+        {
+            self.lfs_pointers.report(&job.source, &file)?;
+            self.has_lfs_pointers = true;
         }
 
         if has_gitmodules && !submodules.is_empty() {
@@ -143,6 +159,14 @@ impl GitCheckout {
         }
 
         Ok(())
+    }
+
+    /// Ends the checkout after its last job.
+    ///
+    /// Fails if no repository was checked out.
+    pub fn finish(self) -> Result<FinishedCheckout, GitError> {
+        let commit = self.commit.ok_or_else(source_errors::bad_url)?;
+        Ok(FinishedCheckout { commit, has_lfs_pointers: self.has_lfs_pointers })
     }
 
     /// Lets git write files to `dir`, and stops it if there are too many.

@@ -20,7 +20,7 @@ use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
 use crate::git::remote::is_http;
 use crate::git::source::GitSource;
-use crate::git::user_config::{GitUserConfig, quote};
+use crate::git::user_config::quote;
 
 const FILTER_KEYS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"];
 
@@ -38,8 +38,6 @@ const OFFLINE_CONFIG: &str = "lfs.url=file:///not/available/offline";
 /// A shell prefix that runs a filter in the private clone's directory, where it cannot see the
 /// repository's own `.lfsconfig`.
 const CD_TO_CLONE: &str = r#"cd "$GIT_DIR/.." && export GIT_WORK_TREE="$PWD" || exit;"#;
-
-const MAX_ATTRIBUTES_LEN: u64 = 1 << 20;
 
 /// A pointer is at most this long (the specification of git-lfs).
 const MAX_POINTER_LEN: u64 = 1024;
@@ -83,15 +81,6 @@ impl GitClient {
         workspace.lfs_config = filters;
         Ok(())
     }
-
-    /// Whether the checkout in `dir` may have pointers in place of its large files.
-    pub async fn has_lfs_pointers(&self, dir: &Path) -> bool {
-        let has_lfs =
-            |config: &GitUserConfig| FILTER_KEYS.iter().any(|key| config.value(key).is_some());
-        let accepts_pointers = self.mirrored_lfs_pointers == LfsPointers::Warn;
-
-        uses_lfs(dir) && (accepts_pointers || !self.user_config().await.is_ok_and(has_lfs))
-    }
 }
 
 /// The web server that the `.lfsconfig` of a commit names.
@@ -105,24 +94,9 @@ async fn read_lfs_url(workspace: &GitWorkspace, commit: &CommitId) -> Option<Url
     url.parse().ok().filter(is_http)
 }
 
-fn uses_lfs(dir: &Path) -> bool {
-    let attributes =
-        ReadRoot::new(dir).read_capped(&dir.join(".gitattributes"), MAX_ATTRIBUTES_LEN);
-    attributes.is_ok_and(|content| String::from_utf8_lossy(&content).contains("filter=lfs"))
-}
-
 impl LfsPointers {
-    /// Warns or fails if the files that `workspace` has just written to `dir` need git-lfs.
-    pub(super) async fn check(
-        self,
-        workspace: &GitWorkspace,
-        source: &GitSource,
-        dir: &Path,
-    ) -> Result<(), GitError> {
-        let Some(file) = find_pointer(workspace, dir).await? else {
-            return Ok(());
-        };
-
+    /// Warns or fails, because `file` in a checkout of `source` is a pointer.
+    pub(super) fn report(self, source: &GitSource, file: &str) -> Result<(), GitError> {
         let problem = format!("`{}` uses git-lfs for `{file}`", redact_url(&source.url));
         match self {
             Self::Warn => {
@@ -140,7 +114,10 @@ impl LfsPointers {
 }
 
 /// The first file in `dir` that git-lfs would have replaced.
-async fn find_pointer(workspace: &GitWorkspace, dir: &Path) -> Result<Option<String>, GitError> {
+pub(super) async fn find_pointer(
+    workspace: &GitWorkspace,
+    dir: &Path,
+) -> Result<Option<String>, GitError> {
     let mut command = workspace.command(&["-c", "core.attributesFile=/dev/null"]);
     command.args(["--no-literal-pathspecs", "ls-files", "-z", "--", ":(attr:filter=lfs)"]);
     command.env("GIT_WORK_TREE", dir);

@@ -51,7 +51,7 @@ mod upload_pack;
 mod user_config;
 mod work_tree;
 
-pub use checkout::GitCheckout;
+pub use checkout::{FinishedCheckout, GitCheckout};
 pub use checkout_job::CheckoutJob;
 pub use client::{GitClient, LfsPointers, UrlRewrites};
 pub use command::GitWorkspace;

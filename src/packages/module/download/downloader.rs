@@ -16,7 +16,7 @@ use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, TempDir, TempFile, move_entries};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::task::run_blocking;
-use provender_protocols::git::{GitClient, GitSource, LockedCommit};
+use provender_protocols::git::{FinishedCheckout, GitClient, GitSource, LockedCommit};
 use provender_protocols::http::{Client, RetryPolicy, SpecifiedBy};
 use provender_protocols::oci::OciClient;
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
@@ -58,6 +58,8 @@ pub enum ModuleDownload {
     /// The package's files are in the destination directory. The value is its commit or archive
     /// digest.
     Files(PackageIdentity),
+    /// Git has just written the package's files to the destination directory.
+    Checkout(FinishedCheckout),
     /// The package is this local directory, to which `terraform` and `tofu` create a link.
     Symlink(PathBuf),
 }
@@ -67,6 +69,7 @@ impl ModuleDownload {
     pub fn identity(&self) -> PackageIdentity {
         match self {
             Self::Files(identity) => identity.clone(),
+            Self::Checkout(checkout) => PackageIdentity::Commit(checkout.commit.clone()),
             Self::Symlink(_) => PackageIdentity::Directory,
         }
     }
@@ -136,7 +139,6 @@ impl ModuleDownloader {
         // A redirect named a subdirectory, which becomes the module's package.
         let staging = TempDir::create_beside(dest)?;
         let fetched = self.fetch_package(module, locked, staging.path()).await?;
-        let identity = fetched.identity();
 
         let subdirs = subdirs.to_vec();
         let dest = dest.to_owned();
@@ -149,7 +151,7 @@ impl ModuleDownloader {
         })
         .await?;
 
-        Ok(ModuleDownload::Files(identity))
+        Ok(fetched)
     }
 
     async fn fetch_package(
@@ -178,8 +180,9 @@ impl ModuleDownloader {
             }
             Getter::Git => {
                 let source = GitSource::from_module(module)?.with_locked(locked);
-                let commit = self.git.fetch_module(source, dest, self.limits).await?;
-                Ok(ModuleDownload::Files(PackageIdentity::Commit(commit)))
+                Ok(ModuleDownload::Checkout(
+                    self.git.fetch_module(source, dest, self.limits).await?,
+                ))
             }
             Getter::File => self.fetch_local(source, dest).await,
             getter @ (Getter::Hg | Getter::Unknown(_)) => Err(unsupported_getter(&getter)),

@@ -295,7 +295,7 @@ impl<'g> CachedModuleFetcher<'g> {
         };
 
         let downloaded = UnverifiedModule::new(fetched.identity(), target.unchecked().to_owned());
-        if matches!(fetched, ModuleDownload::Files(_)) {
+        if !matches!(fetched, ModuleDownload::Symlink(_)) {
             run_blocking(move || check_installable(content.unchecked())).await?;
         }
         check_package(&files, required).await?;
@@ -369,8 +369,8 @@ impl<'g> CachedModuleFetcher<'g> {
 
         // Do not cache a checkout with unresolved LFS pointers, since the user may set up git-lfs
         // before the next run.
-        let is_partial = matches!(identity, PackageIdentity::Commit(_))
-            && self.resolver.downloader.git.has_lfs_pointers(content.unchecked()).await;
+        let is_partial =
+            matches!(&fetched, ModuleDownload::Checkout(checkout) if checkout.has_lfs_pointers);
         // Do not cache a mirror's package unless a commit id verifies it, because the cache also
         // serves runs that do not trust this mirror.
         let is_unverified = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));

@@ -22,7 +22,7 @@ pub(crate) async fn persist_package(
         // Dropped at the end, which removes the staged files.
         let _staged = staged;
         match fetched {
-            ModuleDownload::Files(_) => {
+            ModuleDownload::Files(_) | ModuleDownload::Checkout(_) => {
                 fs::move_into_place(&content, &target, Durability::Unsynced)
             }
             ModuleDownload::Symlink(dir) => fs::link_dir(&dir, &target),

@@ -561,8 +561,7 @@ impl ModuleResolver {
             && let Some(mirror) = self.mirror_for(module)
             && !self.remote_falls_back(module).await?
         {
-            let identity = mirror.fetch_source(module, locked, &self.downloader, dir).await?;
-            return Ok(ModuleDownload::Files(identity));
+            return mirror.fetch_source(module, locked, &self.downloader, dir).await;
         }
 
         self.fetch_located(origin, locked, dir).await

@@ -4,7 +4,9 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use provender_test_support::fixtures::git::{add_submodule, mirror_root_a, require_password};
+use provender_test_support::fixtures::git::{
+    LFS_POINTER, add_submodule, mirror_root_a, require_password,
+};
 use provender_test_support::fixtures::module_mirror::{locate, publish_module_files};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::private_server::PrivateServerFixture;
@@ -271,7 +273,9 @@ fn instead_of_can_match_the_user_name_of_a_source() {
 fn pointers_of_git_lfs_are_not_cached_and_a_stalled_download_ends() {
     let mut fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
-    let files = [("main.tf", ""), ("big", "pointer"), (".gitattributes", "big filter=lfs\n")];
+    fs::create_dir_all(repository.work.join("data")).unwrap();
+    let files =
+        [("main.tf", ""), ("data/big", LFS_POINTER), ("data/.gitattributes", "big filter=lfs\n")];
     let commit = repository.commit(files, "v1");
     for root in ["a", "b"] {
         fixture.root(root, [("x", &repository.source(&format!("?ref={commit}")))]);
@@ -320,4 +324,17 @@ fn cached_checkout_that_contradicts_the_lock_is_replaced() {
         run("install --locked --offline").expect_code(0);
         assert_eq!(fixture.content(".", "x/big"), "right\n");
     }
+}
+
+#[test]
+fn checkout_with_lfs_attributes_but_no_pointers_is_cached() {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    repository.commit([("main.tf", ""), (".gitattributes", "*.bin filter=lfs\n")], "v1");
+    for root in ["a", "b"] {
+        fixture.root(root, [("x", &repository.source("?ref=v1"))]);
+    }
+
+    fixture.install("a", []).expect_code(0);
+    fixture.install("b", ["--offline"]).expect_code(0);
 }
