@@ -67,6 +67,11 @@ impl VersionOverrides {
         self.unpinned_providers.includes(|named| named == addr)
     }
 
+    /// Whether the user has named this provider, and not just asked to upgrade everything.
+    pub(super) fn names_provider(&self, addr: &ProviderAddr) -> bool {
+        matches!(&self.unpinned_providers, UnlockedDependencies::Only(names) if names.contains(addr))
+    }
+
     /// Whether the user has named this very call or its source, and not just a call above it.
     pub(super) fn names_call(&self, call: &UnresolvedCall) -> bool {
         let UnlockedDependencies::Only(names) = &self.unpinned_modules else { return false };

@@ -80,8 +80,7 @@ impl ProviderSelection<'_> {
         for (addr, constraints) in &self.constraints {
             let previous = self.resolved.locks.provider_version(addr);
 
-            // A missing module may have constraints of its own, so locked versions stay then.
-            let may_move = self.overrides.unpins_provider(addr) && !required.lacks_constraints();
+            let may_move = self.may_upgrade(addr);
             let kept = if may_move { None } else { previous };
             let pinned = self.overrides.providers.get(addr).or(kept);
 
@@ -117,6 +116,36 @@ impl ProviderSelection<'_> {
         }
 
         queries
+    }
+
+    /// Whether `addr` gets its newest allowed version. If some of its constraints are unknown, the
+    /// user has to name it, and gets a warning either way.
+    fn may_upgrade(&self, addr: &ProviderAddr) -> bool {
+        let required = &self.resolved.required;
+
+        // A missing module may have constraints of its own, so locked versions stay then.
+        if !self.overrides.unpins_provider(addr) || required.lacks_constraints() {
+            return false;
+        }
+        if !required.unresolved.may_constrain(addr) {
+            return true;
+        }
+
+        let name = addr.for_display(self.resolved.tool());
+        let is_named = self.overrides.names_provider(addr);
+        if is_named {
+            tracing::warn!(
+                "upgrading `{name}` also where its constraints are unknown; check that `init` accepts the version"
+            );
+        } else if self.resolved.locks.provider_version(addr).is_some() {
+            hint!("`{name}` keeps its version where its constraints are unknown")
+                .and(hint!(
+                    "upgrade it there with `init -upgrade`, or anyway with ",
+                    Suggestion::relock(name)
+                ))
+                .warn();
+        }
+        is_named
     }
 }
 

@@ -109,6 +109,12 @@ impl UnresolvedConfig {
         part.or_else(|| self.unsupported_calls().next().map(|call| call.error.clone()))
     }
 
+    /// Whether a part that was not read, also of a unit, may exclude newer versions of `addr`. The
+    /// lock file cannot tell, because `init` leaves its `constraints` line as it is.
+    pub(crate) fn may_constrain(&self, addr: &ProviderAddr) -> bool {
+        !self.unit_parts.is_empty() || self.constraint_on(addr).is_some()
+    }
+
     /// The errors for module downloads that have unsupported syntax and no entry in the module
     /// lock.
     pub(crate) fn unlocked_downloads(&self, lock: Option<&ModuleLock>) -> Vec<Diagnostic> {

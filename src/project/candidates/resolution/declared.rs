@@ -133,7 +133,7 @@ impl DependencyReader<'_> {
             && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
         {
             dependency.blocked = Some(format!("module `{key}` was not read, and may exclude it"));
-        } else if required.unresolved.constraint_on(addr).is_some() {
+        } else if required.unresolved.may_constrain(addr) {
             dependency.blocked = Some("an unresolved part may exclude it".to_owned());
         }
 

@@ -190,7 +190,7 @@ fn partly_unreadable_unit_falls_back_to_its_lock_file() {
     let before = fixture.cx.read(LOCK);
     assert_eq!(locked(&fixture), ["1.1.0", "< 2.0.0"]);
 
-    assert_snapshot!(run(&fixture, &["lock", "--upgrade"]), @r#"
+    assert_snapshot!(run(&fixture, &["lock"]), @r#"
     code: 0
     --- stdout
     kept 1 provider package (1.3 KiB)
@@ -202,6 +202,40 @@ fn partly_unreadable_unit_falls_back_to_its_lock_file() {
 
     run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
     assert!(fixture.run(["mirror", "list", "--mirror", "mirror"]).stdout.contains("1.1.0"));
+}
+
+#[test]
+fn provider_with_unknown_constraints_is_upgraded_only_by_name() {
+    for (source, more) in [("../app", UNKNOWN), ("${run_cmd(\"source\")}", "")] {
+        let fixture = Fixture::standard();
+        fixture.cx.write("app/main.tf", "");
+        let pin = required_providers([("acme/net", "1.0.0")]);
+        write_unit(&fixture, "../app", &generate("p.tf", "overwrite", &pin));
+        run(&fixture, &["lock"]).expect_code(0);
+
+        let stale =
+            fixture.cx.read(LOCK).replace("constraints = \"1.0.0", "constraints = \"~> 1.0");
+        fixture.cx.write(LOCK, &stale);
+        write_unit(&fixture, source, more);
+
+        for (command, reason) in [
+            (&["upgrade"][..], "an unresolved part may exclude it"),
+            (&["lock", "--upgrade"], "keeps its version where its constraints are unknown"),
+            (&["install", "--upgrade"], "keeps its version where its constraints are unknown"),
+        ] {
+            let outcome = run(&fixture, command).expect_code(0);
+            assert!(outcome.to_string().contains(reason), "{outcome}");
+            assert_eq!(fixture.cx.read(LOCK), stale, "{outcome}");
+        }
+
+        run(&fixture, &["lock", "--upgrade", "--platform", "darwin_arm64"]).expect_code(0);
+        assert_eq!(fixture.cx.read(LOCK).matches("h1:").count(), 2);
+
+        let net = format!("{HOST}/acme/net");
+        let outcome = run(&fixture, &["lock", "--upgrade", &net]).expect_code(0);
+        assert!(outcome.stderr.contains("also where its constraints are unknown"), "{outcome}");
+        assert_eq!(locked(&fixture), ["1.1.0", "~> 1.0"]);
+    }
 }
 
 #[test]
