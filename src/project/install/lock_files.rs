@@ -19,17 +19,17 @@ use crate::lock::{apply_module_changes, change_action};
 use crate::resolve::LockDiff;
 use crate::roots::{DependencyScope, LockingState, write_if_changed};
 
-/// Writes the lock files that change, unless a package is still pending or has failed.
-///
-/// Do not call this again for a finished root module. It takes the new locks out of the state, so a
-/// second call would write an empty lock file.
+/// Writes the lock files that change, once, when no package is pending and none has failed.
 pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
     let state = &install.state;
+    let Some(mut new) = state.take_locks() else { return };
+
     let is_read_only = install.options.lock_mode == LockMode::Locked
         || state.resolved.scope() == DependencyScope::Modules
         || install.module().is_cache_only();
-    let write_mode = if is_read_only { WriteMode::DryRun } else { WriteMode::Write };
-    let Some(new) = state.take_locks(write_mode) else { return };
+    if !is_read_only {
+        state.merge_concurrent_hashes(&mut new);
+    }
 
     let mut diff = install.lock_diff();
     diff.keep_overridden_calls(&state.resolved, |text| tracing::info!("{text}"));

@@ -71,12 +71,9 @@ pub async fn install_roots(
     // keeps its progress.
     install_providers_and_write_locks(&installs, packages.clone(), downloader, options.jobs).await;
 
-    // The remaining root modules wait for the hashes of other platforms. List them before hashing,
-    // while they are still pending, because the others must not write their lock files twice.
-    let mut waiting = installs.clone();
-    waiting.retain(|install| install.state.has_pending_packages());
+    // The remaining root modules wait for the hashes of other platforms.
     Box::pin(hash_other_platforms(other_platforms, options, downloader)).await;
-    for install in waiting {
+    for install in &installs {
         write_locks_if_finished(install).await;
     }
 

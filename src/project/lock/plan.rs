@@ -113,9 +113,12 @@ impl<'r> LockPlan<'r> {
 
     async fn apply_provider_changes(&self, write_mode: WriteMode) {
         let state = &self.state;
-        let Some(new) = state.take_locks(write_mode) else {
+        let Some(mut new) = state.take_locks() else {
             return state.revert_locked_outcomes();
         };
+        if write_mode == WriteMode::Write {
+            state.merge_concurrent_hashes(&mut new);
+        }
 
         // `init` writes no file if nothing is required. After a failure, an empty one would be
         // wrong.

@@ -55,8 +55,8 @@ impl LockingSettings<'_> {
 ///
 /// `PendingInstall` and `LockPlan` each create one, which their concurrent package tasks share.
 /// Register each package with `add_pending_package`, and report it exactly once with `record`,
-/// `record_failure` or `record_missing`. `take_locks` returns the new locks only when no package is
-/// pending and no failure forbids writing them.
+/// `record_failure` or `record_missing`. `take_locks` returns the new locks once, when no package
+/// is pending and no failure forbids writing them.
 pub(crate) struct LockingState<'r> {
     pub(crate) root: &'r ConfiguredRoot<'r>,
     pub(crate) options: LockingSettings<'r>,
@@ -71,7 +71,8 @@ pub(crate) struct LockingState<'r> {
 /// The results so far.
 struct LockingResults {
     summary: Summary,
-    locks: ProviderLocks,
+    /// The new locks, until they are taken to be written.
+    locks: Option<ProviderLocks>,
     /// The number of unfinished packages.
     pending: usize,
     /// Whether a failure keeps the lock file from being written.
@@ -96,7 +97,7 @@ impl<'r> LockingState<'r> {
     ) -> Self {
         let results = LockingResults {
             summary: label_with_root(modules, options.verb(), root.name.as_deref()),
-            locks: resolved.locks().usable.clone(),
+            locks: Some(resolved.locks().usable.clone()),
             pending: 0,
             has_failed: false,
             has_lost_platforms: false,
@@ -190,7 +191,9 @@ impl<'r> LockingState<'r> {
 
     /// Drops the old locks that `is_kept` does not match.
     pub(crate) fn retain_locks(&self, is_kept: impl Fn(&ProviderAddr) -> bool) {
-        self.results.borrow_mut().locks.providers.retain(|addr, _| is_kept(addr));
+        if let Some(locks) = &mut self.results.borrow_mut().locks {
+            locks.providers.retain(|addr, _| is_kept(addr));
+        }
     }
 
     /// Registers one more package to wait for. After a failure, registers nothing and returns
@@ -228,8 +231,10 @@ impl<'r> LockingState<'r> {
         let outcome = PackageOutcome { previous, root: self.root.name.clone(), ..outcome };
 
         let mut results = self.results.borrow_mut();
-        if let Some(lock) = lock {
-            results.add_lock(&outcome.id.addr, lock);
+        if let Some(lock) = lock
+            && let Some(locks) = &mut results.locks
+        {
+            add_lock(locks, &outcome.id.addr, lock);
         }
 
         // `install` does not report the packages of other platforms, which it only hashes.
@@ -282,20 +287,25 @@ impl<'r> LockingState<'r> {
         error.in_root(self.options.verb(), self.root.name.as_deref())
     }
 
-    /// Removes and returns the new locks, unless something failed or is unfinished.
-    pub(crate) fn take_locks(&self, write_mode: WriteMode) -> Option<ProviderLocks> {
+    /// Removes and returns the new locks, unless something failed or is unfinished, or they have
+    /// been taken already.
+    pub(crate) fn take_locks(&self) -> Option<ProviderLocks> {
         let mut results = self.results.borrow_mut();
         if results.pending > 0 || results.has_failed {
             return None;
         }
 
-        if write_mode == WriteMode::Write {
-            for (addr, lock) in self.concurrently_added_locks() {
-                results.merge_if_same_version(&addr, lock);
+        results.locks.take()
+    }
+
+    /// Adds to the `new` locks what another process has locked for the same versions during this
+    /// run. Call it right before the write, which would otherwise undo that work.
+    pub(crate) fn merge_concurrent_hashes(&self, new: &mut ProviderLocks) {
+        for (addr, added) in self.concurrently_added_locks() {
+            if let Some(lock) = new.providers.get_mut(&addr) {
+                merge_if_same_version(lock, &added);
             }
         }
-
-        Some(std::mem::take(&mut results.locks))
     }
 
     /// The hashes that another process has added to the lock file, e.g. for other platforms.
@@ -400,25 +410,19 @@ impl<'r> LockingState<'r> {
     }
 }
 
-impl LockingResults {
-    /// Adds the hashes of `other` if the same version is locked.
-    fn merge_if_same_version(&mut self, addr: &ProviderAddr, other: Arc<ProviderLock>) {
-        if let Some(lock) = self.locks.providers.remove(addr) {
-            if lock.version == other.version {
-                self.add_lock(addr, other);
-            }
-            self.add_lock(addr, lock);
-        }
+/// Adds a lock. Its hashes join those that are locked for the same version.
+fn add_lock(locks: &mut ProviderLocks, addr: &ProviderAddr, mut lock: Arc<ProviderLock>) {
+    if let Some(existing) = locks.providers.get(addr) {
+        merge_if_same_version(&mut lock, existing);
     }
+    locks.providers.insert(addr.clone(), lock);
+}
 
-    /// Adds a lock. Its hashes join those that are locked for the same version.
-    fn add_lock(&mut self, addr: &ProviderAddr, mut lock: Arc<ProviderLock>) {
-        let existing = self.locks.providers.remove(addr);
-        if let Some(existing) = existing.filter(|existing| existing.version == lock.version) {
-            let hashes: BTreeSet<_> = existing.hashes.iter().chain(&lock.hashes).cloned().collect();
-            Arc::make_mut(&mut lock).hashes = hashes.into_iter().collect();
-        }
-        self.locks.providers.insert(addr.clone(), lock);
+/// Adds the hashes of `other` to `lock` if both have the same version.
+fn merge_if_same_version(lock: &mut Arc<ProviderLock>, other: &ProviderLock) {
+    if lock.version == other.version {
+        let hashes: BTreeSet<_> = lock.hashes.iter().chain(&other.hashes).cloned().collect();
+        Arc::make_mut(lock).hashes = hashes.into_iter().collect();
     }
 }
 
