@@ -31,7 +31,7 @@ pub(crate) struct VerifyArgs {
     /// Module sources use `TF_VAR_*` only with `--allow-env`. With `--mirror`, that mirror replaces
     /// the registries and sources. A mirror in `PROVENDER_MIRROR` or the project file is ignored.
     /// If the mirror is also your `network_mirror`, modules that it does not know are compared with
-    /// their own sources.
+    /// their own sources, and so are providers that the block leaves to `direct`.
     #[arg(long)]
     pub(crate) registry: bool,
 

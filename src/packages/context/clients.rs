@@ -26,8 +26,8 @@ use crate::module::{
     ModuleDownloader, ModuleMirror, ModuleResolver, ModuleVersionCache, UncatalogedModules,
 };
 use crate::provider::{
-    PackageSizes, PackageSource, PluginCache, PolicySource, ProviderDownloader, ReleasePolicy,
-    SignaturePolicy, UnlockedEntryPolicy,
+    NetworkMirrorMethods, PackageSizes, PackageSource, PluginCache, PolicySource,
+    ProviderDownloader, ReleasePolicy, SignaturePolicy, UnlockedEntryPolicy,
 };
 use crate::report::Reporter;
 
@@ -76,7 +76,14 @@ impl RunContext<'_> {
     /// Fails like [`Self::package_sources`] and [`PackageSources::chain`].
     pub fn clients(&self, rules: FetchRules<'_>) -> Result<Clients, Diagnostic> {
         let sources = &self.package_sources(rules)?;
-        let Sources { providers, modules } = sources.build()?;
+
+        let methods =
+            if rules.follows_network_mirror { self.trusted_methods(sources) } else { None };
+        let uncataloged = match methods {
+            Some(_) => UncatalogedModules::FetchFromOrigin,
+            None => UncatalogedModules::Fail,
+        };
+        let Sources { providers, modules } = sources.build(methods.unwrap_or_default())?;
 
         let omits_netrc = rules.credentials == SentCredentials::LikeInit
             && sources.tool != Tool::Terraform
@@ -86,12 +93,6 @@ impl RunContext<'_> {
         if rules.ignored_settings == IgnoredSettings::MinAge {
             policy = Arc::new(ReleasePolicy::new(policy.rules.without_age_limits()));
         }
-
-        let uncataloged = if sources.is_users_network_mirror(&self.settings.working_dir) {
-            rules.uncataloged_modules
-        } else {
-            UncatalogedModules::Fail
-        };
 
         Ok(Clients {
             source: Box::new(PolicySource { source: providers, policy: Arc::clone(&policy) }),
@@ -109,6 +110,21 @@ impl RunContext<'_> {
             expired_keys: self.expired_keys(sources.tool),
             enforcement: self.enforcement(),
         })
+    }
+
+    /// The user's methods for the network mirror of `sources`. A file in a checkout does not count,
+    /// because a pull request could change it (promise 3).
+    fn trusted_methods(&self, sources: &PackageSources) -> Option<NetworkMirrorMethods> {
+        let methods = sources.network_mirror_methods()?;
+
+        let location = &sources.installation()?.location;
+        if self.settings.checkout.contains(&self.settings.working_dir.join(&location.file)) {
+            tracing::warn!(
+                "ignoring the `provider_installation` block ({location}), because a pull request could change it; move the file out of the checkout and any git repository"
+            );
+            return None;
+        }
+        Some(methods)
     }
 
     /// An offline git client, for repositories on this machine.

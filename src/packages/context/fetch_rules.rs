@@ -12,7 +12,6 @@ use provender_settings::TofuSetting;
 
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::settings::SourceOption;
-use crate::module::UncatalogedModules;
 use crate::provider::AcceptedLayouts;
 
 /// The ways in which commands differ when they fetch packages.
@@ -21,6 +20,7 @@ use crate::provider::AcceptedLayouts;
 /// settings. There is no default, because wrong rules could send the user's logins to a host that a
 /// third party has named (promise 6).
 #[derive(Debug, Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
 pub struct FetchRules<'a> {
     pub sources: SourceChoice<'a>,
     pub credentials: SentCredentials,
@@ -30,9 +30,10 @@ pub struct FetchRules<'a> {
     pub ignored_settings: IgnoredSettings,
     /// Whether packages that match `direct` in the project file bypass the mirror.
     pub obeys_direct: bool,
-    /// Applies if the mirror is also the user's `network_mirror`, which may have only providers.
-    /// With any other mirror, a module without a catalog fails.
-    pub uncataloged_modules: UncatalogedModules,
+    /// Whether a mirror that is also the user's `network_mirror` supplies only what it does for
+    /// `init`. Modules without a catalog, and providers that the block leaves to `direct`, then come
+    /// from their origins.
+    pub follows_network_mirror: bool,
     /// Whether a trusted package cache can replace the sources in an offline run.
     pub works_from_cache: bool,
     /// Whether the command may start although the directory of its mirror does not exist.
@@ -114,7 +115,7 @@ impl<'a> FetchRules<'a> {
         download_purpose: DownloadPurpose::LocalUse,
         ignored_settings: IgnoredSettings::None,
         obeys_direct: true,
-        uncataloged_modules: UncatalogedModules::Fail,
+        follows_network_mirror: false,
         works_from_cache: true,
         allows_missing_mirror: false,
     };
@@ -134,7 +135,7 @@ impl<'a> FetchRules<'a> {
         download_purpose: DownloadPurpose::Mirror,
         ignored_settings: IgnoredSettings::None,
         obeys_direct: false,
-        uncataloged_modules: UncatalogedModules::Fail,
+        follows_network_mirror: false,
         works_from_cache: false,
         allows_missing_mirror: false,
     };
@@ -156,7 +157,7 @@ impl<'a> FetchRules<'a> {
             download_purpose: DownloadPurpose::LocalUse,
             ignored_settings: IgnoredSettings::MinAge,
             obeys_direct: false,
-            uncataloged_modules: UncatalogedModules::Fail,
+            follows_network_mirror: false,
             works_from_cache: false,
             allows_missing_mirror: false,
         }

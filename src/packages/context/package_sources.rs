@@ -31,9 +31,9 @@ use crate::context::remote_access::RemoteAccess;
 use crate::context::settings::NetworkMode;
 use crate::module::ModuleMirror;
 use crate::provider::{
-    AcceptedLayouts, AliasSource, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource,
-    OfflineSource, OriginPolicy, OriginSource, PackageSource, RoutingSource, SourceChain,
-    SourceFilter, SourceTrust,
+    AcceptedLayouts, AliasSource, ChainedSource, HashTrust, NetworkMirrorMethods,
+    NetworkMirrorSource, OciMirrorSource, OfflineSource, OriginPolicy, OriginSource, PackageSource,
+    RoutingSource, SourceChain, SourceFilter, SourceTrust,
 };
 
 /// Where providers and modules come from.
@@ -109,10 +109,14 @@ impl PackageSources {
         }
     }
 
-    /// Builds the sources of this [`SourceKind`]. Fails if `-plugin-dir` is malformed.
-    pub(super) fn build(&self) -> Result<Sources, Diagnostic> {
+    /// Builds the sources of this [`SourceKind`]. The providers that `methods` leave to their
+    /// registries bypass a mirror.
+    ///
+    /// Fails if `-plugin-dir` is malformed.
+    pub(super) fn build(&self, methods: NetworkMirrorMethods) -> Result<Sources, Diagnostic> {
         let sources = self.build_kind(&self.kind)?;
-        if self.direct.is_empty() || !matches!(self.kind, SourceKind::Mirror(..)) {
+        let has_exceptions = !self.direct.is_empty() || !methods.direct.is_empty();
+        if !has_exceptions || !matches!(self.kind, SourceKind::Mirror(..)) {
             return Ok(sources);
         }
 
@@ -120,6 +124,7 @@ impl PackageSources {
             mirror: sources.providers,
             without_mirror: self.build_kind(&self.kind_without_mirror)?.providers,
             direct: self.direct.clone(),
+            methods,
             backend_host: self.backend_host.clone(),
         });
         Ok(Sources { providers, modules: sources.modules })
@@ -191,19 +196,23 @@ impl PackageSources {
         is_local_use && !methods.is_empty() && methods.iter().all(is_mirror)
     }
 
-    /// Whether the mirror of these sources is also a `network_mirror` of the CLI configuration. A
-    /// file in the checkout does not count, because a pull request could change it (promise 3).
-    pub(super) fn is_users_network_mirror(&self, working_dir: &Path) -> bool {
-        let SourceKind::Mirror(MirrorLocation::Http(mirror), _) = &self.kind else { return false };
+    /// The methods of the CLI configuration that concern the mirror of these sources; `None` unless
+    /// that mirror is a `network_mirror` there.
+    pub(super) fn network_mirror_methods(&self) -> Option<NetworkMirrorMethods> {
+        let SourceKind::Mirror(MirrorLocation::Http(mirror), _) = &self.kind else { return None };
 
-        self.installation().into_iter().flat_map(|block| &block.methods).any(|method| {
-            let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind else {
-                return false;
-            };
+        let mut methods = NetworkMirrorMethods::default();
+        for method in &self.installation()?.methods {
+            if method.kind == InstallationMethodKind::Direct {
+                methods.direct.push(method.clone());
+            } else if let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind
+                && url.as_str().trim_end_matches('/') == mirror.as_str().trim_end_matches('/')
+            {
+                methods.mirror.push(method.clone());
+            }
+        }
 
-            url.as_str().trim_end_matches('/') == mirror.as_str().trim_end_matches('/')
-                && !self.checkout.contains(&working_dir.join(&method.location.file))
-        })
+        (!methods.mirror.is_empty()).then_some(methods)
     }
 
     /// The option of `providers lock` that selects the mirror of these sources, for hints. `None`

@@ -51,4 +51,4 @@ pub use source::{
     SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
     find_packages,
 };
-pub(crate) use source::{OciMirrorSource, PolicySource, RoutingSource};
+pub(crate) use source::{NetworkMirrorMethods, OciMirrorSource, PolicySource, RoutingSource};

@@ -11,7 +11,6 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{
     FetchRules, IgnoredSettings, MirrorLocation, RunContext, SourceChoice,
 };
-use provender_packages::module::UncatalogedModules;
 use provender_packages::provider::AcceptedLayouts;
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport, format_names};
 use provender_protocols::registry::ModuleRegistryClient;
@@ -32,7 +31,7 @@ use crate::verify::targets::{PublishedTargets, named_roots};
 const UNTRUSTED_CHECKOUT: FetchRules<'static> = FetchRules {
     sources: SourceChoice::ExplicitMirrorOrRegistries(AcceptedLayouts::Any),
     ignored_settings: IgnoredSettings::FromCheckout,
-    uncataloged_modules: UncatalogedModules::FetchFromOrigin,
+    follows_network_mirror: true,
     works_from_cache: false,
     ..FetchRules::RESOLVE
 };

@@ -38,4 +38,4 @@ pub use package_meta::{
 pub use package_source::{MirrorUse, PackageSource};
 pub(crate) use policy_source::PolicySource;
 pub use release_checksums::ReleaseChecksums;
-pub(crate) use routing_source::RoutingSource;
+pub(crate) use routing_source::{NetworkMirrorMethods, RoutingSource};

@@ -1,4 +1,4 @@
-//! Routes each provider to the mirror or, if `direct` matches it, to its usual source.
+//! Routes each provider to the mirror or, if the user's settings exempt it, to its usual source.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use provender_foundation::address::{Hostname, PackageId, ProviderAddr};
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
-use provender_settings::{BlockedRelease, DirectSources};
+use provender_settings::{BlockedRelease, DirectSources, InstallationMethod};
 
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
@@ -22,14 +22,36 @@ pub(crate) struct RoutingSource {
     pub(crate) mirror: Box<dyn PackageSource>,
     pub(crate) without_mirror: Box<dyn PackageSource>,
     pub(crate) direct: DirectSources,
+    /// Empty unless the command follows the user's `network_mirror` block for this mirror.
+    pub(crate) methods: NetworkMirrorMethods,
     /// The host that `localterraform.com` stands for.
     pub(crate) backend_host: Option<Hostname>,
 }
 
+/// The installation methods that divide providers between one network mirror and their registries.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct NetworkMirrorMethods {
+    /// The `network_mirror` blocks with the mirror's URL.
+    pub(crate) mirror: Vec<InstallationMethod>,
+    /// The `direct` blocks beside them.
+    pub(crate) direct: Vec<InstallationMethod>,
+}
+
+impl NetworkMirrorMethods {
+    /// Whether the mirror's blocks leave out `addr`, and a `direct` block covers it.
+    fn bypasses_mirror(&self, addr: &ProviderAddr) -> bool {
+        let serves = |method: &InstallationMethod| method.serves(addr);
+        !self.mirror.iter().any(serves) && self.direct.iter().any(serves)
+    }
+}
+
 impl RoutingSource {
     fn route(&self, addr: &ProviderAddr) -> &dyn PackageSource {
-        let addr = addr.resolve_alias(self.backend_host.as_ref());
-        if self.direct.has_provider(&addr) { &*self.without_mirror } else { &*self.mirror }
+        // Installation methods see the alias, as in the tools.
+        let real_addr = addr.resolve_alias(self.backend_host.as_ref());
+        let is_direct = self.direct.has_provider(&real_addr) || self.methods.bypasses_mirror(addr);
+
+        if is_direct { &*self.without_mirror } else { &*self.mirror }
     }
 }
 
