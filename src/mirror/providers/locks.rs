@@ -138,7 +138,7 @@ impl<'a> HashesByVersion<'a> {
 
         // A catalog has only one of the two `h1:` hashes of an archive with directory entries.
         let mut published = HashOwners::new(&id.addr, &id.version, [id.platform.clone()]);
-        published.search(source, &hash, |found| found.unowned(locked).is_empty()).await;
+        published.search(source, locked, &hash, |found| found.unowned(locked).is_empty()).await;
         published.has_unpublished(locked)
     }
 

@@ -1,6 +1,7 @@
 //! The providers of a mirror as a [`PackageSource`]. A package in a catalog has to match the
 //! publisher's signature there, so a package that `mirror verify` rejects is not installed.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -164,6 +165,7 @@ impl MirrorSource {
                 hashes: vec![PackageHash::zh(digest)],
                 digest: Some(digest),
                 trust: HashTrust::Matching,
+                platforms: BTreeMap::new(),
             },
             Some(_) | None => ExpectedChecksums::Recorded([PackageHash::zh(digest)]),
         }

@@ -30,6 +30,8 @@ const COMMON_PLATFORMS: [&str; 5] =
 pub struct HashOwners {
     addr: ProviderAddr,
     version: Version,
+    /// The platforms that the caller needs.
+    preferred: Vec<Platform>,
     /// The platforms to search first, in this order.
     likely: Vec<Platform>,
     packages: BTreeMap<Platform, CandidatePackage>,
@@ -47,6 +49,9 @@ pub struct HashOwners {
 #[derive(Debug, Default)]
 struct CandidatePackage {
     hashes: BTreeSet<PackageHash>,
+    /// The hashes that a network mirror lists for the package. They prove nothing, and only decide
+    /// whether it is worth a download.
+    claimed: Vec<PackageHash>,
     /// Whether `hashes` includes the package's `h1:` hash.
     is_hashed: bool,
     /// Whether the source or the checksums list the package. Otherwise its platform is only a
@@ -97,12 +102,14 @@ impl HashOwners {
         version: &Version,
         preferred: impl IntoIterator<Item = Platform>,
     ) -> Self {
+        let preferred = Vec::from_iter(preferred);
         let common = COMMON_PLATFORMS.iter().filter_map(|name| name.parse().ok());
 
         Self {
             addr: addr.clone(),
             version: version.clone(),
-            likely: preferred.into_iter().chain(common).collect(),
+            likely: preferred.iter().cloned().chain(common).collect(),
+            preferred,
             packages: BTreeMap::new(),
             listed: BTreeSet::new(),
             has_platforms: false,
@@ -215,6 +222,11 @@ impl HashOwners {
         })
     }
 
+    /// Whether the source has the publisher's `SHA256SUMS`.
+    pub(crate) fn has_published_checksums(&self) -> bool {
+        self.has_checksums
+    }
+
     /// Why a result is still unknown after a search. The text follows "because".
     pub(crate) fn describe_unknown(&self) -> String {
         const MAX_NAMES: usize = 3;
@@ -250,6 +262,25 @@ impl HashOwners {
 
     fn has_all_packages(&self) -> bool {
         self.has_all_checksums() && self.unhashed_platforms().is_empty()
+    }
+
+    /// Whether a network mirror lists one of the `locked` hashes for `platform`.
+    fn claims_any(&self, platform: &Platform, locked: &[PackageHash]) -> bool {
+        self.packages[platform].claimed.iter().any(|hash| locked.contains(hash))
+    }
+
+    /// Whether the package for `platform` may have one of the `locked` hashes, going by the list of
+    /// a network mirror. A wrong list can only leave a hash without an owner.
+    fn may_own_any(&self, platform: &Platform, locked: &[PackageHash]) -> bool {
+        let claimed = &self.packages[platform].claimed;
+        if claimed.is_empty() || self.preferred.contains(platform) {
+            return true;
+        }
+
+        // A listed `h1:` says nothing about the `zh:` of the package, and the other way round.
+        let lists_scheme =
+            |hash: &PackageHash| claimed.iter().any(|own| own.scheme() == hash.scheme());
+        self.unowned(locked).into_iter().any(|hash| claimed.contains(hash) || !lists_scheme(hash))
     }
 
     fn unrequested_platforms(&self) -> Vec<Platform> {

@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::verify::PackageExpectation;
 use provender_packages::provider::{
-    CachedProviderFetcher, PackageError, PackageMeta, ProviderDownloader,
+    CachedProviderFetcher, ExpectedChecksums, PackageError, PackageMeta, ProviderDownloader,
 };
 use provender_packages::report::package_error;
 use provender_protocols::signature::Shasums;
@@ -31,7 +31,7 @@ impl HashOwners {
 
         let is_done =
             |owners: &Self| owners.compare(platform, hashes, locked) != LockCoverage::Unknown;
-        self.search(source, hash, is_done).await;
+        self.search(source, locked, hash, is_done).await;
         self.compare(platform, hashes, locked)
     }
 
@@ -49,10 +49,11 @@ impl HashOwners {
         }
     }
 
-    /// Hashes packages until `is_done`, or until none is left.
+    /// Hashes packages until `is_done`, or until none is left that may have a `locked` hash.
     pub async fn search(
         &mut self,
         source: CachedProviderFetcher<'_>,
+        locked: &[PackageHash],
         hash: impl AsyncFn(&PackageMeta) -> Result<Vec<PackageHash>, PackageError>,
         is_done: impl Fn(&Self) -> bool,
     ) {
@@ -61,10 +62,10 @@ impl HashOwners {
         }
 
         while !is_done(self)
-            && let Some(platform) = self.next_platform()
+            && let Some(platform) = self.next_platform(locked)
         {
             let Some(meta) = self.request_metadata(source, &platform).await else { continue };
-            if self.candidate(&platform).is_hashed {
+            if self.candidate(&platform).is_hashed || !self.may_own_any(&platform, locked) {
                 continue;
             }
 
@@ -85,6 +86,14 @@ impl HashOwners {
         if let Some(checksums) = meta.shasums() {
             package.hashes.extend(meta.announced_digest().map(PackageHash::zh));
             self.add_checksums(&checksums.parsed);
+        }
+
+        if let ExpectedChecksums::Mirror { platforms, .. } = &meta.checksums {
+            for (platform, claimed) in platforms {
+                let package = self.candidate(platform);
+                package.is_published = true;
+                package.claimed.clone_from(claimed);
+            }
         }
     }
 
@@ -108,7 +117,8 @@ impl HashOwners {
         }
     }
 
-    /// Adds the platforms that the source lists, or the likely ones if it lists none.
+    /// Adds the platforms that the source lists, or the likely ones if it lists none. A network
+    /// mirror lists its platforms only with the metadata of a package, which these then lead to.
     async fn list_platforms(&mut self, source: CachedProviderFetcher<'_>) {
         if std::mem::replace(&mut self.has_platforms, true) {
             return;
@@ -135,10 +145,13 @@ impl HashOwners {
         }
     }
 
-    fn next_platform(&self) -> Option<Platform> {
-        let unhashed = self.select(|package| {
+    fn next_platform(&self, locked: &[PackageHash]) -> Option<Platform> {
+        let mut unhashed = self.select(|package| {
             !package.is_hashed && package.availability != Availability::Unavailable
         });
+        unhashed.retain(|platform| self.may_own_any(platform, locked));
+        unhashed.sort_by_key(|platform| !self.claims_any(platform, locked));
+
         unhashed.into_iter().chain(self.unrequested_platforms()).next()
     }
 

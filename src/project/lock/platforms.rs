@@ -82,7 +82,7 @@ impl<'a> PlatformDetector<'a> {
         let is_done = |owners: &HashOwners| {
             all_platforms(owners, &locked).is_some() || owners.source_failure().is_some()
         };
-        owners.search(hasher.cached_fetcher, hash, is_done).await;
+        owners.search(hasher.cached_fetcher, &locked, hash, is_done).await;
 
         all_platforms(&owners, &locked).unwrap_or_else(|| {
             if let Some(error) = owners.source_failure() {

@@ -446,7 +446,7 @@ impl<'a> LockRun<'a, '_> {
                 owners.unowned(&locked).is_empty() || owners.source_failure().is_some()
             };
 
-            owners.search(hasher.cached_fetcher, hash, is_done).await;
+            owners.search(hasher.cached_fetcher, &locked, hash, is_done).await;
             if !owners.unowned(&locked).is_empty() {
                 state.record_unattributed(&id);
             }

@@ -433,6 +433,7 @@ mod tests {
             checksums: ExpectedChecksums::Mirror {
                 hashes: ["zh:own", "zh:other", "h9:x"].map(hash).to_vec(),
                 digest: None,
+                platforms: [].into(),
                 trust,
             },
             trust: SourceTrust::Trusted,

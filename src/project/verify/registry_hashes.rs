@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::{PackageError, PackageMeta, ProviderDownloader, WorkerSlot};
 use provender_packages::report::{Action, Finding, FindingKind, FindingSubject, PackageOutcome};
@@ -63,10 +63,10 @@ impl<'l> LockedRelease<'l> {
             let package = hash_package(hasher, meta, slot).await;
             package.map(|package| package.hashes().cloned().collect::<Vec<_>>())
         };
-        let is_done = |owners: &HashOwners| {
-            !self.locks.iter().any(|(_, lock)| self.needs_contents(owners, lock))
-        };
-        owners.search(source, hash, is_done).await;
+        for (_, lock) in &self.locks {
+            let is_done = |owners: &HashOwners| !self.needs_contents(owners, lock);
+            owners.search(source, &lock.hashes, &hash, is_done).await;
+        }
 
         let findings = self.locks.iter().flat_map(|(file, lock)| {
             let findings = self.findings(&owners, &first.id, lock);
@@ -152,7 +152,17 @@ fn unowned_findings(owners: &HashOwners, id: &PackageId, unowned: &[&PackageHash
     }
     if !unchecked.is_empty() {
         let reason = format!("cannot check the hash, because {}", owners.describe_unknown());
-        findings.push(finding(FindingKind::UncheckedHash, &unchecked).because(reason));
+        let finding = finding(FindingKind::UncheckedHash, &unchecked).because(reason);
+
+        // Without the publisher's checksums, even a mirror with every platform cannot attribute
+        // the hash of the release's manifest.
+        let hint = (!owners.has_published_checksums()).then(|| {
+            hint!(
+                "the hash may be forged; where the registry is reachable, check it with ",
+                Suggestion::VerifyWithoutMirror
+            )
+        });
+        findings.push(Finding { hint, ..finding });
     }
 
     findings

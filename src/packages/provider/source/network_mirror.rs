@@ -67,7 +67,7 @@ impl NetworkMirrorSource {
         // With `trust_all_hashes`, the hashes of all platforms are combined (facts/providers 8.8).
         let hashes = match self.trust {
             HashTrust::Matching => package.hashes,
-            HashTrust::All => package.all_platform_hashes,
+            HashTrust::All => package.platforms.values().flatten().cloned().collect(),
         };
 
         Ok(PackageMeta {
@@ -75,7 +75,12 @@ impl NetworkMirrorSource {
             size: None,
             location: PackageLocation::Url(DownloadUrl { url: package.url, renewal }),
             protocols: Vec::new(),
-            checksums: ExpectedChecksums::Mirror { hashes, digest, trust: self.trust },
+            checksums: ExpectedChecksums::Mirror {
+                hashes,
+                digest,
+                trust: self.trust,
+                platforms: package.platforms,
+            },
             trust: SourceTrust::Trusted,
         })
     }

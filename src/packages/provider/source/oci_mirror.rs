@@ -1,6 +1,7 @@
 //! The repositories of an `oci_mirror` block as a source (facts/providers 10). A tag is a version,
 //! and its index has one manifest for each platform.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -126,6 +127,7 @@ impl OciMirrorSource {
                 hashes: vec![PackageHash::zh(digest)],
                 digest: Some(digest),
                 trust: HashTrust::Matching,
+                platforms: BTreeMap::new(),
             },
             trust: SourceTrust::Trusted,
         })

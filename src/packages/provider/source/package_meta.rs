@@ -129,6 +129,9 @@ pub enum ExpectedChecksums {
         digest: Option<Sha256Digest>,
         /// Whether the hashes that do not match this package may be locked, too.
         trust: HashTrust,
+        /// The platforms in a network mirror's `VERSION.json`, each with its unverified hashes.
+        /// Empty for other mirrors.
+        platforms: BTreeMap<Platform, Vec<PackageHash>>,
     },
     /// The verified digest from a mirror's catalog, as a `zh:` hash.
     Recorded([PackageHash; 1]),

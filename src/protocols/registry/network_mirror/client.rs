@@ -12,11 +12,12 @@
 //! - Names are normalised before they become parts of URLs, so that no name can escape the mirror's
 //!   base URL.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use url::Url;
 
-use provender_foundation::address::{Hostname, PackageId, ProviderAddr};
+use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::json::JsonError;
@@ -47,8 +48,8 @@ pub struct MirroredPackage {
     pub url: Url,
     /// The hashes listed for this platform. If empty, the mirror claims nothing about the archive.
     pub hashes: Vec<PackageHash>,
-    /// The hashes listed for all platforms of this version.
-    pub all_platform_hashes: Vec<PackageHash>,
+    /// All platforms of this version, each with its listed hashes.
+    pub platforms: BTreeMap<Platform, Vec<PackageHash>>,
 }
 
 /// A client for one network mirror.
@@ -100,12 +101,15 @@ impl NetworkMirrorClient {
 
         let entry = document.archives.get(&id.platform);
         let entry = entry.ok_or_else(|| self.no_platform(id, document))?;
-        let all = document.archives.values().flat_map(|entry| &entry.hashes);
+        let platforms = document
+            .archives
+            .iter()
+            .map(|(platform, entry)| (platform.clone(), entry.hashes.clone()));
         Ok(MirroredPackage {
             id: id.clone(),
             url: archive_url(id, final_url, entry)?,
             hashes: entry.hashes.clone(),
-            all_platform_hashes: all.cloned().collect(),
+            platforms: platforms.collect(),
         })
     }
 
