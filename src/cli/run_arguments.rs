@@ -2,17 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use url::Url;
-
 use provender_configuration::{ToolChoiceOrigin, VariableArg};
-use provender_foundation::diagnostic::{is_printable_word, shell_word};
+use provender_foundation::diagnostic::shell_word;
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::{Recursion, RunContext, RunOptions, SourceArg};
 use provender_project::Invocation;
 use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
 
-use crate::output::{RunArguments, option};
+use crate::output::{MirrorRole, RunArguments, RunSource, option, parse_http_url};
 
 /// The arguments that are specific to the running subcommand. A hint repeats them if it suggests
 /// that subcommand again.
@@ -23,6 +21,7 @@ pub(crate) struct HintArguments {
     platforms: Vec<String>,
     /// The directories of `mirror --root`, which `RunOptions::roots` may lack.
     roots: Vec<PathBuf>,
+    mirror_role: MirrorRole,
 }
 
 impl HintArguments {
@@ -32,11 +31,15 @@ impl HintArguments {
         platforms: &[String],
     ) -> Self {
         let words = addresses.iter().map(|address| shell_word(address)).collect();
-        Self { subcommand, words, platforms: platforms.to_vec(), roots: Vec::new() }
+        Self { subcommand, words, platforms: platforms.to_vec(), ..Self::default() }
     }
 
     pub(crate) fn for_mirror(roots: &[PathBuf]) -> Self {
         Self { roots: roots.to_vec(), ..Self::default() }
+    }
+
+    pub(crate) fn with_mirror_role(self, mirror_role: MirrorRole) -> Self {
+        Self { mirror_role, ..self }
     }
 
     pub(crate) fn flag(mut self, flag: &str, is_set: bool) -> Self {
@@ -71,15 +74,20 @@ pub(crate) fn run_arguments(
     common.extend(config_option(options, context));
     common.extend(variable_options(options, context));
 
-    let mut secret_options = Vec::new();
+    let mut source = RunSource { role: own.mirror_role, ..RunSource::default() };
     match options.source {
         SourceArg::Configured => {}
-        SourceArg::Mirror(location) if is_printable_mirror(location) => {
-            common.push(option("mirror", location));
+        SourceArg::Mirror(location) => {
+            // Mask the tokens in the path of a URL from now on, even if the run never requests it.
+            if let Some(url) = parse_http_url(location) {
+                register_path_tokens(&url);
+            }
+            source.mirror = Some(location.to_owned());
         }
-        SourceArg::Mirror(_) => secret_options.push("--mirror"),
-        SourceArg::NoMirror => common.push("--no-mirror".to_owned()),
+        SourceArg::NoMirror => source.ignores_mirror = true,
     }
+
+    let mut secret_options = Vec::new();
     if options.variables.iter().any(|variable| matches!(variable, VariableArg::Value { .. })) {
         secret_options.push("--var");
     }
@@ -89,21 +97,12 @@ pub(crate) fn run_arguments(
         subcommand: own.subcommand,
         own: own.words.iter().cloned().chain(min_age).collect(),
         common,
+        source,
         secret_options,
         platforms: own.platforms.clone(),
         selection: selection_options(own, options, context),
         root_count: 0,
     }
-}
-
-/// Whether a hint can show the mirror's `location` without revealing a secret. First registers the
-/// tokens in the path of a URL for masking, since the run may never contact the mirror.
-fn is_printable_mirror(location: &str) -> bool {
-    let url = Url::parse(location).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    let Some(url) = url else { return is_printable_word(location) };
-
-    register_path_tokens(&url);
-    is_printable_word(location) && is_printable_word(url.as_str())
 }
 
 fn chdir_option(options: &RunOptions<'_>, start: &Path) -> Option<String> {

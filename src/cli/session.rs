@@ -4,6 +4,8 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use url::Url;
+
 use provender_configuration::VariableArg;
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, shorten_paths_in};
@@ -105,6 +107,10 @@ impl Console for Printer {
 
     fn set_root_count(&self, count: usize) {
         RunArguments::set_root_count(count);
+    }
+
+    fn set_network_mirror(&self, url: &Url) {
+        RunArguments::set_network_mirror(url);
     }
 }
 

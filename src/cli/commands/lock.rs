@@ -4,10 +4,12 @@ use clap::Args;
 
 use provender_foundation::address::{OciNameError, RepositoryTemplate};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_packages::context::SourceArg;
 use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
+use crate::output::{MirrorRole, parse_http_url};
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
@@ -107,7 +109,8 @@ impl LockArgs {
                 .flag("--allow-downgrade", self.allow_downgrade)
                 .flag("--prune", self.prune)
                 .flag("--providers-only", self.providers_only)
-                .flag("--modules-only", self.modules_only),
+                .flag("--modules-only", self.modules_only)
+                .with_mirror_role(self.mirror_role()),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),
@@ -127,6 +130,20 @@ impl LockArgs {
         };
 
         lock(session, &selection, lock_options(session, self.preview)).await
+    }
+
+    /// `-net-mirror` arrives as `--mirror URL` with `--providers-only`. A directory can stay in all
+    /// hints, because modules bypass one that another program has filled.
+    fn mirror_role(&self) -> MirrorRole {
+        let SourceArg::Mirror(location) = self.source.source() else {
+            return MirrorRole::Everything;
+        };
+
+        if self.providers_only && parse_http_url(location).is_some() {
+            MirrorRole::ProvidersOnly
+        } else {
+            MirrorRole::Everything
+        }
     }
 
     fn rules(&self) -> LockRules<'_> {

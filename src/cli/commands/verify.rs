@@ -11,6 +11,7 @@ use provender_packages::report::VerifyReport;
 use provender_project::{VerifyTarget, verify};
 
 use crate::args::{KeyArgs, RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
+use crate::output::MirrorRole;
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
@@ -66,8 +67,14 @@ pub(crate) struct VerifyArgs {
 
 impl VerifyArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
+        let role = if self.registry {
+            MirrorRole::EverythingOrNetworkMirror
+        } else {
+            MirrorRole::Everything
+        };
+
         CommandOptions {
-            own: HintArguments::new("verify", &[], &self.platform),
+            own: HintArguments::new("verify", &[], &self.platform).with_mirror_role(role),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),

@@ -5,10 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use parking_lot::RwLock;
+use url::Url;
 
 use provender_foundation::diagnostic::{
-    Hint, LockGoal, LockSuggestion, Suggestion, Suggestions, UpgradeTarget, shell_word,
+    Hint, LockGoal, LockSuggestion, Suggestion, Suggestions, UpgradeTarget, is_printable_word,
+    shell_word,
 };
+use provender_foundation::secret::register_path_tokens;
+
+use crate::output::hint_source::{HintSource, RunSource};
 
 /// The arguments of this process.
 static CURRENT: LazyLock<RwLock<RunArguments>> = LazyLock::new(RwLock::default);
@@ -22,6 +27,7 @@ pub(crate) struct RunArguments {
     pub(crate) own: Vec<String>,
     /// The options that every command for root modules takes, such as `--chdir DIR`.
     pub(crate) common: Vec<String>,
+    pub(crate) source: RunSource,
     /// The names of the options whose values may be secrets. The user has to add them.
     pub(crate) secret_options: Vec<&'static str>,
     pub(crate) platforms: Vec<String>,
@@ -47,6 +53,12 @@ impl RunArguments {
         CURRENT.write().root_count = count;
     }
 
+    /// Records the user's network mirror, once the run has chosen to read from it.
+    pub(crate) fn set_network_mirror(url: &Url) {
+        register_path_tokens(url);
+        CURRENT.write().source.network_mirror = Some(url.clone());
+    }
+
     fn commands(&self, suggestions: &Suggestions) -> String {
         let combined = combine_locks(suggestions);
         let commands = combined.iter().map(|(suggestion, roots)| self.command(suggestion, roots));
@@ -69,14 +81,26 @@ impl RunArguments {
         }
         words.extend(arguments);
         words.extend(self.platform_option(suggestion));
+        words.extend(self.common.iter().cloned());
 
-        let mut common = self.common.clone();
-        let mut secret_options = self.secret_options.clone();
-        if chooses_source(suggestion) {
-            common.retain(|word| !word.starts_with("--mirror ") && word != "--no-mirror");
-            secret_options.retain(|name| *name != "--mirror");
+        let source = self.source.for_suggestion(suggestion);
+        let providers_only = flag("providers-only");
+        if matches!(source, HintSource::ProviderMirror(_)) && !words.contains(&providers_only) {
+            words.push(providers_only);
         }
-        words.extend(common);
+
+        let mut secret_options = self.secret_options.clone();
+        match source {
+            HintSource::Configured => {}
+            HintSource::NoMirror => words.push(flag("no-mirror")),
+            HintSource::Mirror(location) | HintSource::ProviderMirror(location) => {
+                if is_printable_mirror(location) {
+                    words.push(option("mirror", location));
+                } else {
+                    secret_options.insert(0, "--mirror");
+                }
+            }
+        }
 
         let command = format!("`provender {}`", words.join(" "));
         if secret_options.is_empty() {
@@ -130,14 +154,15 @@ fn is_repair(suggestion: &Suggestion) -> bool {
     )
 }
 
-/// Whether the command names its own mirror or needs the registries, and so drops the run's mirror.
-fn chooses_source(suggestion: &Suggestion) -> bool {
-    matches!(
-        suggestion,
-        Suggestion::LockFromMirror { .. }
-            | Suggestion::LockWithoutMirror
-            | Suggestion::VerifyWithoutMirror
-    )
+/// Whether a hint can show the mirror's `location` without revealing a secret.
+fn is_printable_mirror(location: &str) -> bool {
+    is_printable_word(location)
+        && parse_http_url(location).is_none_or(|url| is_printable_word(url.as_str()))
+}
+
+/// The URL of the mirror at `location`, if it is on a web server.
+pub(crate) fn parse_http_url(location: &str) -> Option<Url> {
+    Url::parse(location).ok().filter(|url| matches!(url.scheme(), "http" | "https"))
 }
 
 /// Whether the command may change the selected versions of a root module that has not failed.
@@ -186,7 +211,7 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
             words.extend(platform.iter().map(|platform| option("platform", platform)));
 
             // Nothing can be added through a web server. Only its operator knows its storage.
-            let is_served = mirror.starts_with("https://") || mirror.starts_with("http://");
+            let is_served = parse_http_url(mirror).is_some();
             words.push(option("to", if is_served { "MIRROR" } else { mirror }));
             ("mirror", words)
         }
@@ -305,8 +330,9 @@ mod tests {
 
     #[test]
     fn command_for_the_registries_drops_only_the_mirror() {
-        let common = vec![option("chdir", "a"), option("mirror", "m")];
-        let run = RunArguments { common, ..RunArguments::default() };
+        let common = vec![option("chdir", "a")];
+        let source = RunSource { mirror: Some("m".to_owned()), ..RunSource::default() };
+        let run = RunArguments { common, source, ..RunArguments::default() };
 
         for (suggestion, expected) in [
             (Suggestion::LockWithoutMirror, "`provender lock --no-mirror --chdir a`"),

@@ -111,6 +111,8 @@ pub enum LockGoal {
     Repair,
     /// Lock the newest allowed version of every package.
     Newest,
+    /// Lock the providers that the configuration requires. The modules may stay as they are.
+    Providers,
     /// Lock only the providers with these addresses.
     Only(Vec<String>),
 }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, with_causes,
+    Diagnostic, ErrorKind, Hint, LockGoal, LockSuggestion, Suggestion, UserDisplay, hint,
+    with_causes,
 };
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::version::{Prereleases, VersionConstraints};
@@ -232,7 +233,11 @@ fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, required_packages: 
         let dir = &root.module.dir;
         let dir = to_slash_string(dir.strip_prefix(&context.dir).unwrap_or(dir));
         let dir = if dir.is_empty() { ".".to_owned() } else { dir };
-        let hint = hint!("run ", Suggestion::lock()).for_roots([dir]);
+
+        let has_stale_modules = !required_packages.stale_modules.is_empty();
+        let goal = if has_stale_modules { LockGoal::Complete } else { LockGoal::Providers };
+        let hint =
+            hint!("run ", LockSuggestion { goal, ..LockSuggestion::default() }).for_roots([dir]);
 
         let problem = format!(
             "the lock files in `{}` are stale, so it needs both the locked and the newly selected versions: {}",

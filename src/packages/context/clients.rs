@@ -76,6 +76,9 @@ impl RunContext<'_> {
     /// Fails like [`Self::package_sources`] and [`PackageSources::chain`].
     pub fn clients(&self, rules: FetchRules<'_>) -> Result<Clients, Diagnostic> {
         let sources = &self.package_sources(rules)?;
+        if let Some(url) = sources.used_network_mirror() {
+            self.console.set_network_mirror(&url);
+        }
 
         let methods =
             if rules.follows_network_mirror { self.trusted_methods(sources) } else { None };

@@ -1,5 +1,7 @@
 //! The interface through which a running command shows notes and progress.
 
+use url::Url;
+
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Hint;
 
@@ -21,4 +23,8 @@ pub trait Console: Send + Sync {
 
     /// Says how many root modules the run has, so that a hint for all of them need not name each.
     fn set_root_count(&self, count: usize);
+
+    /// Says that the run reads from this `network_mirror` of the CLI configuration, so that hints
+    /// neither send modules there nor need the registry.
+    fn set_network_mirror(&self, url: &Url);
 }

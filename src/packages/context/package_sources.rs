@@ -205,7 +205,7 @@ impl PackageSources {
         for method in &self.installation()?.methods {
             if method.kind == InstallationMethodKind::Direct {
                 methods.direct.push(method.clone());
-            } else if let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind
+            } else if let Some(url) = network_mirror_url(method)
                 && url.as_str().trim_end_matches('/') == mirror.as_str().trim_end_matches('/')
             {
                 methods.mirror.push(method.clone());
@@ -213,6 +213,30 @@ impl PackageSources {
         }
 
         (!methods.mirror.is_empty()).then_some(methods)
+    }
+
+    /// The first `network_mirror` of the CLI configuration that serves `addr`.
+    pub fn network_mirror_for(&self, addr: &ProviderAddr) -> Option<&Url> {
+        let methods = self.installation()?.methods.iter();
+        methods.filter(|method| method.serves(addr)).find_map(network_mirror_url)
+    }
+
+    /// The `network_mirror` of the CLI configuration that these sources read in place of a registry.
+    pub(super) fn used_network_mirror(&self) -> Option<Url> {
+        if let Some(methods) = self.network_mirror_methods() {
+            return methods.mirror.iter().find_map(network_mirror_url).cloned();
+        }
+
+        let methods = &self.installation()?.methods;
+        let asks_all_registries = methods.iter().any(|method| {
+            method.kind == InstallationMethodKind::Direct
+                && method.include.is_empty()
+                && method.exclude.is_empty()
+        });
+        if asks_all_registries || !self.kind.uses_installation_methods() {
+            return None;
+        }
+        methods.iter().find_map(network_mirror_url).cloned()
     }
 
     /// The option of `providers lock` that selects the mirror of these sources, for hints. `None`
@@ -247,20 +271,17 @@ impl PackageSources {
             return None;
         }
 
-        let option = match self.http.access_rules().purpose() {
-            DownloadPurpose::LocalUse => "--mirror",
-            DownloadPurpose::Mirror => "--from",
+        let url = self.installation()?.methods.iter().find_map(network_mirror_url)?;
+        let url = RedactedUrl::new(url);
+        let remedy = match self.http.access_rules().purpose() {
+            DownloadPurpose::LocalUse if self.kind_without_mirror.uses_installation_methods() => {
+                "leave out `--no-mirror`".to_owned()
+            }
+            DownloadPurpose::LocalUse => format!("pass `--mirror {url}`"),
+            DownloadPurpose::Mirror => format!("pass `--from {url}` to `mirror`"),
             DownloadPurpose::MirrorOnRequest => return None,
         };
-        self.installation()?.methods.iter().find_map(|method| {
-            let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind else {
-                return None;
-            };
-            let url = RedactedUrl::new(url);
-            Some(format!(
-                "this command asks the registry; to use your network mirror, pass `{option} {url}`"
-            ))
-        })
+        Some(format!("this command asks the registry; to use your network mirror, {remedy}"))
     }
 
     /// Providers under development, with the directories of their plugins.
@@ -422,6 +443,11 @@ impl PackageSources {
 
         SourceChain::new(links, "the CLI configuration".to_owned())
     }
+}
+
+fn network_mirror_url(method: &InstallationMethod) -> Option<&Url> {
+    let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind else { return None };
+    Some(url)
 }
 
 /// Whether two paths lead to the same directory, following links. False if one of them is missing.

@@ -279,8 +279,9 @@ impl<'r> LockingState<'r> {
 
     fn with_context(&self, mut error: Diagnostic) -> Diagnostic {
         let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Host));
-        // `lock` asks the registries unless a mirror is named.
-        if self.options.command == LockingCommand::Lock && lacks_registry {
+        // `lock` asks the registries unless the user has a mirror.
+        let has_mirror = self.root.mirror_option.is_some();
+        if self.options.command == LockingCommand::Lock && lacks_registry && !has_mirror {
             error = error.hint("without access to the registry, use a mirror with `--mirror DIR`");
         }
 

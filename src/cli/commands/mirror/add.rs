@@ -17,6 +17,7 @@ use provender_packages::provider::VersionLimit;
 use crate::args::{is_path, parse_positive};
 use crate::commands::mirror::address::parse_address;
 use crate::commands::mirror::args::{DestinationArgs, TargetArgs};
+use crate::output::MirrorRole;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -76,13 +77,20 @@ impl AddArgs {
     pub(super) fn options(&self) -> CommandOptions<'_> {
         let targets = self.targets.targets();
         let has_targets = !targets.is_empty() || !self.addresses().is_empty();
+        let role = if targets.providers_only {
+            MirrorRole::ProvidersOnly
+        } else {
+            MirrorRole::ProvidersBesideModules
+        };
 
+        let options = self.targets.options();
         CommandOptions {
+            own: options.own.with_mirror_role(role),
             source: SourceArg::new(self.from.as_deref(), false),
             recursion: Recursion::on_if(targets.is_recursive || !has_targets),
             expiry: self.destination.expiry,
             root_module: targets.roots.first().map(PathBuf::as_path),
-            ..self.targets.options()
+            ..options
         }
     }
 

@@ -514,7 +514,7 @@ impl ModuleResolver {
             None => attribute_to_source(name_constraints(self.explain(error), call), &call.source),
         };
         if self.is_behind_mirror && self.mirror.is_none() && error.kind() == ErrorKind::Remote {
-            error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");
+            error = error.hint_first("your CLI configuration mirrors only providers; if you have a mirror with modules, pass `--mirror MIRROR`");
         }
 
         let error = error.context(format!("cannot {verb} module `{}`", call.key));

@@ -68,7 +68,7 @@ fn modules_behind_a_mirror_directory_get_a_hint() {
     cx.write("main.tf", call("far", &format!("{HOST}/acme/far/any")));
     cx.write("mirror/readme", "");
 
-    let hint = "hint: to take modules from a mirror, pass `--mirror MIRROR`\n";
+    let hint = "if you have a mirror with modules, pass `--mirror MIRROR`\n";
     for (method, is_behind_mirror) in
         [("filesystem_mirror {\n    path = \"mirror\"\n  }", true), ("direct {}", false)]
     {
