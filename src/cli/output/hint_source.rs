@@ -75,10 +75,5 @@ impl RunSource {
 
 /// Whether the command names its own mirror or needs the registries, and so drops the run's mirror.
 fn chooses_source(suggestion: &Suggestion) -> bool {
-    matches!(
-        suggestion,
-        Suggestion::LockFromMirror { .. }
-            | Suggestion::LockWithoutMirror
-            | Suggestion::VerifyWithoutMirror
-    )
+    matches!(suggestion, Suggestion::LockFromMirror { .. } | Suggestion::VerifyWithoutMirror)
 }

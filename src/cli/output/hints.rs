@@ -190,7 +190,6 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
             let platform = format!("-platform={platform}");
             ("providers lock", vec![mirror, platform, shell_word(provider)])
         }
-        Suggestion::LockWithoutMirror => ("lock", vec![flag("no-mirror")]),
         Suggestion::Install | Suggestion::InstallMissing => ("install", vec![]),
         Suggestion::InstallModules => ("install", vec![flag("modules-only")]),
         Suggestion::ReinstallModules => ("install", vec![flag("modules-only"), flag("upgrade")]),
@@ -335,7 +334,7 @@ mod tests {
         let run = RunArguments { common, source, ..RunArguments::default() };
 
         for (suggestion, expected) in [
-            (Suggestion::LockWithoutMirror, "`provender lock --no-mirror --chdir a`"),
+            (Suggestion::VerifyPublished, "`provender verify --registry --chdir a --mirror m`"),
             (Suggestion::VerifyWithoutMirror, "`provender verify --registry --chdir a`"),
         ] {
             assert_eq!(run.command(&suggestion, &BTreeSet::new()), expected);

@@ -16,8 +16,6 @@ pub enum Suggestion {
         platform: String,
         mirror_option: String,
     },
-    /// Lock from the registries, even if the run has a mirror.
-    LockWithoutMirror,
     Install,
     InstallModules,
     /// Install modules again, at the newest allowed versions.

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint, shell_word, with_causes};
+use provender_foundation::secret::RedactedUrl;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{FetchRules, MirrorAccess, MirrorLocation};
 use provender_packages::provider::{SignaturePolicy, VersionLimit};
@@ -65,7 +66,7 @@ pub async fn verify(
             .hint("on the server, run `provender mirror verify --mirror DIR --fix` with the directory that it serves"));
     }
 
-    match request.scope {
+    let mut report = match request.scope {
         VerifyScope::Everything { .. } if !location.has_file_access() => Err(ErrorKind::Usage
             .error(format!("`{location}` is a URL, which can only be verified against a lock file"))
             .hint("add the lock file: `--lock .terraform.lock.hcl`")),
@@ -79,6 +80,35 @@ pub async fn verify(
 
             let verifier = Verifier::new(context, None, request.fix)?;
             Box::pin(verifier.verify_requirements(&location, targets)).await
+        }
+    }?;
+
+    suggest_network_mirror(context, &location, &mut report);
+    Ok(report)
+}
+
+/// Advises to add missing providers from the user's network mirror, if there is one. `--fix` would
+/// ask their registries, which may be blocked.
+fn suggest_network_mirror(
+    context: &MirrorContext<'_>,
+    location: &MirrorLocation,
+    report: &mut VerifyReport,
+) {
+    if !report.is_fixable() {
+        return;
+    }
+    let Ok(sources) = context.package_sources(FetchRules::MIRROR) else { return };
+
+    for finding in &mut report.findings {
+        if finding.kind == FindingKind::Missing
+            && let Some(PackageId { addr, version, platform }) = finding.package()
+            && let Some(url) = sources.network_mirror_for(&addr)
+        {
+            let from = shell_word(&RedactedUrl::new(url).to_string());
+            let to = shell_word(&location.to_string());
+            finding.hint = Some(hint!(
+                "run `provender mirror {addr}@{version} --platform {platform} --from {from} --to {to}`; `--fix` asks the registry"
+            ));
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Checks a package against its hashes in the lock file (facts/providers 3.12).
 
-use provender_foundation::diagnostic::{ErrorKind, Suggestion, hint};
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{ErrorKind, LockSuggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 
 use crate::provider::error::PackageError;
@@ -43,6 +44,7 @@ impl<'l> LockedHashes<'l> {
     /// Fails if the package does not match the lock file.
     pub fn check(
         self,
+        platform: &Platform,
         lock_match: LockMatch,
         hashes: &[PackageHash],
         h1: &PackageHash,
@@ -73,7 +75,7 @@ impl<'l> LockedHashes<'l> {
         );
         let hint = replaced.and(hint!(
             "if only other platforms are locked, add this one with ",
-            Suggestion::lock()
+            LockSuggestion::default().platform(platform)
         ));
         Err(PackageError::LockMismatch(error_kind.error(message).hint(hint)))
     }

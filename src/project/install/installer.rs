@@ -77,7 +77,7 @@ impl ProviderInstaller<'_> {
 
         let check = |h1: &PackageHash| {
             let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default())?;
-            locked_hashes.check(lock_match, &package.hashes(), h1)
+            locked_hashes.check(&package.id().platform, lock_match, &package.hashes(), h1)
         };
 
         let linked = match self.plugin_cache_for(supplier) {
@@ -121,6 +121,7 @@ impl ProviderInstaller<'_> {
     ) -> Result<HashedPackage, PackageError> {
         let supplier = meta.supplier();
         let id = meta.id;
+        let platform = id.platform.clone();
         let providers_dir = self.providers_dir.clone();
         let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
         let package = package.map_err(PackageError::Unpacked)?;
@@ -133,7 +134,7 @@ impl ProviderInstaller<'_> {
 
         let h1 = package.h1().clone();
         let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default());
-        locked_hashes.check(lock_match, std::slice::from_ref(&h1), staged.h1())?;
+        locked_hashes.check(&platform, lock_match, std::slice::from_ref(&h1), staged.h1())?;
 
         run_blocking(move || staged.install()).await?;
         Ok(HashedPackage::unpacked(h1, supplier))

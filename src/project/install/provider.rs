@@ -200,7 +200,7 @@ impl<'p> ProviderInRoot<'p> {
 
         let locked = self.locked_hashes();
         let lock_match = compare(&hashed, locked.hashes().unwrap_or_default());
-        locked.check(lock_match, &hashed.archive, &hashed.h1)?;
+        locked.check(&self.id.platform, lock_match, &hashed.archive, &hashed.h1)?;
         Ok(hashed)
     }
 

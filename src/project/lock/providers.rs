@@ -355,7 +355,8 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    /// Prints a note if a new entry lacks the `zh:` hashes of a signed list.
+    /// Prints a note if a new entry lacks the `zh:` hashes of a signed list, unless the project file
+    /// says which platforms the team needs.
     fn note_unlocked_platforms(
         &self,
         states: &[&LockingState<'_>],
@@ -363,14 +364,18 @@ impl<'a> LockRun<'a, '_> {
         hashed: &HashedPackage,
     ) {
         let has_all = !(hashed.published.signed.is_empty() && hashed.published.trusted.is_empty());
-        let is_new = states.iter().any(|state| state.existing_hashes(id).is_empty());
+        let needs_note = states.iter().any(|state| {
+            state.existing_hashes(id).is_empty() && state.root.project_platforms.is_none()
+        });
 
-        if self.options.write_mode == WriteMode::Write && !has_all && is_new {
+        if self.options.write_mode == WriteMode::Write && !has_all && needs_note {
             let note = hint!(
                 "note: if a provider comes from a mirror, only the requested platforms are locked"
             );
-            let remedy =
-                hint!("if a registry has it, ", Suggestion::LockWithoutMirror, " adds the others");
+            let remedy = hint!(
+                "list your team's `platforms` in `provender.hcl`, and run ",
+                Suggestion::lock()
+            );
             self.downloader.reporter.suggest(&note.and(remedy));
         }
     }
@@ -575,7 +580,9 @@ fn contradiction_error(state: &LockingState<'_>, id: &PackageId) -> Diagnostic {
 
     let error = ErrorKind::Verification
         .error("the mirror's package is not one of the archives in the lock file")
-        .hint("to ask the registry, pass `--no-mirror`")
+        .hint(
+            "the package may be forged; if you can reach its registry, lock it with `--no-mirror`",
+        )
         .hint(hint!("if you trust the mirror, run ", command));
     package_error(state.options.verb(), id, error)
 }

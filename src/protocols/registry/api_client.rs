@@ -85,13 +85,22 @@ impl ApiClient {
         self.send_unboxed(request).boxed()
     }
 
+    /// Advises the other source first if the registry is unreachable, or if a `host` block leaves
+    /// out its service.
+    fn suggest_alternative(&self, error: Diagnostic) -> Diagnostic {
+        match &self.alternative {
+            Some(hint) if matches!(error.kind(), ErrorKind::Remote | ErrorKind::NotFound) => {
+                error.hint_first(hint.clone())
+            }
+            Some(_) | None => error,
+        }
+    }
+
     async fn send_unboxed(&self, api_request: ApiRequest<'_>) -> Result<ApiResponse, Diagnostic> {
         let (base, specified_by) = self.service_url(api_request.host).await.map_err(|error| {
             let kind = self.kind.noun();
             let host = api_request.host;
-            let is_unreachable = error.kind() == ErrorKind::Remote;
-            error
-                .with_hints(if is_unreachable { self.alternative.clone() } else { None })
+            self.suggest_alternative(error)
                 .with_scope(ErrorScope::Host)
                 .with_reason(ReasonKind::Host(host.to_string()).with([]))
                 .context(format!("cannot find the {kind} registry of `{host}`"))
@@ -109,7 +118,8 @@ impl ApiClient {
             bearer: token.as_ref(),
             ..DocumentRequest::new(request_url.clone(), api_request.max_size)
         };
-        let response = self.get(request, specified_by, &api_request.description).await?;
+        let response = self.get(request, specified_by, &api_request.description).await;
+        let response = response.map_err(|error| self.suggest_alternative(error))?;
         self.reject_blocked(api_request.host, &response)
             .map_err(|error| error.with_hints(self.alternative.clone()))?;
 

@@ -39,7 +39,7 @@ fn package_that_matches_no_locked_hash_is_refused() {
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the package's hashes are `[ZH]`, `[H1]`, but the lock file allows `h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=`
 
-    hint: if the publisher replaced the package, find out why before you delete its entry from the lock file; if only other platforms are locked, add this one with `provender lock`
+    hint: if the publisher replaced the package, find out why before you delete its entry from the lock file; if only other platforms are locked, add this one with `provender lock --platform linux_amd64`
     ");
 
     assert_eq!(fixture.lock_file(), Some(lock_with_hash(WRONG)));
