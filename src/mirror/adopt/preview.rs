@@ -71,11 +71,29 @@ impl Mirror {
     /// Whether a catalog lists a version that it has adopted.
     ///
     /// Fails if the catalogs cannot be listed or read.
-    pub async fn has_adopted_entries(&self) -> Result<bool, Diagnostic> {
+    pub(crate) async fn has_adopted_entries(&self) -> Result<bool, Diagnostic> {
         let is_adopted =
             |entry: &Entry| entry.origin == EntryOrigin::Adopted && entry.status.is_listed();
+        self.has_entry(is_adopted).await
+    }
+
+    /// Whether a catalog lists a provider package without the publisher's checksums, such as one
+    /// that was adopted or came from a network mirror. The registry protocol cannot offer it.
+    ///
+    /// Fails if the catalogs cannot be listed or read.
+    pub async fn has_packages_without_checksums(&self) -> Result<bool, Diagnostic> {
+        let lacks_checksums = |entry: &Entry| {
+            entry.status.is_listed()
+                && entry
+                    .release()
+                    .is_some_and(|release| release.checksummed().count() < release.packages.len())
+        };
+        self.has_entry(lacks_checksums).await
+    }
+
+    async fn has_entry(&self, matches: fn(&Entry) -> bool) -> Result<bool, Diagnostic> {
         let snapshots = self.read_all().await?;
-        snapshots.try_any(|snapshot| ready(snapshot.catalog.entries().any(is_adopted))).await
+        snapshots.try_any(|snapshot| ready(snapshot.catalog.entries().any(matches))).await
     }
 
     /// Warns about each provider with packages that only its index files list, for a server that

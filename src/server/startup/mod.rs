@@ -59,7 +59,7 @@ pub async fn serve(
         Box::pin(sign_in.issuer.check()).await;
     }
 
-    let has_adopted_entries = !pulls && mirror.has_adopted_entries().await.unwrap_or(false);
+    let has_unsigned = !pulls && mirror.has_packages_without_checksums().await.unwrap_or(false);
     let location = mirror.backend().location();
     let public_url = options.public_url.clone();
     let hosts = options.pull_through.iter().flat_map(|pull| pull.upstreams.hosts());
@@ -73,9 +73,9 @@ pub async fn serve(
     if knows_name && let Err(error) = Box::pin(check_own_hosts(&mirror, url)).await {
         tracing::info!("cannot look for own releases: {error}");
     }
-    if has_adopted_entries {
+    if has_unsigned {
         tracing::warn!(
-            "`init` finds adopted versions only through a `network_mirror` block with the URL {url}, because they have no signatures; that block needs https, and `provender install --mirror {url}` does not"
+            "`init` finds some providers only through a `network_mirror` block with the URL {url}, because they have no signatures; that block needs https, and `provender install --mirror {url}` does not"
         );
     }
 
