@@ -11,7 +11,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{LockSuggestion, UserDisplay, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::run_blocking;
-use provender_packages::cache::{LinkMode, NeededContent};
+use provender_packages::cache::NeededContent;
 use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
     CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderDownloader,
@@ -283,18 +283,14 @@ impl<'p> ProviderInRoot<'p> {
         state.new_lock(self.id, update.added)
     }
 
-    /// Names the command that lets later runs link the package. The reporter prints it only once.
+    /// Says that the tool cannot start the package as it is locked. The reporter prints that only
+    /// once.
     fn note_missing_h1(&self) {
-        let root = self.install.root();
-        if self.install.options.link_mode == LinkMode::Copy || root.plugin_cache.is_some() {
-            return;
-        }
-
-        let lock = LockSuggestion::default().platform(&self.id.platform);
+        let platform = &self.id.platform;
         self.downloader.reporter.suggest(&hint!(
-            "note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; run ",
-            lock,
-            " to make both faster"
+            "note: `{platform}` is not locked for some providers, so `verify` fails; run ",
+            LockSuggestion::default().platform(platform),
+            " and commit the result"
         ));
     }
 }
