@@ -112,7 +112,9 @@ impl PackageChanges {
             });
         }
 
-        self.0.entry(change).or_default().calls += 1;
+        let locations = self.0.entry(change).or_default();
+        locations.calls += 1;
+        locations.roots.extend(outcome.root.clone());
     }
 
     pub(super) fn into_lines(self) -> Vec<String> {
@@ -172,9 +174,14 @@ impl PackageChange {
         details.extend(
             (self.action == Action::WouldInstall && !self.is_module).then(|| "cached".to_owned()),
         );
-        details.extend(
-            (locations.roots.len() > 1).then(|| pluralize(locations.roots.len(), "root module")),
-        );
+        match Vec::from_iter(&locations.roots)[..] {
+            // A root module has a name only if the run has several.
+            [root] if self.previous.is_some() => details.push(format!("in `{root}`")),
+            [_, _, ..] if !self.is_module => {
+                details.push(pluralize(locations.roots.len(), "root module"));
+            }
+            _ => {}
+        }
         details.extend((locations.calls > 1).then(|| pluralize(locations.calls, "call")));
         details
     }

@@ -97,7 +97,8 @@ async fn write_module_lock(state: &LockingState<'_>, diff: &LockDiff) {
     }
     if state.options.write_mode == WriteMode::DryRun {
         for (key, change) in &diff.modules {
-            let outcome = change.outcome(key, change_action(change, WriteMode::DryRun));
+            let mut outcome = change.outcome(key, change_action(change, WriteMode::DryRun));
+            outcome.root.clone_from(&state.root.name);
             state.options.reporter.on_module_change(&outcome);
         }
         return state.add_difference(difference(MODULE_LOCK_NAME));

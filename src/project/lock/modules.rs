@@ -55,7 +55,8 @@ pub(crate) async fn apply_module_changes(
     let changes = if is_written_by_source { &[][..] } else { &diff.modules };
     for (key, change) in changes {
         let action = if is_skipped { Action::Skipped } else { change_action(change, write_mode) };
-        let outcome = change.outcome(key, action);
+        let outcome =
+            ModuleOutcome { root: state.root.name.clone(), ..change.outcome(key, action) };
 
         if !is_skipped {
             state.options.reporter.on_module_change(&outcome);

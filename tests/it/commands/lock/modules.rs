@@ -11,7 +11,7 @@ use provender_test_support::fixtures::remote_module::{
     REMOTE_MODULE_PATH, change_archive, locked_value, module_lock, publish_versions,
     registry_with_remote_module, remote_module_call,
 };
-use provender_test_support::module::call;
+use provender_test_support::module::{call, versioned_call};
 use provender_test_support::repository::{commit_all, git};
 use provender_test_support::{ProviderSpec, Reply, exit_code, tree};
 
@@ -741,4 +741,27 @@ fn other_version_from_the_tool_is_moved_aside() {
 
     assert!(outcome.stderr.contains("it is version 1.1.0"), "{outcome}");
     assert_eq!(fixture.cx.read(".terraform/provender/changed/far/1/lambda.zip"), "built");
+}
+
+#[test]
+fn version_change_in_one_of_several_root_modules_names_it() {
+    let fixture = registry_with_remote_module();
+    publish_versions(&fixture, &["1.0.0", "2.0.0"]);
+    fixture.registry.publish(&ProviderSpec::new("acme/dns").version("1.0.0").version("2.0.0"));
+    let write = |dir: &str, version| {
+        let module = versioned_call("far", &format!("{HOST}/acme/far/any"), version);
+        fixture.cx.write(
+            &format!("{dir}/main.tf"),
+            required_providers([("acme/dns", version)]) + &module,
+        );
+        fixture.backend_in(dir);
+    };
+    write("app", "1.0.0");
+    write("legacy", "1.0.0");
+    fixture.run(["lock", "-r"]).expect_code(0);
+
+    write("legacy", "2.0.0");
+    let outcome = fixture.run(["lock", "-r"]).expect_code(0);
+
+    assert_eq!(outcome.stderr.matches("1.0.0 -> 2.0.0 (in legacy)").count(), 2, "{outcome}");
 }
