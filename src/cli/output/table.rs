@@ -4,6 +4,7 @@ use provender_foundation::address::short_source;
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
 use crate::output::lines::{Lines, sanitize_line};
+use crate::output::terminal::stdout_width;
 use crate::output::wrap::length;
 
 /// The number of spaces between columns.
@@ -43,33 +44,74 @@ impl Table {
         self.rows.push(cells.into_iter().map(shorten).collect());
     }
 
-    /// One line for the header and one for each row, without trailing spaces.
+    /// One line for the header and one for each row, without trailing spaces. In a terminal, a line
+    /// is too long only if its own cells do not fit.
     pub(crate) fn render(&self) -> Lines {
-        let widths: Vec<_> =
-            (0..self.rows[0].len()).map(|index| self.column_width(index)).collect();
-        self.rows.iter().map(|row| pad_cells(row, &widths)).collect()
+        self.render_within(stdout_width().unwrap_or(usize::MAX))
     }
 
-    /// The width of the widest cell, leaving out long ones that have more than twice the median.
-    fn column_width(&self, index: usize) -> usize {
+    fn render_within(&self, max_width: usize) -> Lines {
+        let mut columns: Vec<_> =
+            (0..self.rows[0].len()).map(|index| self.column_widths(index)).collect();
+        let widest = |columns: &[Vec<usize>]| -> Vec<usize> {
+            columns.iter().map(|widths| widths.last().copied().unwrap_or(0)).collect()
+        };
+
+        // Narrow the most uneven column until the usual row fits, so that most rows stay aligned.
+        let unevenness = |widths: &Vec<usize>| Some(widths.last()? - widths.first()?);
+        while self.overflows(&widest(&columns), max_width)
+            && let Some(widths) = columns.iter_mut().max_by_key(|widths| unevenness(widths))
+            && widths.len() > 1
+        {
+            widths.pop();
+        }
+
+        let widths = widest(&columns);
+        self.rows.iter().map(|row| pad_cells(row, &widths, max_width)).collect()
+    }
+
+    /// The widths that a column may get, in ascending order: those of its cells from the median up.
+    /// Long cells with more than twice the median are left out.
+    fn column_widths(&self, index: usize) -> Vec<usize> {
         let cells = self.rows.iter().filter_map(|row| row.get(index));
         let mut widths: Vec<_> = cells.map(String::as_str).map(length).collect();
         widths.sort_unstable();
 
         let median = widths[widths.len() / 2];
         let limit = (2 * median).clamp(SHORT_CELL_WIDTH, MAX_COLUMN_WIDTH);
-        widths.into_iter().rfind(|width| *width <= limit).unwrap_or(0)
+        widths.retain(|width| *width <= limit);
+
+        let narrowest = widths.last().map_or(0, |widest| median.min(*widest));
+        widths.retain(|width| *width >= narrowest);
+        widths.dedup();
+        widths
+    }
+
+    /// Whether the header or most rows exceed `max_width` if the columns have these `widths`.
+    fn overflows(&self, widths: &[usize], max_width: usize) -> bool {
+        let is_too_long = |row: &[String]| length(&pad_cells(row, widths, usize::MAX)) > max_width;
+        let long_rows = self.rows.iter().filter(|row| is_too_long(row)).count();
+
+        is_too_long(&self.rows[0]) || long_rows > self.rows.len() / 2
     }
 }
 
-/// A cell that is wider than its column moves the next cells of its own row, as far as needed.
-fn pad_cells(cells: &[String], widths: &[usize]) -> String {
+/// A cell that is wider than its column moves the next cells of its own row, as far as needed. The
+/// padding ends where it would make the line exceed `max_width`.
+fn pad_cells(cells: &[String], widths: &[usize], max_width: usize) -> String {
+    let cells = &cells[..cells.len().min(widths.len())];
+    let unpadded = cells.join(&" ".repeat(GAP));
+    let mut spare = max_width.saturating_sub(length(unpadded.trim_end()));
+
     let mut line = String::new();
     let mut next_column = 0;
     for (cell, width) in cells.iter().zip(widths) {
         line.push_str(cell);
         next_column += width + GAP;
-        line.push_str(&" ".repeat(next_column.saturating_sub(length(&line)).max(GAP)));
+
+        let padding = next_column.saturating_sub(length(&line) + GAP).min(spare);
+        spare -= padding;
+        line.push_str(&" ".repeat(GAP + padding));
     }
 
     line.trim_end().to_owned()
@@ -84,7 +126,7 @@ mod tests {
         let mut table = Table::new(&["a", "b"]);
         table.add_row(vec!["x".repeat(70_000), "y".to_owned()]);
 
-        let text = table.render().to_string();
+        let text = table.render_within(usize::MAX).to_string();
         assert!(text.ends_with(&format!("{}…  y\n", "x".repeat(MAX_CELL_CHARS))));
     }
 
@@ -95,7 +137,7 @@ mod tests {
         table.add_row(vec!["2.0.0".to_owned(), String::new()]);
 
         assert_eq!(
-            table.render().to_string(),
+            table.render_within(usize::MAX).to_string(),
             "version      platforms\n1.0.0-beta1  linux_amd64\n2.0.0\n"
         );
     }
@@ -113,9 +155,36 @@ mod tests {
                 table.add_row(vec!["x".repeat(width), "b".to_owned()]);
             }
 
-            let widths = table.render().into_iter().map(|line| line.find("  b").unwrap());
+            let widths =
+                table.render_within(usize::MAX).into_iter().map(|line| line.find("  b").unwrap());
             assert_eq!(widths.collect::<Vec<_>>(), expected);
         }
+    }
+
+    #[test]
+    fn row_exceeds_the_terminal_only_with_its_own_cells() {
+        let mut table = Table::new(&["name", "version"]);
+        for row in [
+            ["a", "1.0.0"],
+            ["bb", "2.0.0"],
+            ["a-long-source-url", "3.0.0"],
+            ["c", "4.0.0-prerelease1"],
+        ] {
+            table.add_row(row.map(str::to_owned).into());
+        }
+
+        let lines: Vec<_> = table.render_within(20).into_iter().collect();
+
+        assert_eq!(
+            lines,
+            [
+                "name  version",
+                "a     1.0.0",
+                "bb    2.0.0",
+                "a-long-source-url  3.0.0",
+                "c  4.0.0-prerelease1"
+            ]
+        );
     }
 
     #[test]
@@ -123,6 +192,9 @@ mod tests {
         let mut table = Table::new(&["directory", "role"]);
         table.add_row(vec!["本番".to_owned(), "root".to_owned()]);
 
-        assert_eq!(table.render().to_string(), "directory  role\n本番       root\n");
+        assert_eq!(
+            table.render_within(usize::MAX).to_string(),
+            "directory  role\n本番       root\n"
+        );
     }
 }
