@@ -1,5 +1,7 @@
 //! For the most common errors, the command in the hint removes the error.
 
+mod table;
+
 use std::fs;
 
 use provender_test_support::fixtures::basic::{Fixture, only_file, run_line};
@@ -10,12 +12,15 @@ use provender_test_support::fixtures::remote_module::{
 use provender_test_support::{Outcome, ProviderSpec, TestRegistry, exit_code};
 
 /// The arguments of the first `provender` command in the hints.
-fn hinted_command(outcome: &Outcome) -> &str {
+fn find_hinted_command(outcome: &Outcome) -> Option<&str> {
     let hints = outcome.stderr.lines().filter(|line| line.starts_with("hint: "));
     let mut literals = hints.flat_map(|hint| hint.split('`').skip(1).step_by(2));
 
-    let arguments = literals.find_map(|literal| literal.strip_prefix("provender "));
-    arguments.unwrap_or_else(|| panic!("no command in a hint\n{outcome}"))
+    literals.find_map(|literal| literal.strip_prefix("provender "))
+}
+
+fn hinted_command(outcome: &Outcome) -> &str {
+    find_hinted_command(outcome).unwrap_or_else(|| panic!("no command in a hint\n{outcome}"))
 }
 
 /// Asserts that `line` fails with `code` and `message`, and succeeds after the hinted command.

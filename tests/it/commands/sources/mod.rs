@@ -19,5 +19,6 @@ mod modules;
 #[cfg(unix)]
 mod network_mirror;
 mod object_urls;
+mod plain_network_mirror;
 #[cfg(unix)]
 mod public_hosts;
