@@ -157,13 +157,14 @@ impl ProviderDownloader<'_> {
         streaming_unpack: &StreamingUnpack,
     ) -> Result<VerifiedPackage, PackageError> {
         let fetched = self.download(meta, file, slot, streaming_unpack).await?;
+        let size = fetched.size;
 
         // Flush to disk while the contents are verified.
         file.start_sync();
 
         // A mirror may list only an `h1:`, which the streaming reader is already computing.
         if matches!(meta.expectation(), PackageExpectation::Mirror(_)) {
-            let streamed = streaming_unpack.finish().await;
+            let streamed = streaming_unpack.finish(size).await;
             let h1_zip = match &streamed {
                 Some(streamed) => OnceLock::from(streamed.contents().h1_zip.clone()),
                 None => OnceLock::new(),
@@ -177,7 +178,7 @@ impl ProviderDownloader<'_> {
         let package = authenticate(fetched, meta.expectation())?;
         self.enforce_signature_policy(&package)?;
 
-        Ok(package.with_streamed(streaming_unpack.finish().await))
+        Ok(package.with_streamed(streaming_unpack.finish(size).await))
     }
 
     /// The size of the package or, if that is unknown, the last size seen for the same provider.

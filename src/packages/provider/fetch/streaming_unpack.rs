@@ -45,6 +45,8 @@ pub(crate) struct StreamingUnpack {
 }
 
 struct UnpackTask {
+    /// The size in bytes that the server had announced when the reader started.
+    total_size: u64,
     progress: DownloadState,
     /// Whether the end of the archive has arrived.
     has_started: Arc<AtomicBool>,
@@ -73,6 +75,7 @@ impl StreamingUnpack {
             return;
         }
 
+        let total_size = range_source.total();
         let progress = DownloadState::default();
         let has_started = Arc::new(AtomicBool::new(false));
 
@@ -85,17 +88,12 @@ impl StreamingUnpack {
             let _permit = READER_PERMITS.try_acquire().ok()?;
             let tail = range_source.fetch_tail(TAIL_BYTES).await?;
             started.store(true, Ordering::Relaxed);
-            let archive = StreamingArchive {
-                path,
-                total_size: range_source.total(),
-                tail,
-                download: task_progress,
-            };
+            let archive = StreamingArchive { path, total_size, tail, download: task_progress };
             run_blocking(move || unpack(archive, &ty, &unpack_mode)).await
         };
 
         let task = tokio::spawn(task.in_current_span());
-        *unpack_task = Some(UnpackTask { progress, has_started, task });
+        *unpack_task = Some(UnpackTask { total_size, progress, has_started, task });
     }
 
     /// Wakes the reader, since `bytes` more have arrived.
@@ -110,10 +108,17 @@ impl StreamingUnpack {
         drop(self.take_task());
     }
 
-    /// The contents, if the whole file has arrived and they could be read.
-    pub(crate) async fn finish(&self) -> Option<StreamedContents> {
+    /// The contents of the finished download of `size` bytes, if they could be read.
+    pub(crate) async fn finish(&self, size: u64) -> Option<StreamedContents> {
         let mut unpack_task =
             self.take_task().filter(|task| task.has_started.load(Ordering::Relaxed))?;
+
+        // A retry may have brought a longer file, such as the same archive with a second one after
+        // it. The reader would see only the first (promise 3).
+        if unpack_task.total_size != size {
+            return None;
+        }
+
         unpack_task.progress.mark_complete();
         (&mut unpack_task.task).await.ok().flatten()
     }

@@ -1,18 +1,20 @@
 //! Provider archives with correct checksums and signatures, but unusual or invalid content.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use bytes::Bytes;
 use insta::assert_snapshot;
 #[cfg(target_os = "linux")]
 use provender_test_support::archive;
 use provender_test_support::archive::{archive_entry, zip};
 use provender_test_support::fixtures::basic::{Fixture, without_random_names};
 use provender_test_support::fixtures::names::{EXECUTABLE, LINUX};
-#[cfg(target_os = "linux")]
-use provender_test_support::fixtures::provider_archives::with_archive;
 use provender_test_support::fixtures::provider_archives::{
-    NET_1_0_0, assert_rejected_by_install_and_mirror,
+    NET_1_0_0, assert_rejected_by_install_and_mirror, with_archive,
 };
 use provender_test_support::module::call;
-use provender_test_support::{Dialect, ProviderSpec, Reply, TestRegistry, exit_code};
+use provender_test_support::registry::paths;
+use provender_test_support::{Dialect, Fault, ProviderSpec, Reply, TestRegistry, When, exit_code};
 
 #[test]
 fn invalid_archive_is_rejected() {
@@ -30,16 +32,16 @@ fn invalid_archive_is_rejected() {
     ");
 }
 
-/// Two archives in one file, large enough to be unpacked during their download.
-fn joined_archives() -> Vec<u8> {
+/// An archive that is large enough to be unpacked during its download, and another one.
+fn two_archives() -> [Bytes; 2] {
     let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(12 << 20);
     let genuine = TestRegistry::new([net]).archive_bytes("acme/net", "1.0.0", LINUX);
-    [genuine, zip(&[archive_entry(EXECUTABLE, 0o755, b"another program")])].concat()
+    [genuine, zip(&[archive_entry(EXECUTABLE, 0o755, b"another program")])]
 }
 
 #[test]
 fn joined_archives_are_rejected() {
-    let archive = joined_archives();
+    let archive = two_archives().concat();
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive.clone()), @"
     code: 10
     --- stdout
@@ -57,6 +59,27 @@ fn joined_archives_are_rejected() {
     fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip")));
     fixture.install([]).expect_failure(exit_code::VERIFICATION, "pack it again");
     assert!(!fixture.cx.work_dir().join(".terraform/modules/m").exists());
+}
+
+#[test]
+fn archive_that_gains_a_second_one_in_a_retry_is_rejected() {
+    let archives = two_archives();
+    let joined = Bytes::from(archives.concat());
+    let mut fixture = with_archive(joined.to_vec());
+    fixture.cx.env("PROVENDER_STALL_TIMEOUT", "5s");
+
+    // The first response announces only the first archive, and sends none of it.
+    let path = paths::archive("acme/net", "1.0.0", LINUX);
+    let is_first = AtomicBool::new(true);
+    fixture.registry.route_fn(&path, move |request| {
+        let is_short = is_first.swap(false, Ordering::Relaxed) || request.header("range").is_some();
+        Reply::file("application/zip", if is_short { archives[0].clone() } else { joined.clone() })
+    });
+    fixture.registry.fault_when(&path, When::Nth(1), Fault::Stall { after: 0 });
+
+    let outcome = fixture.install(["--dir", "plugins", NET_1_0_0]);
+
+    outcome.expect_failure(exit_code::VERIFICATION, "pack it again");
 }
 
 /// `mirror` does not unpack a package whose `h1:` the registry reports.
