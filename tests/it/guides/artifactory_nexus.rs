@@ -3,7 +3,7 @@
 
 use provender_test_support::repository::git_init;
 use provender_test_support::terraform::RealTool;
-use provender_test_support::{TestServer, exit_code};
+use provender_test_support::{ProviderSpec, TestRegistry, TestServer, exit_code};
 
 use super::example::{self, PROD, both_tools};
 use super::machine::Machine;
@@ -26,7 +26,7 @@ fn commands_work_in_order() {
         let text = read_text(ARTIFACTORY_NEXUS);
         let text = text.replace("https://repo.example.com", &server.numeric_url());
         let mut page = Page::parse(ARTIFACTORY_NEXUS, &text);
-        let [network_mirror, module_proxy] = page.files();
+        let [network_mirror, _project_file, with_private, module_proxy] = page.files();
 
         // The same server is the company's private registry.
         let settings = network_mirror + &module_proxy.replace(PUBLIC_HOST, PRIVATE_HOST);
@@ -35,6 +35,8 @@ fn commands_work_in_order() {
         laptop.follow_all(&page.section("Install"));
         laptop.cd("");
         laptop.follow_all(&page.section("Lock"));
+        laptop.follow_all(&page.section("Add a platform with Terraform"));
+        laptop.follow_all(&page.section("Add a platform with OpenTofu"));
         laptop.commit();
 
         let [check] = page.steps("Check a pull request");
@@ -43,6 +45,13 @@ fn commands_work_in_order() {
         connected.carry(LOCK_FILE, &laptop);
         remove_unknown_hashes(&laptop, &mut page, &check);
         use_public_module(&laptop, &(settings + &module_proxy), &check);
+
+        let private = TestRegistry::builder().service("modules.v1", "/v1/modules/");
+        let private = private.provider(ProviderSpec::new("acme/vault").version("1.2.0")).start();
+        let host =
+            private.host_block(PRIVATE_HOST).replace(&private.base_url(), &private.numeric_url());
+        use_private_provider(&laptop, &(with_private + &host + &module_proxy), &check);
+
         fill_mirror(&laptop, &mut page);
         page.finish();
     }
@@ -75,13 +84,6 @@ fn remove_unknown_hashes(laptop: &Machine<'_>, page: &mut Page, check: &Recipe) 
     let report = laptop.try_follow(check).expect_code(exit_code::VERIFICATION).stdout;
     assert!(report.contains("unchecked-hash"), "{report}");
 
-    for line in laptop.context.read(LOCK_FILE).split_inclusive('\n') {
-        let hash = line.trim().strip_prefix('"').and_then(|rest| rest.strip_suffix("\","));
-        if hash.is_some_and(|hash| report.contains(hash)) {
-            laptop.edit(LOCK_FILE, line, "");
-        }
-    }
-
     laptop.follow_all(&page.section("Hashes that the mirror does not know"));
     laptop.follow(check);
 }
@@ -96,8 +98,21 @@ fn use_public_module(laptop: &Machine<'_>, settings: &str, check: &Recipe) {
     laptop.commit();
 }
 
+fn use_private_provider(laptop: &Machine<'_>, settings: &str, check: &Recipe) {
+    let vault =
+        format!("required_providers {{\n    vault = {{ source = \"{PRIVATE_HOST}/acme/vault\" }}");
+    laptop.edit("envs/prod/main.tf", "required_providers {", &vault);
+
+    laptop.context.user_config(settings);
+    laptop.run("provender lock --recursive");
+    laptop.follow(check);
+    laptop.commit();
+}
+
 fn fill_mirror(laptop: &Machine<'_>, page: &mut Page) {
-    laptop.follow_all(&page.section("Fill a mirror for an air gap"));
+    let [public, private] = page.steps("Fill a mirror for an air gap");
+    laptop.follow(&private);
+    laptop.follow(&public);
 
     let mut client = laptop.air_gapped_clone();
     client.context.env("PROVENDER_MIRROR", laptop.context.path("mirror"));
