@@ -23,7 +23,7 @@ env:
 
 jobs:
   linux:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -47,7 +47,7 @@ jobs:
       - run: .ci/run
 
   macos:
-    runs-on: macos-latest
+    runs-on: macos-15
     timeout-minutes: 90
     env:
       # The Linux job runs the tests that need these.
@@ -85,7 +85,7 @@ jobs:
       - run: cargo run --locked --example demo
 
   windows:
-    runs-on: windows-latest
+    runs-on: windows-2025
     timeout-minutes: 90
     steps:
       - run: git config --global core.autocrlf false
@@ -111,7 +111,7 @@ jobs:
       - run: cargo run --locked --example demo
 
   oldest-rust:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     env:
       RUSTUP_TOOLCHAIN: "1.89"
@@ -132,7 +132,7 @@ jobs:
       - run: cargo run --locked --example demo
 
   advisories:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
