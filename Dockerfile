@@ -3,6 +3,7 @@
 FROM rust:1-slim-trixie AS build
 WORKDIR /src
 COPY . .
+RUN bash .ci/notices
 RUN cargo build --locked --profile dist
 
 FROM debian:trixie-slim
@@ -12,6 +13,7 @@ RUN apt-get update \
  && useradd --create-home provender \
  && install -d -o provender -g provender /mirror
 COPY --from=build /src/target/dist/provender /usr/local/bin/
+COPY --from=build /src/LICENSE-APACHE /src/LICENSE-MIT /src/target/THIRD-PARTY-NOTICES.txt /usr/share/doc/provender/
 USER provender
 WORKDIR /infra
 EXPOSE 8080

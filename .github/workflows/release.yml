@@ -25,7 +25,23 @@ jobs:
     if: github.event_name == 'workflow_dispatch'
     uses: ./.github/workflows/public-registries.yml
 
+  notices:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
+      - run: .ci/notices
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: notices
+          path: target/THIRD-PARTY-NOTICES.txt
+          if-no-files-found: error
+
   build:
+    needs: notices
     strategy:
       fail-fast: false
       matrix:
@@ -58,6 +74,10 @@ jobs:
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends musl-tools
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update --target "$TARGET"
       - run: cargo build --locked --profile dist --target "$TARGET"
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: notices
+          path: target
       - name: Pack the archive
         run: |
           binary=target/$TARGET/dist/provender
@@ -71,7 +91,7 @@ jobs:
           "$name/provender" cache info
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: ${{ matrix.target }}
+          name: archive-${{ matrix.target }}
           path: package/
           if-no-files-found: error
 
@@ -90,6 +110,7 @@ jobs:
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           path: package
+          pattern: archive-*
           merge-multiple: true
       - name: Take the notes from the changelog
         run: |
