@@ -17,7 +17,8 @@ runs:
       shell: bash
       env:
         GH_TOKEN: ${{ github.token }}
-        GH_REPO: ${{ github.action_repository }}
+        # With `uses: ./`, the action has no repository of its own.
+        GH_REPO: ${{ github.action_repository || github.repository }}
         VERSION: ${{ inputs.version }}
       run: |
         format=tar.gz

@@ -1,5 +1,6 @@
 # A tag `v1.2.3` runs the tests, builds and starts the binary on each platform, and then attests and publishes the archives.
 # Started by hand, the workflow publishes nothing, and leaves the archives as artifacts of the run.
+# A tag such as `v1.2.3-rc.1` gives a prerelease.
 name: Release
 
 on:
@@ -24,6 +25,25 @@ jobs:
   public-registries:
     if: github.event_name == 'workflow_dispatch'
     uses: ./.github/workflows/public-registries.yml
+
+  # The image is not published, so only the rehearsal builds it.
+  image:
+    if: github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: docker build --tag provender .
+      - run: docker run --rm provender --version
+      - name: Find the licences
+        run: docker run --rm --workdir /usr/share/doc/provender --entrypoint ls provender LICENSE-APACHE LICENSE-MIT THIRD-PARTY-NOTICES.txt
+      - name: Start the server
+        run: |
+          docker run --detach --name server --publish 127.0.0.1:8080:8080 provender serve /mirror --pull-through --listen 0.0.0.0:8080
+          trap 'docker logs server && docker rm --force server' EXIT
+          curl --fail --silent --show-error --retry 10 --retry-delay 2 --retry-all-errors http://127.0.0.1:8080/.well-known/terraform.json
 
   notices:
     runs-on: ubuntu-24.04
@@ -118,11 +138,37 @@ jobs:
           name=provender-$version-x86_64-unknown-linux-musl
           tar -xzf "package/$name.tar.gz" "$name/CHANGELOG.md"
           awk -v version="$version" '/^## / { found = $2 == version; next } found' "$name/CHANGELOG.md" >notes.md
-      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file notes.md
       - name: Check the digests and join them
         run: cd package && sha256sum --check -- *.sha256 && cat -- *.sha256 >SHA256SUMS && rm -- *.sha256
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-checksums: package/SHA256SUMS
-      - run: gh release upload "$GITHUB_REF_NAME" package/*
-      - run: gh release edit "$GITHUB_REF_NAME" --draft=false
+      # This comes last, so that a failed check leaves no draft. `gh` publishes the release only after its uploads.
+      - name: Create the release
+        env:
+          PRERELEASE: ${{ contains(github.ref_name, '-') }}
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$PRERELEASE" --notes-file notes.md package/*
+
+  # The action installs a published release, so no earlier job can run it.
+  action:
+    needs: publish
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel, macos-15, windows-2025]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 10
+    permissions:
+      contents: read
+      attestations: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./
+        with:
+          version: ${{ github.ref_name }}
+      - shell: bash
+        run: |
+          provender --version | grep -F "provender ${GITHUB_REF_NAME#v}"
+          provender cache info
