@@ -4,7 +4,7 @@ use provender_foundation::address::Platform;
 use provender_test_support::archive::{ArchiveEntry, zip};
 use provender_test_support::oauth::{self, OAuthClient};
 use provender_test_support::registry::paths;
-use provender_test_support::{OAuthServer, ProviderSpec, Reply, TestRegistry};
+use provender_test_support::{OAuthServer, ProviderSpec, Reply, TestRegistry, listing};
 
 /// The registry stands in for this one, so that addresses are as short as in real configurations.
 pub(super) const HOST: &str = "registry.terraform.io";
@@ -53,6 +53,14 @@ pub(super) fn public_registry() -> TestRegistry {
         .provider(provider("hashicorp/random").version("3.6.3").version("3.7.2").version("4.0.0"))
         .start();
     publish_module(&registry, "original");
+
+    // For patterns such as `acme/*`.
+    listing::list(
+        &registry,
+        "providers",
+        &["acme/dns@1.0.0", "acme/net@2.1.0", "hashicorp/random@4.0.0"],
+    );
+    listing::list(&registry, "modules", &["acme/site/any@1.2.0"]);
     registry
 }
 

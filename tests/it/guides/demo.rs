@@ -83,3 +83,18 @@ fn first_steps_work_for_both_tools() {
         assert!(providers.join(host).join("hashicorp/random/4.0.0").exists());
     }
 }
+
+#[test]
+fn patterns_work_for_both_tools() {
+    let cx = TestContext::new();
+    let playground = start_playground(&cx);
+    let [paste, ..] = suggested_lines(&playground);
+
+    for tool in ["terraform", "tofu"] {
+        let mirror = format!("provender mirror 'acme/*' --tool {tool} --to {tool}");
+
+        let outcome = start_shell(&cx, &[paste.clone(), mirror]).wait().expect_code(0);
+
+        assert!(outcome.stdout.contains("mirrored 2 provider packages"), "{outcome}");
+    }
+}
