@@ -130,8 +130,8 @@ pub(crate) enum Command {
     Install(InstallArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
-    /// Providers: writes exactly the lock file that `terraform providers lock` or
-    /// `tofu providers lock` would, for the root module in `--chdir`. Locked versions are kept, and
+    /// Providers: writes `.terraform.lock.hcl` for the root module in `--chdir`, as the tool's
+    /// `providers lock` does, but with more `h1:` hashes than `tofu` 1.11. Locked versions are kept, and
     /// hashes are added but never removed. A version that no longer fits is raised, within its
     /// major version if possible. Packages come from the same sources as for `install`, or from
     /// their registries with `--no-mirror`. Each package is downloaded once, into the package

@@ -28,7 +28,8 @@ pub(crate) struct VerifyArgs {
     /// Check that every locked hash belongs to a published package; use this for pull requests
     ///
     /// Compares the lock file with the registries, and the module lock with the sources of its
-    /// modules. Trusts nothing in the checkout, and downloads packages to compute their hashes.
+    /// modules. Trusts nothing in the checkout. Downloads a package unless its registry states the
+    /// locked hashes.
     /// Module sources use `TF_VAR_*` only with `--allow-env`. With `--mirror`, that mirror replaces
     /// the registries and sources. A mirror in `PROVENDER_MIRROR` or the project file is ignored.
     /// If the mirror is also your `network_mirror`, modules that it does not know are compared with

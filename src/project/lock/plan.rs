@@ -7,6 +7,7 @@ use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, ProviderLo
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ReasonDetail};
 use provender_foundation::fs;
+use provender_foundation::hash::HashScheme;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
 use crate::lock::modules::apply_module_changes;
@@ -139,7 +140,7 @@ impl<'r> LockPlan<'r> {
                 state.record_written_locks(&new);
                 self.note_removed_providers();
             }
-            Ok(WriteOutcome::WouldChange) => state.add_difference(self.provider_difference()),
+            Ok(WriteOutcome::WouldChange) => state.add_difference(self.provider_difference(&new)),
             Err(error) => {
                 state.revert_locked_outcomes();
                 state.fail(error);
@@ -174,8 +175,8 @@ impl<'r> LockPlan<'r> {
         }
     }
 
-    /// Why the dependency lock file would change.
-    fn provider_difference(&self) -> Diagnostic {
+    /// Why the dependency lock file would change to the `new` locks.
+    fn provider_difference(&self, new: &ProviderLocks) -> Diagnostic {
         let resolved = &self.state.resolved;
         let file = &self.state.root.module.lock_files.providers;
         let file_fact = |problem| ReasonDetail::new(format!("`{LOCK_FILE_NAME}`"), problem);
@@ -184,7 +185,7 @@ impl<'r> LockPlan<'r> {
         if file.source_dir().is_none() {
             facts.extend((!file.own.unchecked().exists()).then(|| file_fact("does not exist")));
         }
-        facts.extend(missing_hash_facts(&self.state));
+        facts.extend(missing_hash_facts(&self.state, new));
         if facts.is_empty() {
             facts.push(file_fact("differs in its formatting or in a `constraints` line"));
         }
@@ -270,17 +271,26 @@ fn kept_constraints(resolved: &ResolvedRoot, keep: &ToleratedFailures) -> Provid
     kept
 }
 
-/// The platforms for which the lock file has too few hashes. If a platform is new to the whole root
-/// module, it is named once.
-fn missing_hash_facts(state: &LockingState<'_>) -> Vec<ReasonDetail> {
+/// The hashes of the `new` locks that existing entries lack: those of a platform, or only checksums.
+/// If a platform is new to the whole root module, it is named once.
+fn missing_hash_facts(state: &LockingState<'_>, new: &ProviderLocks) -> Vec<ReasonDetail> {
     let mut missing = BTreeMap::<Platform, BTreeSet<ProviderAddr>>::new();
+    let mut without_checksums = BTreeSet::new();
     for id in state.would_lock() {
-        if state.existing_lock(&id).is_some() {
+        let Some(old) = state.existing_lock(&id) else { continue };
+
+        let mut hashes = new.providers.get(&id.addr).into_iter().flat_map(|lock| &lock.hashes);
+        if hashes.any(|hash| hash.scheme() == HashScheme::H1 && !old.hashes.contains(hash)) {
             missing.entry(id.platform).or_default().insert(id.addr);
+        } else {
+            without_checksums.insert(id.addr);
         }
     }
 
     let mut changes = Vec::new();
+    for addr in without_checksums {
+        changes.push(ReasonDetail::new(format!("`{addr}`"), "is missing checksums"));
+    }
     for (platform, providers) in missing {
         let platform = format!("`{platform}`");
         if providers.len() == state.providers().count() {

@@ -20,6 +20,7 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--error-unmatch",
     "--export",
     "--no-run",
+    "--now",
     "--retry",
     "--retry-connrefused",
     "--skip",

@@ -79,7 +79,7 @@ fn logout_lines(outcome: &LogoutOutcome) -> Lines {
 
 fn status_lines(statuses: &[HostStatus]) -> Lines {
     if statuses.is_empty() {
-        return "no credentials are configured".into();
+        return "no tokens found; to ask a credentials helper, name a host".into();
     }
 
     let mut table = Table::new(&["host", "token", "source"]);

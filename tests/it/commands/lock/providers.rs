@@ -667,3 +667,17 @@ fn upgrade_skips_a_platform_that_the_new_version_lacks() {
     assert!(outcome.stderr.contains("skipped registry.example.test/acme/net 2.0.0"), "{outcome}");
     assert!(fixture.lock_file().unwrap().contains("\"2.0.0\""));
 }
+
+#[test]
+fn check_names_the_checksums_if_every_platform_is_locked() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    fixture.run(["lock"]).expect_code(0);
+    let lock = fixture.lock_file().unwrap();
+    let kept: String = lock.split_inclusive('\n').filter(|line| !line.contains("zh:")).collect();
+    fixture.cx.write(".terraform.lock.hcl", kept);
+
+    let outcome = fixture.run(["lock", "--check"]);
+
+    outcome.expect_failure(exit_code::DIFFERENCE, "acme/net` is missing checksums\n");
+}

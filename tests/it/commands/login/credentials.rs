@@ -27,7 +27,7 @@ fn status_reports_which_source_wins_and_no_token() {
     assert_snapshot!(fixture.run(["auth", "status"]), @"
     code: 0
     --- stdout
-    no credentials are configured
+    no tokens found; to ask a credentials helper, name a host
     --- stderr
     ");
 
