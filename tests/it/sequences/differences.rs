@@ -21,9 +21,11 @@
 //! 9. **`install` need not install modules if it refuses to lock**, where the tools get the modules
 //!    before they find a conflict. After such an upgrade, or with a module lock, both copies lose
 //!    their modules.
+//! 10. **An `install` that fails for a module still installs the locked providers**, where the tools
+//!     stop earlier. The reference copy gets these packages, too.
 
 use provender_test_support::fixtures::names::{HOST, LOCK_FILE};
-use provender_test_support::tree::remove_path;
+use provender_test_support::tree::{self, remove_path};
 use serde_json::{Value, json};
 
 use super::checkout::{Checkout, InstalledModule, RootState, Transcript};
@@ -219,6 +221,27 @@ pub(super) fn record_downloaded_modules(
         if !is_recorded && failure.stdout_contains(&format!("- {key} in ")) {
             records.push(record);
             reference.write(root, manifest, &json!({ "Modules": records }).to_string());
+        }
+    }
+}
+
+/// Difference 10: copies the locked providers that our `failure` has installed.
+pub(super) fn copy_installed_providers(
+    reference: &Checkout,
+    ours: &Checkout,
+    root: Root,
+    failure: &Transcript,
+) {
+    for (name, version) in ours.state(root).locked_providers {
+        let dir = format!(".terraform/providers/{HOST}/acme/{name}/{version}");
+        let from = ours.path(root, &dir);
+        let to = reference.path(root, &dir);
+
+        if failure.stderr_contains(&format!("+ {HOST}/acme/{name} {version}"))
+            && from.exists()
+            && !to.exists()
+        {
+            tree::copy(&from, &to);
         }
     }
 }

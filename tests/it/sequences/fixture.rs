@@ -82,6 +82,12 @@ impl<'a> SequenceFixture<'a> {
                     root,
                     &runs.reference,
                 );
+                differences::copy_installed_providers(
+                    &self.reference,
+                    &self.ours,
+                    root,
+                    &runs.ours,
+                );
             }
         }
 
