@@ -250,7 +250,18 @@ impl PackageSource for MirrorSource {
     }
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        self.meta(id).await
+        // Only `mirror --from` insists on archives.
+        let is_from = self.options.layouts == AcceptedLayouts::Archives;
+
+        match self.meta(id).await {
+            Err(SourceError::NotFound(error)) if is_from => {
+                let PackageId { addr, version, .. } = id;
+                Err(SourceError::NotFound(error.hint(format!(
+                    "if it is a private provider, first mirror `{addr}@{version}` without `--from`"
+                ))))
+            }
+            meta => meta,
+        }
     }
 
     async fn release_date(

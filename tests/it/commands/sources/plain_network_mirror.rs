@@ -211,3 +211,16 @@ fn hints_do_not_need_the_registry() {
     MirrorServer::start(&company.fixture.cx, "copy")
         .wait_for_stderr("only through a `network_mirror` block");
 }
+
+#[test]
+fn private_provider_is_mirrored_without_from() {
+    let company = Company::new(ListedHashes::H1);
+    company.write_lock("corp/own", &PLATFORMS, None);
+    let line = "mirror --from URL --to copy --platform linux_amd64";
+    let own = format!("{HOST}/corp/own@1.0.0");
+
+    company.run(line).expect_failure(exit_code::NOT_FOUND, &format!("`{own}` without `--from`"));
+    company.run(&format!("mirror {own} --to copy --platform linux_amd64")).expect_code(0);
+
+    company.run(line).expect_code(0);
+}
