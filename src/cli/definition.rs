@@ -131,12 +131,12 @@ pub(crate) enum Command {
     /// Lock providers, for several platforms at once, and modules
     ///
     /// Providers: writes `.terraform.lock.hcl` for the root module in `--chdir`, as the tool's
-    /// `providers lock` does, but with more `h1:` hashes than `tofu` 1.11. Locked versions are kept, and
-    /// hashes are added but never removed. A version that no longer fits is raised, within its
-    /// major version if possible. Packages come from the same sources as for `install`, or from
-    /// their registries with `--no-mirror`. Each package is downloaded once, into the package
-    /// cache. If a version is published for only some of the platforms, the others are skipped with
-    /// a warning.
+    /// `providers lock` does, but with more `h1:` hashes than `tofu` 1.11. Locked versions are
+    /// kept, and hashes are added but never removed. A version that no longer fits is raised,
+    /// within its major version if possible. Packages come from the same sources as for `install`,
+    /// or from their registries with `--no-mirror`. Each package is downloaded once, into the
+    /// package cache. If a version is published for only some of the platforms, the others are
+    /// skipped with a warning.
     ///
     /// Modules, unless you name providers: records every module that is not local in
     /// `.provender.lock.hcl`, with its source, version, commit or archive digest, and file hash.

@@ -1,7 +1,7 @@
 //! Decides which mirror a suggested command names.
 //!
-//! `--mirror` sends providers and modules to one place. So a hint repeats the mirror of its run only
-//! if that mirror has all that the suggested command needs.
+//! `--mirror` sends providers and modules to one place. So a hint repeats the mirror of its run
+//! only if that mirror has all that the suggested command needs.
 
 use url::Url;
 

@@ -31,8 +31,8 @@ pub struct FetchRules<'a> {
     /// Whether packages that match `direct` in the project file bypass the mirror.
     pub obeys_direct: bool,
     /// Whether a mirror that is also the user's `network_mirror` supplies only what it does for
-    /// `init`. Modules without a catalog, and providers that the block leaves to `direct`, then come
-    /// from their origins.
+    /// `init`. Modules without a catalog, and providers that the block leaves to `direct`, then
+    /// come from their origins.
     pub follows_network_mirror: bool,
     /// Whether a trusted package cache can replace the sources in an offline run.
     pub works_from_cache: bool,

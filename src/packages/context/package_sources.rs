@@ -221,7 +221,8 @@ impl PackageSources {
         methods.filter(|method| method.serves(addr)).find_map(network_mirror_url)
     }
 
-    /// The `network_mirror` of the CLI configuration that these sources read in place of a registry.
+    /// The `network_mirror` of the CLI configuration that these sources read in place of a
+    /// registry.
     pub(super) fn used_network_mirror(&self) -> Option<Url> {
         if let Some(methods) = self.network_mirror_methods() {
             return methods.mirror.iter().find_map(network_mirror_url).cloned();

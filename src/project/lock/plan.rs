@@ -271,8 +271,8 @@ fn kept_constraints(resolved: &ResolvedRoot, keep: &ToleratedFailures) -> Provid
     kept
 }
 
-/// The hashes of the `new` locks that existing entries lack: those of a platform, or only checksums.
-/// If a platform is new to the whole root module, it is named once.
+/// The hashes of the `new` locks that existing entries lack: those of a platform, or only
+/// checksums. If a platform is new to the whole root module, it is named once.
 fn missing_hash_facts(state: &LockingState<'_>, new: &ProviderLocks) -> Vec<ReasonDetail> {
     let mut missing = BTreeMap::<Platform, BTreeSet<ProviderAddr>>::new();
     let mut without_checksums = BTreeSet::new();

@@ -355,8 +355,8 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    /// Prints a note if a new entry lacks the `zh:` hashes of a signed list, unless the project file
-    /// says which platforms the team needs.
+    /// Prints a note if a new entry lacks the `zh:` hashes of a signed list, unless the project
+    /// file says which platforms the team needs.
     fn note_unlocked_platforms(
         &self,
         states: &[&LockingState<'_>],

@@ -1,7 +1,8 @@
 //! Provokes each failure of a table in a fresh clone, and follows the hinted commands literally.
 //!
 //! A cell is a source, a tool, a situation and a command. After each hinted command that succeeds,
-//! the original command runs again. It must pass before a hint repeats a command that has succeeded.
+//! the original command runs again. It must pass before a hint repeats a command that has
+//! succeeded.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
