@@ -53,7 +53,7 @@ fn lock_says_how_to_get_what_a_filesystem_mirror_lacks() {
     fixture.methods(&fixture.filesystem_mirror(""));
 
     let outcome = fixture.run(["lock", "--platform", LINUX]).expect_code(0);
-    assert!(outcome.stderr.contains("`provender lock --no-mirror`"), "{outcome}");
+    assert!(outcome.stderr.contains("list your team's `platforms`"), "{outcome}");
     assert!(!fixture.lock_file().unwrap().contains("zh:"));
 
     let outcome =
