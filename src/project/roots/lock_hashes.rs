@@ -9,7 +9,8 @@
 //!    that the user names or installs.
 //! 3. While the version stays, hashes are only added.
 //! 4. Only a registry adds published hashes to an existing entry. A mirror adds only those of the
-//!    package that it delivers (promise 3).
+//!    package that it delivers, and to an entry with checksums only the `h1:` of its directory
+//!    (promise 3).
 //! 5. That package must match the entry. Only `lock` may add another one, with a warning, to an
 //!    entry without checksums.
 //! 6. An entry is complete if it has the `h1:` of each requested platform and, from a registry,
@@ -71,7 +72,8 @@ pub(crate) enum HashCommand {
     Upgrade,
     Lock,
     LockCheck,
-    /// `providers lock` with a mirror on its command line, which is exempt from rule 5.
+    /// `providers lock` with a mirror on its command line, which is exempt from rule 5, and may add
+    /// the hashes of its archive to any entry.
     LockFromTrustedMirror,
 }
 
@@ -127,7 +129,9 @@ impl HashRules<'_> {
         let is_registry = package.supplier == Supplier::Registry;
         let mut added = BTreeSet::from([&package.h1]);
         if withdrawn == 0 {
-            added.extend(self.archive_hashes(package));
+            if is_registry || self.takes_archive_hashes_from_mirror() {
+                added.extend(self.archive_hashes(package));
+            }
             if is_registry || self.is_new() {
                 added.extend(self.release_hashes(&package.published));
             }
@@ -153,6 +157,15 @@ impl HashRules<'_> {
     /// (facts/providers 3.12).
     fn is_new(self) -> bool {
         self.locked.iter().all(|hash| hash.scheme() == HashScheme::Other)
+    }
+
+    /// Whether a mirror may add the hashes of its archive (rule 4). The mirror can pack the locked
+    /// files as it likes, so such a hash may also fit an archive that unpacks to other files.
+    ///
+    /// An entry without checksums still takes them, because `tofu init` needs the archive's own
+    /// `h1:` if the archive has directory entries.
+    fn takes_archive_hashes_from_mirror(self) -> bool {
+        self.command == HashCommand::LockFromTrustedMirror || !has_checksums(self.locked)
     }
 
     fn match_package(self, package: &HashedPackage) -> PackageMatch {
@@ -377,6 +390,87 @@ mod tests {
                 let case = format!("{tool:?}, {command:?}, {supplier:?}, {locked}");
                 assert_eq!(rules.apply(&package(supplier)), expected, "{case}");
             }
+        }
+    }
+
+    /// Every combination of a tool, a command and a supplier.
+    fn all_runs() -> Vec<(Tool, HashCommand, Supplier)> {
+        use HashCommand::{
+            Install, InstallLocked, Lock, LockCheck, LockFromTrustedMirror, Upgrade,
+        };
+        use Supplier::{Cache, Checkout, Mirror, Registry};
+
+        let mut runs = Vec::new();
+        for tool in [Tool::Terraform, Tool::Tofu] {
+            for command in [Install, InstallLocked, Upgrade, Lock, LockCheck, LockFromTrustedMirror]
+            {
+                for supplier in [Registry, Mirror, Checkout, Cache] {
+                    runs.push((tool, command, supplier));
+                }
+            }
+        }
+        runs
+    }
+
+    /// Every subset of the hashes that `letters` stand for.
+    fn all_entries(letters: &str) -> Vec<Vec<PackageHash>> {
+        let mut entries = vec![Vec::new()];
+        for hash in hashes(letters) {
+            for mut entry in entries.clone() {
+                entry.push(hash.clone());
+                entries.push(entry);
+            }
+        }
+        entries
+    }
+
+    /// The files of package A in another archive, which has the hashes D and d.
+    fn repacked(supplier: Supplier, signed: &str) -> HashedPackage {
+        let mut package = HashedPackage::unpacked(hashes("A").remove(0), supplier);
+        package.archive = hashes("Dd");
+        package.published.listed = hashes("Dd");
+        package.published.signed = hashes(signed);
+        package.published.trusted = hashes(signed);
+        package
+    }
+
+    #[test]
+    fn entry_with_checksums_gains_at_most_the_directory_hash_from_a_mirror() {
+        let mut entries = all_entries("ABDabcd?");
+        entries.retain(|entry| entry.iter().filter(|hash| is_zh(hash)).count() >= 2);
+
+        for (tool, command, supplier) in all_runs() {
+            if supplier == Supplier::Registry || command == HashCommand::LockFromTrustedMirror {
+                continue;
+            }
+
+            for package in [package(supplier), repacked(supplier, ""), repacked(supplier, "abcde")]
+            {
+                for locked in &entries {
+                    let added = HashRules { tool, command, locked }.apply(&package).added;
+
+                    assert!(
+                        added.iter().all(|hash| *hash == package.h1),
+                        "{tool:?}, {command:?}, {supplier:?}: {locked:?} gains {added:?}"
+                    );
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn archive_hashes_need_a_registry_a_trusted_mirror_or_an_entry_without_checksums() {
+        for (command, supplier, locked, added) in [
+            (HashCommand::Lock, Supplier::Registry, "Aab", "Dd"),
+            (HashCommand::LockFromTrustedMirror, Supplier::Mirror, "Aab", "Dd"),
+            (HashCommand::Lock, Supplier::Mirror, "Aa", "Dd"),
+            (HashCommand::Lock, Supplier::Mirror, "Aab", ""),
+            (HashCommand::Lock, Supplier::Mirror, "bd", "A"),
+        ] {
+            let rules = HashRules { tool: Tool::Tofu, command, locked: &hashes(locked) };
+            let update = rules.apply(&repacked(supplier, ""));
+
+            assert_eq!(update.added, hashes(added), "{command:?}, {supplier:?}, {locked}");
         }
     }
 
