@@ -75,6 +75,8 @@ pub enum ZipAmbiguity {
     RepeatedField { entry: String },
     #[error("entry `{entry}` is a directory, but its size is not 0")]
     DirectoryWithContent { entry: String },
+    #[error("the entries `{first}` and `{second}` unpack to the same file")]
+    AliasedFile { first: String, second: String },
 }
 
 impl Classify for ArchiveError {

@@ -58,15 +58,15 @@ impl Classify for DirectoryHashError {
     }
 }
 
-/// Computes the `h1:` hash of an archive (facts/providers 4.5).
+/// Computes the `h1:` hash of a provider's archive (facts/providers 4.5).
 ///
 /// Every entry of the central directory counts under its raw name. A duplicate name is listed
 /// twice, both times with the content of the last entry.
 ///
-/// Fails if the file cannot be read, is not a valid zip archive, exceeds a limit, or has an entry
-/// that cannot be extracted.
+/// Fails if the file cannot be read, is an invalid or ambiguous zip archive, exceeds a limit, or
+/// has an entry that cannot be extracted.
 pub fn hash_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
-    let archive = ZipReader::open(path)?;
+    let archive = ZipReader::open_provider(path)?;
     let digests = archive.extract(&mut DiscardSink)?;
     Ok(hash_entries(archive.entries(), &digests))
 }

@@ -2,7 +2,7 @@
 //!
 //! `mirror` and `install` share this module, so both refuse the same archives. As in `terraform`
 //! and `tofu` (facts/providers 3.14), a link or device becomes a regular file with the entry's
-//! content, and the last of several entries for one file counts.
+//! content, and the last of several entries with one name counts.
 //!
 //! Threats and mitigations (for names see [`SafePath`]):
 //! - a link that points outside, and a file written through it: links are never created (promise

@@ -340,13 +340,39 @@ fn directory_is_marked_by_its_name_or_its_mode() {
 }
 
 #[test]
-fn last_entry_for_a_file_wins() {
+fn refuses_two_names_for_one_file() {
+    for (one, other) in
+        [("a", "./a"), ("/a", "a"), ("d/a", "d//a"), ("./d/a", "d/./a"), ("a", "a/.")]
+    {
+        // Equal content does not help, because the check must work without reading any.
+        let entries = [entry(one, b"1"), plugin(), entry(one, b"1"), entry(other, b"1")];
+        let archive = TestArchive::from_entries(&entries);
+        let expected = format!("the entries `{one}` and `{other}` unpack to the same file");
+
+        for error in [archive.expect_rejection(), hash_zip(&archive.path()).unwrap_err()] {
+            let ArchiveError::AmbiguousZip(ambiguity) = error else { panic!("{error}") };
+            assert_eq!(ambiguity.to_string(), expected);
+        }
+
+        // A module's hash covers its unpacked files, so its archive may have such names.
+        assert!(crate::archive::ZipReader::open(&archive.path()).is_ok());
+    }
+}
+
+#[test]
+fn accepts_two_names_for_one_directory() {
+    let archive = TestArchive::from_entries(&[plugin(), entry("d/", b""), entry("./d/", b"")]);
+    archive.unpack().unwrap();
+}
+
+#[test]
+fn last_entry_with_a_name_wins() {
     let alone = TestArchive::from_entries(&[plugin(), entry("README", b"2")]).unpack().unwrap();
     let archive = TestArchive::from_entries(&[
         entry(PLUGIN, b""),
         plugin(),
         entry("README", b"long"),
-        entry("./README", b"2"),
+        entry("README", b"2"),
     ]);
 
     assert_eq!(archive.unpack().unwrap().h1_directory, alone.h1_directory);

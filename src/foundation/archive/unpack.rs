@@ -35,7 +35,7 @@ pub struct PackageContents {
 /// Fails if the archive is unreadable or corrupt, exceeds a limit, has unsafe or colliding names,
 /// or lacks the plugin.
 pub fn inspect(path: &Path, ty: &str) -> Result<PackageContents, ArchiveError> {
-    inspect_archive(&ZipReader::open(path)?, ty)
+    inspect_archive(&ZipReader::open_provider(path)?, ty)
 }
 
 pub(crate) fn inspect_archive(
@@ -54,7 +54,7 @@ pub(crate) fn inspect_archive(
 ///
 /// Fails if [`inspect`] would refuse the archive, or `dest` is not empty or cannot be written.
 pub fn unpack(path: &Path, dest: &ConfinedPath, ty: &str) -> Result<PackageContents, ArchiveError> {
-    unpack_archive(&ZipReader::open(path)?, dest, ty)
+    unpack_archive(&ZipReader::open_provider(path)?, dest, ty)
 }
 
 pub(crate) fn unpack_archive(

@@ -12,10 +12,13 @@
 //!   all names, extra fields and comments are capped;
 //! - an archive in which the tools would see other files, such as two joined ones: refused by the
 //!   rules in `zip_records`;
+//! - a provider's archive that keeps its `h1:` hash, but unpacks to other files, if its entries are
+//!   reordered: refused;
 //! - content that does not match its CRC-32 or size, encrypted content, rare compression methods:
 //!   refused;
 //! - names that contain terminal escape sequences: printed escaped and shortened.
 
+use std::collections::HashMap;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -122,13 +125,28 @@ impl ZipReader {
         let bytes = File::open(path).and_then(ArchiveBytes::from_file);
         let bytes = bytes.map_err(|source| ArchiveError::Read { path: path.to_owned(), source })?;
 
-        let archive = Self::open_streaming(path, bytes)?;
+        let archive = Self::new(path, bytes)?;
         archive.check_local_headers()?;
         Ok(archive)
     }
 
-    /// Reads only the central directory. [`Self::finish_streaming`] has to follow.
+    /// Like [`Self::open`], for the archive of a provider. Also fails if one file has entries with
+    /// different names.
+    pub fn open_provider(path: &Path) -> Result<Self, ArchiveError> {
+        let archive = Self::open(path)?;
+        check_no_aliases(&archive.entries)?;
+        Ok(archive)
+    }
+
+    /// Like [`Self::open_provider`], but reads only the central directory.
+    /// [`Self::finish_streaming`] has to follow.
     pub(crate) fn open_streaming(path: &Path, bytes: ArchiveBytes) -> Result<Self, ArchiveError> {
+        let archive = Self::new(path, bytes)?;
+        check_no_aliases(&archive.entries)?;
+        Ok(archive)
+    }
+
+    fn new(path: &Path, bytes: ArchiveBytes) -> Result<Self, ArchiveError> {
         let entries = read_central_directory(path, &bytes)?;
         Ok(Self { path: path.to_owned(), bytes, entries })
     }
@@ -185,6 +203,25 @@ impl ZipReader {
         });
         check_no_overlap(ranges.collect())
     }
+}
+
+/// Refuses different names for one file, such as `x` and `./x` (promise 3).
+///
+/// The last entry for a file wins, but the archive's `h1:` hash ignores the order of different
+/// names. So one hash would stand for two packages. Identical names are safe, because the hash
+/// takes the content of the last one (facts/providers 4.5).
+fn check_no_aliases(entries: &[ZipEntry]) -> Result<(), ZipAmbiguity> {
+    let mut files = HashMap::new();
+    for entry in entries.iter().filter(|entry| !entry.is_directory()) {
+        let first = *files.entry(&entry.path).or_insert(entry);
+        if first.name != entry.name {
+            return Err(ZipAmbiguity::AliasedFile {
+                first: first.escaped_name(),
+                second: entry.escaped_name(),
+            });
+        }
+    }
+    Ok(())
 }
 
 /// Refuses entries that share bytes. Each comes with its start and end.

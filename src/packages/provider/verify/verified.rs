@@ -87,7 +87,7 @@ impl VerifiedPackage {
 
     /// Checks the records of the archive as [`unpack`] would, but reads no content.
     pub fn check_records(&self) -> Result<(), ArchiveError> {
-        ZipReader::open(self.path()).map(drop)
+        ZipReader::open_provider(self.path()).map(drop)
     }
 
     /// The provider, version and platform that the archive was verified for.

@@ -40,6 +40,17 @@ fn two_archives() -> [Bytes; 2] {
 }
 
 #[test]
+fn archive_with_two_names_for_the_plugin_is_rejected() {
+    let archive = zip(&[
+        archive_entry(&format!("./{EXECUTABLE}"), 0o755, b"another program"),
+        archive_entry(EXECUTABLE, 0o755, b"the genuine program"),
+    ]);
+
+    assert_rejected_by_install_and_mirror(archive.to_vec())
+        .expect_failure(exit_code::VERIFICATION, "unpack to the same file");
+}
+
+#[test]
 fn joined_archives_are_rejected() {
     let archive = two_archives().concat();
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive.clone()), @"
@@ -128,7 +139,7 @@ fn archive_without_the_executable_is_rejected() {
 #[test]
 fn odd_entries_are_installed_kept_and_verified() {
     let mut members = archive::release_entries("net", "1.0.0", "5", 64);
-    let names = ["./LICENSE.txt", "license.txt", "docs\\a.md", "Icon\r", "caf@@@@"];
+    let names = ["./NOTICE.txt", "license.txt", "docs\\a.md", "Icon\r", "caf@@@@"];
     members.extend(names.map(|name| archive_entry(name, 0o644, b"x")));
 
     // The zip writer only takes UTF-8.
