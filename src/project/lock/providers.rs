@@ -481,12 +481,7 @@ impl<'a> LockRun<'a, '_> {
             if update.package == PackageMatch::Believed
                 && self.options.write_mode == WriteMode::Write
             {
-                hint!("believed the mirror for {id}, which matches no locked hash")
-                    .and(hint!(
-                        "if you can reach its registry, check the lock file with ",
-                        Suggestion::VerifyWithoutMirror
-                    ))
-                    .warn();
+                warn_about_believed_mirror(&id, owners, locked);
             } else if coverage == LockCoverage::Unknown {
                 let reason = owners.describe_unknown();
                 hint!("could not compare {id} with the locked hashes, because {reason}")
@@ -550,6 +545,26 @@ fn record_error(state: &LockingState<'_>, id: &PackageId, error: &Diagnostic) {
 
 fn record_skipped(state: &LockingState<'_>, id: &PackageId) {
     state.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
+}
+
+/// Warns that an entry gains the hash of a mirror's package, which matches none of the `locked`
+/// hashes.
+///
+/// The warning never calls the platform new. A mirror can hide a replacement by offering the locked
+/// package under another platform.
+fn warn_about_believed_mirror(id: &PackageId, owners: &HashOwners, locked: &[PackageHash]) {
+    let mut warning = hint!("believed the mirror for {id}, which matches no locked hash");
+    if !owners.unowned(locked).is_empty() {
+        warning = warning.and(
+            "it may have replaced a locked package, because a locked hash belongs to none of the mirror's packages",
+        );
+    }
+
+    let remedy = hint!(
+        "if you can reach its registry, check the lock file with ",
+        Suggestion::VerifyWithoutMirror
+    );
+    warning.and(remedy).warn();
 }
 
 /// Fails if a package has replaced a locked one, or if the source has failed before that was known.

@@ -112,6 +112,18 @@ fn mirror_that_lacks_the_locked_platform_adds_the_hash_with_a_warning() {
 }
 
 #[test]
+fn mirror_that_replaces_a_locked_package_gets_a_stronger_warning() {
+    let mut fixture = locked(net_for_two_platforms(), &["h1:"]);
+    let plugin = format!("mirror/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
+    fixture.cx.write(&plugin, "another program");
+    fixture.methods(&fixture.filesystem_mirror(""));
+
+    let outcome = lock(&fixture, LINUX).expect_code(0);
+
+    assert!(outcome.stderr.contains("it may have replaced a locked package"), "{outcome}");
+}
+
+#[test]
 fn failed_download_of_another_platform_does_not_admit_a_replacement() {
     let fixture = locked(net_for_two_platforms(), &["h1:"]);
     let before = fixture.lock_file();
