@@ -17,7 +17,7 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     ModuleDownload, ModuleDownloadError, ModuleInstallError, ModulePackageSource, ModuleResolver,
-    ScratchDir, Subdir, UnverifiedModule, find_subdir, is_archive,
+    ScratchDir, Subdir, UnverifiedModule, archive_format, find_subdir,
 };
 use provender_protocols::git::LockedCommit;
 use provender_protocols::http::SpecifiedBy;
@@ -78,7 +78,7 @@ impl ModuleStager<'_> {
     ) -> Result<StagedModule, ModuleInstallError> {
         let source = redact_known_secrets(&module.module.redacted().to_string());
         let has_bytes = module.module.getter() != Getter::Oci
-            && is_archive(&module.module, self.origins.tool());
+            && archive_format(&module.module, self.origins.tool()).is_some();
 
         let (files, (file, package)) = if has_bytes && self.origins.mirror.is_none() {
             let (files, file) = self.fetch_archive(module).await?;

@@ -7,15 +7,13 @@ use std::sync::Arc;
 use url::Url;
 
 use provender_foundation::address::{Getter, RemoteModule, encode_pairs, query_pairs, split_query};
-use provender_foundation::archive::{
-    ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
-};
+use provender_foundation::archive::{ChecksumSource, ModuleChecksum, ModuleFormat, unpack_module};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
 use provender_foundation::hash::{CommitId, Sha256Digest};
 use provender_foundation::task::run_blocking;
 use provender_packages::module::{
-    ModuleDownload, ModuleDownloadError, ModuleDownloader, verify_checksum,
+    ModuleDownload, ModuleDownloadError, ModuleDownloader, archive_format, verify_checksum,
 };
 use provender_packages::provider::AIR_GAP_HINT;
 use provender_protocols::git::{
@@ -90,8 +88,7 @@ impl MirrorModuleReader {
         let (package, file) = stored_package(&catalog, &EntryId::Source)
             .ok_or_else(|| self.not_mirrored(&source.redacted().to_string()))?;
 
-        unpack_package(&self.mirror, &file, checksum(source)?, dest, self.downloader.limits)
-            .await?;
+        unpack_package(&self.mirror, &file, Some(source), dest, &self.downloader).await?;
         Ok(ModuleDownload::Files(package.identity()))
     }
 
@@ -214,7 +211,7 @@ pub fn stored_package<'c>(
 }
 
 /// The digest in the `checksum` of a source. A checksum file is only read from the origin.
-pub(super) fn checksum(source: &RemoteModule) -> Result<Option<ModuleChecksum>, Diagnostic> {
+fn checksum(source: &RemoteModule) -> Result<Option<ModuleChecksum>, Diagnostic> {
     let pairs = query_pairs(split_query(source.url()).1).unwrap_or_default();
     let text = pairs.iter().find(|(key, _)| key == "checksum");
 
@@ -225,31 +222,42 @@ pub(super) fn checksum(source: &RemoteModule) -> Result<Option<ModuleChecksum>, 
 }
 
 /// Verifies the file of a registry version or an archive, and unpacks it into the empty directory
-/// `dest`.
+/// `dest`. `source` is the source in the module call, or `None` for a registry version.
 pub(crate) async fn unpack_package(
     mirror: &ReadOnlyMirror,
     file: &PackageFile,
-    checksum: Option<ModuleChecksum>,
+    source: Option<&RemoteModule>,
     dest: &ConfinedPath,
-    limits: ModuleLimits,
+    downloader: &ModuleDownloader,
 ) -> Result<(), Diagnostic> {
+    let checksum = source.map_or(Ok(None), checksum)?;
+    let declared = source.and_then(|source| archive_format(source, downloader.tool));
+
     let archive = mirror.fetch_verified(file).await?;
     let dest = dest.clone();
+    let limits = downloader.limits;
 
     let unpack = move || -> Result<(), ModuleDownloadError> {
         verify_checksum(&archive, checksum.as_ref())?;
-        Ok(unpack_module(&archive, detect_format(&archive)?, &dest, limits)?)
+        Ok(unpack_module(&archive, stored_format(&archive, declared)?, &dest, limits)?)
     };
     Ok(run_blocking(unpack).await?)
 }
 
-/// Detects the format by magic bytes. Defaults to zip, the only format that allows leading data.
-fn detect_format(path: &Path) -> Result<ModuleFormat, DiskError> {
+/// The format of a mirror's file, given the format that the caller's URL has `declared`.
+///
+/// One file can be both a tar.gz and a zip archive, with different contents. The tools go by the
+/// URL, so we must do the same (promise 4). The exception is a file that starts like a zip archive:
+/// a mirror may have packed it, and it is valid in no other format.
+fn stored_format(path: &Path, declared: Option<ModuleFormat>) -> Result<ModuleFormat, DiskError> {
     let mut start = Vec::new();
-    let read = open_file(path).and_then(|file| file.take(6).read_to_end(&mut start));
+    let read = open_file(path).and_then(|file| file.take(2).read_to_end(&mut start));
     read.map_err(DiskError::wrap("read", path))?;
 
-    Ok(ModuleFormat::from_magic_bytes(&start).unwrap_or(ModuleFormat::Zip))
+    if start == b"PK" {
+        return Ok(ModuleFormat::Zip);
+    }
+    Ok(declared.unwrap_or(ModuleFormat::Zip))
 }
 
 #[cfg(test)]

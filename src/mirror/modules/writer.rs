@@ -27,7 +27,7 @@ use provender_protocols::registry::SpecifiedModule;
 use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
 use crate::modules::ModuleOptions;
 use crate::modules::download::{ModuleStager, StagedModule};
-use crate::modules::reader::{archive_id, checksum, stored_package, unpack_package};
+use crate::modules::reader::{archive_id, stored_package, unpack_package};
 use crate::policy::{check_denied_source, check_refused};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite, today,
@@ -179,12 +179,12 @@ impl<'w> MirrorModuleWriter<'w> {
         let Some((stored, file)) = stored_package(catalog, entry) else { return Ok(None) };
         let Some(file) = self.mirror.locate(&file).await? else { return Ok(None) };
 
-        let checksum = match package {
+        let source = match package {
             ModulePackage::Release(..) => None,
-            ModulePackage::Remote(module) => checksum(&module.module)?,
+            ModulePackage::Remote(module) => Some(&module.module),
         };
         let dir = self.create_temp_dir().await?;
-        unpack_package(self.mirror, &file, checksum, &dir, self.origins.downloader.limits).await?;
+        unpack_package(self.mirror, &file, source, &dir, &self.origins.downloader).await?;
 
         let prefix = stored.subdir.as_deref().unwrap_or_default().parse();
         Ok(Some(StoredPackage {

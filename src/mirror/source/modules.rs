@@ -203,7 +203,7 @@ impl ModuleMirror for MirrorModules {
         dest: &ConfinedPath,
     ) -> Result<PackageIdentity, ModuleDownloadError> {
         let (package, file) = self.package(&release.addr, &release.version).await?;
-        unpack_package(&self.reader.mirror().await?, &file, None, dest, downloader.limits).await?;
+        unpack_package(&self.reader.mirror().await?, &file, None, dest, downloader).await?;
         Ok(package.identity())
     }
 

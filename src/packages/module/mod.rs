@@ -21,7 +21,7 @@ mod resolve;
 mod visitor;
 
 pub use download::{
-    ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir, find_subdir, is_archive,
+    ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir, archive_format, find_subdir,
     verify_checksum,
 };
 pub use error::ModuleInstallError;

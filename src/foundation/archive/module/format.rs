@@ -18,23 +18,6 @@ pub enum ModuleFormat {
     TarXz,
 }
 
-impl ModuleFormat {
-    /// The format of a file that starts with these bytes.
-    pub fn from_magic_bytes(start: &[u8]) -> Option<Self> {
-        const MAGIC_BYTES: [(&[u8], ModuleFormat); 4] = [
-            (b"PK", ModuleFormat::Zip),
-            (b"\x1f\x8b", ModuleFormat::TarGz),
-            (b"BZh", ModuleFormat::TarBz2),
-            (b"\xfd7zXZ", ModuleFormat::TarXz),
-        ];
-
-        MAGIC_BYTES
-            .into_iter()
-            .find(|(magic, _)| start.starts_with(magic))
-            .map(|(_, format)| format)
-    }
-}
-
 /// The kind of content that the extension or the `archive` parameter of a URL declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UrlFormat {

@@ -11,7 +11,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{Getter, PackageSubdir, RemoteModule, Tool};
-use provender_foundation::archive::{ModuleLimits, unpack_module};
+use provender_foundation::archive::{ModuleFormat, ModuleLimits, unpack_module};
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, TempDir, TempFile, move_entries};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
@@ -274,9 +274,10 @@ impl ModuleDownloader {
     }
 }
 
-/// Whether the http source `module` is an archive, according to its extension or query.
-pub fn is_archive(module: &RemoteModule, tool: Tool) -> bool {
-    http::archive_format(module.url(), tool).is_ok()
+/// The format of the http or bucket source `module`, according to its extension or query; `None` if
+/// the source is not an archive.
+pub fn archive_format(module: &RemoteModule, tool: Tool) -> Option<ModuleFormat> {
+    http::archive_format(module.url(), tool).ok()
 }
 
 /// The error for a getter that is not supported.

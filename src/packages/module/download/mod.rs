@@ -13,7 +13,7 @@ mod http;
 mod oci;
 mod subdir;
 
-pub use downloader::{ModuleDownload, ModuleDownloader, is_archive};
+pub use downloader::{ModuleDownload, ModuleDownloader, archive_format};
 pub use error::ModuleDownloadError;
 pub(crate) use file::local_directory;
 pub use http::verify_checksum;

@@ -1,5 +1,6 @@
 //! Promise 4: a module that is locked, or pinned to a full commit id, has exactly that content.
 
+mod forged_mirror;
 mod mutations;
 
 use std::fs;
