@@ -192,7 +192,7 @@ fn resolve_prefix(
     let dir = &files.root_dir;
     if prefix.is_pattern() && !prefix.to_path(dir).is_dir() {
         let part = find_subdir(dir, &prefix)?.to_path(dir);
-        return Ok((UnverifiedModule::new(files.identity, part), PackageSubdir::root()));
+        return Ok((files.with_root_dir(part), PackageSubdir::root()));
     }
 
     let prefix = Subdir::Literal(prefix).find(dir)?;

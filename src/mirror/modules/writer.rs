@@ -16,8 +16,8 @@ use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    ModuleDownloadError, ModuleInstallError, ModuleMismatch, ModulePackage, ModuleResolver,
-    ScratchDir, UnverifiedModule, check_directory, check_downloaded,
+    ModuleDownload, ModuleDownloadError, ModuleInstallError, ModuleMismatch, ModulePackage,
+    ModuleResolver, ScratchDir, UnverifiedModule, check_directory, check_downloaded,
 };
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{GitCheckout, GitSource, LockedCommit, source_errors};
@@ -234,8 +234,7 @@ impl<'w> MirrorModuleWriter<'w> {
             entries.push((id, EntryId::Source));
         }
 
-        let identity = PackageIdentity::Commit(checkout.finish()?.commit);
-        let files = UnverifiedModule::new(identity, dir.unchecked().to_owned());
+        let files = ModuleDownload::Checkout(checkout.finish()?).files(&dir);
         let prefix = PackageSubdir::root();
         expected.check(&files, &prefix).await?;
         Ok(Some(StoredPackage { files, prefix, action, entries }))
@@ -347,6 +346,7 @@ impl ExpectedModule {
                 locked: locked.clone(),
                 identity: Some(identity),
                 hash: None,
+                is_checkout: false,
             })),
         }
     }

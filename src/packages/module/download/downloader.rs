@@ -77,7 +77,10 @@ impl ModuleDownload {
     /// The files of the package, after a fetch into `dest`.
     pub fn files(&self, dest: &ConfinedPath) -> UnverifiedModule {
         let dir = if let Self::Symlink(dir) = self { dir } else { dest.unchecked() };
-        UnverifiedModule::new(self.identity(), dir.to_owned())
+
+        let mut files = UnverifiedModule::new(self.identity(), dir.to_owned());
+        files.is_checkout = matches!(self, Self::Checkout(_));
+        files
     }
 }
 

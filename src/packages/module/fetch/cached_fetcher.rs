@@ -52,7 +52,11 @@ struct FreshPackage {
 }
 
 impl FreshPackage {
-    fn from_cache(files: UnverifiedModule) -> Self {
+    fn from_cache(mut files: UnverifiedModule, origin: &ModulePackageSource) -> Self {
+        // Under the key of a source, the cache has a commit only if git has checked it out.
+        files.is_checkout =
+            matches!(origin, ModulePackageSource::Source(_)) && files.identity.commit().is_some();
+
         let fetched = ModuleDownload::Files(files.identity.clone());
         Self { fetched, files, is_current: false, renewed: None }
     }
@@ -289,12 +293,12 @@ impl<'g> CachedModuleFetcher<'g> {
         let current = find_copy(&copies, target, None)
             .filter(|copy| !has_locked_commit || copy.downloaded.identity.commit().is_none());
         let FreshPackage { fetched, files, is_current, renewed } = match (restored, current) {
-            (Some(files), _) => FreshPackage::from_cache(files),
+            (Some(files), _) => FreshPackage::from_cache(files, origin),
             (None, Some(current)) => return Ok(current),
             (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
         };
 
-        let downloaded = UnverifiedModule::new(fetched.identity(), target.unchecked().to_owned());
+        let downloaded = files.with_root_dir(target.unchecked().to_owned());
         if !matches!(fetched, ModuleDownload::Symlink(_)) {
             run_blocking(move || check_installable(content.unchecked())).await?;
         }
@@ -344,7 +348,7 @@ impl<'g> CachedModuleFetcher<'g> {
                     ModulePackageSource::Source(_) | ModulePackageSource::Direct(_)
                 );
             let is_current = self.cache.is_trusted() && !may_be_replaced;
-            return Ok(FreshPackage { is_current, ..FreshPackage::from_cache(files) });
+            return Ok(FreshPackage { is_current, ..FreshPackage::from_cache(files, origin) });
         }
 
         let located;
@@ -371,9 +375,9 @@ impl<'g> CachedModuleFetcher<'g> {
         // before the next run.
         let is_partial =
             matches!(&fetched, ModuleDownload::Checkout(checkout) if checkout.has_lfs_pointers);
-        // Do not cache a mirror's package unless a commit id verifies it, because the cache also
-        // serves runs that do not trust this mirror.
-        let is_unverified = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));
+        // Do not cache a mirror's package unless git has verified its commit, because the cache
+        // also serves runs that do not trust this mirror.
+        let is_unverified = is_from_mirror && !matches!(fetched, ModuleDownload::Checkout(_));
         if !is_partial && !is_unverified {
             self.cache.insert(resolved, origin, identity, content.unchecked()).await;
         }

@@ -20,6 +20,8 @@ pub struct ModuleMismatch {
     pub identity: Option<PackageIdentity>,
     /// The actual hash of the files; `None` if only the commit was compared.
     pub hash: Option<ModuleHash>,
+    /// Whether git wrote the files on this machine, so that its settings may explain the mismatch.
+    pub is_checkout: bool,
 }
 
 /// The command that accepts another package than `locked` for the call `key`. It names every call
@@ -115,15 +117,27 @@ impl ModuleMismatch {
 
     pub(crate) fn hint(&self, relock: Option<LockSuggestion>) -> Hint {
         match &self.identity {
-            // Locking these files would only move the error to the other machines.
-            Some(commit @ PackageIdentity::Commit(_)) if *commit == self.locked.identity => hint!(
-                "the commit is the locked one, but its files depend on git-lfs and `core.symlinks`"
-            )
-            .and("turn on both, here and wherever you lock"),
+            Some(commit @ PackageIdentity::Commit(_)) if *commit == self.locked.identity => {
+                self.same_commit_hint()
+            }
             Some(_) => changed_hint(&self.locked, relock),
             None => hint!("find out who changed the files")
                 .and(hint!(Suggestion::RepairInstalled, " installs the locked files again")),
         }
+    }
+
+    /// The hint for other files under the locked commit. It offers no command that locks them: they
+    /// are either forged, or locking them would move the error to the other machines.
+    fn same_commit_hint(&self) -> Hint {
+        let forged =
+            hint!("the files or the lock may be forged, because the commit is the locked one");
+        if !self.is_checkout {
+            return forged.and("compare both with the module's repository");
+        }
+
+        forged
+            .and("git also writes other files without git-lfs or `core.symlinks`, or if names differ only in case")
+            .and("check that here and wherever you lock")
     }
 
     /// Returns how a package differs from its lock entry, if it does.
@@ -136,7 +150,12 @@ impl ModuleMismatch {
             return None;
         }
 
-        Some(Self { locked: locked.clone(), identity: identity.cloned(), hash: Some(hash.clone()) })
+        Some(Self {
+            locked: locked.clone(),
+            identity: identity.cloned(),
+            hash: Some(hash.clone()),
+            is_checkout: false,
+        })
     }
 }
 

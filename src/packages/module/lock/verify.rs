@@ -27,13 +27,16 @@ pub struct UnverifiedModule {
     pub identity: PackageIdentity,
     /// The directory with all of its files, including hidden ones.
     pub root_dir: PathBuf,
+    /// Whether git is known to have written the files on this machine. If they come from a mirror's
+    /// archive, a commit in `identity` is only that mirror's claim.
+    pub is_checkout: bool,
     hash: Arc<OnceCell<ModuleHashes>>,
 }
 
 impl UnverifiedModule {
     /// Wraps the package in `root_dir` without reading its files.
     pub fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
-        Self { identity, root_dir, hash: Arc::default() }
+        Self { identity, root_dir, is_checkout: false, hash: Arc::default() }
     }
 
     pub(crate) fn with_hashes(
@@ -41,7 +44,13 @@ impl UnverifiedModule {
         root_dir: PathBuf,
         hashes: ModuleHashes,
     ) -> Self {
-        Self { identity, root_dir, hash: Arc::new(OnceCell::from(hashes)) }
+        Self { identity, root_dir, is_checkout: false, hash: Arc::new(OnceCell::from(hashes)) }
+    }
+
+    /// The same download, but with the files in `root_dir`.
+    #[must_use]
+    pub fn with_root_dir(&self, root_dir: PathBuf) -> Self {
+        Self { root_dir, hash: Arc::default(), ..self.clone() }
     }
 
     /// The hashes of the package. They are computed once, since thousands of calls can share it.
@@ -129,7 +138,7 @@ pub fn check_downloaded(
         return Ok(());
     }
 
-    Err(Box::new(mismatch))
+    Err(Box::new(ModuleMismatch { is_checkout: downloaded.is_checkout, ..mismatch }))
 }
 
 /// Fails if the module's directory in the package is not the locked one.

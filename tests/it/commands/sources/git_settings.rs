@@ -315,6 +315,10 @@ fn cached_checkout_that_contradicts_the_lock_is_replaced() {
         smudge_to("wrong");
         for line in ["install --locked", "lock --check --offline"] {
             let outcome = run(line).expect_failure(exit_code::VERIFICATION, "`core.symlinks`");
+            assert!(
+                outcome.stderr.contains("hint: the files or the lock may be forged"),
+                "{outcome}"
+            );
             assert!(!outcome.stderr.contains("--upgrade"), "{outcome}");
         }
 

@@ -7,9 +7,10 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use provender_test_support::archive::{archive_digest, archive_file, zip};
 use provender_test_support::fixtures::basic::{Fixture, only_file, run_line};
+use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::remote_module::{
-    REMOTE_MODULE_ARCHIVE, registry_with_remote_module,
+    REMOTE_MODULE_ARCHIVE, REMOTE_MODULE_PATH, registry_with_remote_module,
 };
 use provender_test_support::module::call;
 use provender_test_support::{Reply, exit_code};
@@ -21,7 +22,7 @@ const GENUINE: &str = "# genuine\n";
 /// The commands that compare a mirror's module with the module lock.
 const CHECKS: [&str; 4] = [
     "mirror verify mirror --root .",
-    "mirror --root . --to mirror --allow-host 127.0.0.1",
+    "mirror --root . --to mirror --allow-host localhost",
     "verify --registry --mirror mirror",
     "install --locked --no-cache --mirror mirror",
 ];
@@ -50,7 +51,7 @@ fn forged_zip(prefix: &[u8]) -> Vec<u8> {
 fn lock_and_mirror(fixture: &Fixture, source: &str) {
     fixture.cx.write("main.tf", call("m", source));
     run_line(fixture, "lock").expect_code(0);
-    run_line(fixture, "mirror --root . --to mirror --allow-host 127.0.0.1").expect_code(0);
+    run_line(fixture, "mirror --root . --to mirror --allow-host localhost").expect_code(0);
 }
 
 /// Replaces the mirror's only package, whose name ends with `extension`.
@@ -116,6 +117,39 @@ fn tar_gz_source_is_read_as_it_was_published_or_as_a_mirror_has_packed_it() {
                 run_line(&fixture, line).expect_code(0);
             }
             assert_eq!(fixture.cx.read(".terraform/modules/m/main.tf"), GENUINE);
+        }
+    }
+}
+
+#[test]
+fn forged_archive_of_a_commit_is_not_blamed_on_git() {
+    let origin = ModuleFixture::new();
+    let repository = origin.repository("net");
+    repository.commit([("main.tf", GENUINE)], "v1.0.0");
+    let download = format!("{REMOTE_MODULE_PATH}/1.0.0/download");
+
+    for extension in [".zip", ".bin"] {
+        let fixture = registry_with_remote_module();
+        let location = repository.source("?ref=v1.0.0");
+        fixture.registry.route(&download, Reply::status(204).header("X-Terraform-Get", &location));
+
+        // A mirror packs a commit for a registry version, and for a URL that redirects to git.
+        let source = match extension {
+            ".zip" => format!("{HOST}/acme/far/any"),
+            _ => fixture.registry.url(&download),
+        };
+        lock_and_mirror(&fixture, &source);
+        replace_package(&fixture, extension, &forged_zip(&[]));
+
+        // The second run may find the forged files in the cache.
+        for more in ["", " --offline"] {
+            let line = format!("install --locked --cache-dir ../empty --mirror mirror{more}");
+            let outcome = run_line(&fixture, &line).expect_failure(
+                exit_code::VERIFICATION,
+                "hint: the files or the lock may be forged",
+            );
+
+            assert!(!outcome.stderr.contains("git-lfs"), "{outcome}");
         }
     }
 }
