@@ -327,6 +327,20 @@ fn mirror_without_signatures_adds_nothing_to_a_provider_that_is_signed() {
 }
 
 #[test]
+fn copy_refuses_checksums_that_its_source_has_signed_only_with_pinned_keys() {
+    let fixture = Fixture::with_providers([with_compromised_registry(false)]);
+    fixture.run(["mirror", OLD, "--keys", "keys.txt", "--to", "genuine"]).expect_code(0);
+    fixture.run(["mirror", NEW, "--to", "theirs"]).expect_code(0);
+
+    fixture.run(["mirror", "copy", "--from", "theirs", "--to", "unpinned"]).expect_code(0);
+    fixture
+        .run(["mirror", "copy", "--from", "theirs", "--to", "pinned", "--keys", "keys.txt"])
+        .expect_code(exit_code::VERIFICATION);
+
+    assert!(fixture.names("pinned").iter().all(|name| !name.contains("2.0.0")));
+}
+
+#[test]
 fn registry_that_lists_no_key_any_more_is_refused() {
     let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
     fixture.cx.config(&fixture.registry.host_block(TOFU_HOST));
