@@ -127,7 +127,7 @@ impl RootModule {
 
         let newest = |dirs: Vec<ConfinedPath>| {
             let dirs = dirs.into_iter().filter(|dir| is_match(dir.unchecked()));
-            dirs.max_by_key(|dir| dir.unchecked().metadata().and_then(|dir| dir.modified()).ok())
+            dirs.max_by_key(|dir| fs::modified_time(dir.unchecked()))
         };
 
         let configured = environment.download_dir.clone().or_else(|| self.read_download().dir);

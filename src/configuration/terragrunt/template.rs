@@ -55,14 +55,15 @@ impl<'r> GeneratedCopy<'r> {
     pub(super) fn open(dir: PathBuf, repository: &'r ReadRoot) -> Option<Self> {
         // Prefer the manifest's time, because copying a lock file into the directory changes the
         // directory's time.
-        let generated_at = modified(&dir.join(STACK_MANIFEST_FILE)).or_else(|| modified(&dir))?;
+        let generated_at = fs::modified_time(&dir.join(STACK_MANIFEST_FILE))
+            .or_else(|| fs::modified_time(&dir))?;
         Some(Self { dir, generated_at, repository })
     }
 
     /// Returns `MayBeStale` if `path` was modified after the copy was generated, and else
     /// `Current`.
     pub(super) fn compare_time(&self, path: &Path) -> GenerationStatus {
-        let is_newer = modified(path).is_some_and(|time| time > self.generated_at);
+        let is_newer = fs::modified_time(path).is_some_and(|time| time > self.generated_at);
         if is_newer { GenerationStatus::MayBeStale } else { GenerationStatus::Current }
     }
 
@@ -129,8 +130,4 @@ fn is_configuration(name: &str) -> bool {
 fn compared_names(dir: &Path) -> BTreeSet<String> {
     let names = fs::file_names(dir).unwrap_or_default().into_iter();
     names.filter(|name| !IGNORED_NAMES.contains(&name.as_str())).collect()
-}
-
-fn modified(path: &Path) -> Option<SystemTime> {
-    path.metadata().and_then(|metadata| metadata.modified()).ok()
 }

@@ -59,7 +59,7 @@ pub use path::normalize::{normalize_path, relative_path};
 pub use path::read_root::{LinkedFile, ReadRoot, ReadRootError};
 pub use path::resolved::{ResolvedPath, real_path, resolve_links, to_slash_string};
 pub use path::safe::{SafePath, UnsafePathReason};
-pub use read::{open_file, read_capped};
+pub use read::{modified_time, open_file, read_capped};
 pub(crate) use read_buffer::AlignedReader;
 pub use read_buffer::ReadBuffer;
 pub use system::executable::{create_new_file, is_executable, make_executable};

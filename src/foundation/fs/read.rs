@@ -3,6 +3,7 @@
 use std::fs::{File, Metadata};
 use std::io::{self, Read};
 use std::path::Path;
+use std::time::SystemTime;
 
 use crate::fs::error::DiskError;
 
@@ -61,6 +62,11 @@ pub(super) fn read(path: &Path, max_size: u64) -> io::Result<Vec<u8>> {
     }
 
     Ok(bytes)
+}
+
+/// When the file or directory at `path` was last modified; `None` if it is missing or unreadable.
+pub fn modified_time(path: &Path) -> Option<SystemTime> {
+    path.metadata().and_then(|metadata| metadata.modified()).ok()
 }
 
 #[cfg(test)]
