@@ -27,7 +27,7 @@ use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::DownloadRestriction;
 use crate::exec::source_lock::{WorkingCopyLockFile, accept_source_lock};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
-use crate::exec::unit::{find_unit, prepare_unit};
+use crate::exec::unit::{LockFileSync, find_unit, prepare_unit};
 use crate::exec::unit_source::UPDATE_HINT;
 use crate::exec::working_dir::WorkingDir;
 use crate::install::unlocked_modules_note;
@@ -138,7 +138,7 @@ async fn prepare_call(
     let new_installer = || CallInstaller::new(context, call, dir, unit, progress);
 
     if call.command == ToolCommand::Run {
-        return Box::pin(new_installer()?.before_run(unit)).await;
+        return Box::pin(new_installer()?.before_run(dir, unit)).await;
     }
 
     if call.command == ToolCommand::ProvidersLock {
@@ -221,7 +221,11 @@ impl<'a> CallInstaller<'a> {
     ///
     /// The working copy of a `unit` is first brought up to the lock files that Terragrunt does not
     /// know. It runs no `init` when they change, or after an `init` without the shim.
-    async fn before_run(&self, unit: Option<&RootModule>) -> Result<NextStep, Diagnostic> {
+    async fn before_run(
+        &self,
+        dir: &WorkingDir,
+        unit: Option<&RootModule>,
+    ) -> Result<NextStep, Diagnostic> {
         let mode = self.call.check_mode;
         let lock = self.module_lock.as_ref();
         let check = || check_modules(&self.context, &self.root, self.unit.as_deref(), lock, mode);
@@ -261,7 +265,7 @@ impl<'a> CallInstaller<'a> {
 
         self.mark_packages_used();
         match unit {
-            Some(unit) => self.refresh_providers(unit).await,
+            Some(unit) => self.refresh_providers(dir, unit).await,
             None => Ok(NextStep::run_tool(Vec::new())),
         }
     }
@@ -280,10 +284,14 @@ impl<'a> CallInstaller<'a> {
         );
     }
 
-    async fn refresh_providers(&self, unit: &RootModule) -> Result<NextStep, Diagnostic> {
-        let providers = &unit.lock_files.providers;
-        if providers.copy.is_some()
-            && providers.exists()
+    /// Installs the providers of a lock file that the shim has copied. Terragrunt does not notice
+    /// that copy, and so runs no `init`.
+    async fn refresh_providers(
+        &self,
+        dir: &WorkingDir,
+        unit: &RootModule,
+    ) -> Result<NextStep, Diagnostic> {
+        if LockFileSync::for_unit(unit, dir) != LockFileSync::Never
             && self.root.data_dir.join("providers").unchecked().is_dir()
             && self.lacks_providers()
         {

@@ -1,8 +1,11 @@
 //! Applies the lock files of a Terragrunt unit to the directory in which the tool runs.
 
+use std::path::Path;
+
 use provender_configuration::lockfile::LOCK_FILE_NAME;
-use provender_configuration::{RootModule, has_unit_file};
+use provender_configuration::{RootModule, UnitSource, has_unit_file};
 use provender_foundation::diagnostic::{Diagnostic, Suggestion, UserDisplay, hint};
+use provender_foundation::fs;
 use provender_packages::context::RunContext;
 use provender_packages::report::{WarningMode, WriteMode};
 use provender_settings::home_dir;
@@ -58,20 +61,73 @@ pub(super) async fn prepare_unit(
     }
 
     let file = &unit.lock_files.providers;
-    if file.copy.is_some() && file.exists() {
-        copy_lock_file(unit, file, &dir.path.join(LOCK_FILE_NAME), WriteMode::Write, |note| {
-            context.note(&note);
-        })?;
+    let destination = dir.path.join(LOCK_FILE_NAME);
+    let sync = LockFileSync::for_unit(unit, dir);
+    let is_stale = match sync {
+        LockFileSync::Always => true,
+        LockFileSync::IfNewer => is_newer(&file.current, &destination),
+        LockFileSync::Never => false,
+    };
+    if is_stale {
+        copy_lock_file(unit, file, &destination, WriteMode::Write, |note| context.note(&note))?;
+    }
 
-        if call.command == ToolCommand::Init && call.upgrades() {
-            let path = file.current.user_display();
-            hint!(
-                "the next run goes by `{path}` again; to upgrade that, run ",
-                Suggestion::lock_newest()
-            )
-            .warn();
-        }
+    if sync == LockFileSync::Always && call.command == ToolCommand::Init && call.upgrades() {
+        let path = file.current.user_display();
+        hint!(
+            "the next run goes by `{path}` again; to upgrade that, run ",
+            Suggestion::lock_newest()
+        )
+        .warn();
     }
 
     Ok(())
+}
+
+/// When the shim copies a unit's provider lock file to the directory in which the tool runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LockFileSync {
+    /// The file is outside of the unit, as for a stack, so Terragrunt does not know it.
+    Always,
+    /// The unit is its own source. Terragrunt 1.0 then keeps the working copy if only the lock file
+    /// has changed, and its `init` would put the old file back into the unit.
+    ///
+    /// A newer file in the working copy stays. A hook has written it, or `init` has, with
+    /// `copy_terraform_lock_file = false`.
+    IfNewer,
+    /// Terragrunt copies the file for each run, the tool runs in the unit, or there is no file.
+    Never,
+}
+
+impl LockFileSync {
+    /// The rule for `dir`, which belongs to `unit`. Blocks the thread.
+    pub(super) fn for_unit(unit: &RootModule, dir: &WorkingDir) -> Self {
+        let file = &unit.lock_files.providers;
+
+        if !file.exists() {
+            Self::Never
+        } else if file.copy.is_some() {
+            Self::Always
+        } else if dir.downloaded.is_some() && is_own_source(unit) {
+            Self::IfNewer
+        } else {
+            Self::Never
+        }
+    }
+}
+
+/// Whether the unit has no source, or names its own directory, which must be canonical.
+fn is_own_source(unit: &RootModule) -> bool {
+    match unit.read_unit().ok().flatten().map(|unit| unit.source) {
+        Some(UnitSource::None) => true,
+        Some(UnitSource::Local { package, subdir }) => {
+            fs::normalize_path(&package.join(subdir)) == unit.dir
+        }
+        Some(UnitSource::Package { .. } | UnitSource::Unknown) | None => false,
+    }
+}
+
+/// Whether `file` was modified after `other`. A missing file is older than any other.
+fn is_newer(file: &Path, other: &Path) -> bool {
+    fs::modified_time(file) > fs::modified_time(other)
 }

@@ -428,3 +428,55 @@ fn provider_that_comes_with_a_source_is_named() {
         );
     }
 }
+
+/// A unit with its own `main.tf`, whose working copy has `acme/net` 1.0.0 although 1.1.0 fits.
+fn initialized_unit(registry: &TestRegistry, unit_file: &str) -> Option<Live> {
+    let live = Live::new(registry)?;
+    let net = format!("{HOST}/acme/net");
+    live.base.context.write("unit/terragrunt.hcl", unit_file);
+    live.base.root("unit", &[(&net, "1.0.0")]);
+    live.base.provender(&["lock", "-C", "unit"]);
+
+    live.base.root("unit", &[(&net, "~> 1.0")]);
+    assert_eq!(live.running_versions("unit"), ["1.0.0"]);
+    Some(live)
+}
+
+fn registry_with_two_versions() -> TestRegistry {
+    TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("1.1.0")])
+}
+
+#[test]
+fn new_lock_file_reaches_the_working_copy_of_a_unit_that_is_its_own_source() {
+    let registry = registry_with_two_versions();
+
+    for unit_file in [String::new(), unit(".", "")] {
+        let Some(live) = initialized_unit(&registry, &unit_file) else { return };
+        live.base.provender(&["lock", "--upgrade", "-C", "unit"]);
+        let upgraded = live.base.lock("unit");
+
+        // The plan itself fails, because the package has no real plugin.
+        live.exec("unit", "-- plan");
+        live.base.provender(&["verify", "-C", "unit"]);
+
+        for command in ["-- init", "-- init -upgrade"] {
+            let outcome = live.exec("unit", command).expect_code(0);
+            assert!(!outcome.stderr.contains("the next run goes by"), "{outcome}");
+            assert_eq!(live.base.lock("unit"), upgraded);
+        }
+    }
+}
+
+#[test]
+fn newer_lock_file_of_a_working_copy_stays() {
+    let registry = registry_with_two_versions();
+    let unit_file = "terraform {\n  copy_terraform_lock_file = false\n}\n";
+    let Some(live) = initialized_unit(&registry, unit_file) else { return };
+
+    live.exec("unit", "-- init -upgrade").expect_code(0);
+    live.exec("unit", "-- init").expect_code(0);
+
+    let copy = live.copied_file("unit/.terragrunt-cache", ".terraform.lock.hcl");
+    assert!(live.base.context.read(&copy).contains("\"1.1.0\""));
+    assert!(live.base.lock("unit").contains("\"1.0.0\""));
+}
