@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, split_subdir};
 use provender_foundation::fs;
@@ -96,30 +97,44 @@ impl RootModule {
     }
 
     /// The root module that has the installed packages: this one, or for a unit, the working copy
-    /// that Terragrunt has used last. `None` if `init` has not run in any, and for a stack. Blocks
-    /// the thread.
+    /// that Terragrunt has used last, which may be the unit's own directory. `None` if `init` has
+    /// not run in any, and for a stack. Blocks the thread.
     pub fn working_copy(&self) -> Option<Self> {
         if self.kind == RootModuleKind::Plain {
             return Some(self.clone());
         }
 
         let data_dir = self.data_dir.unchecked().strip_prefix(&self.dir).ok()?;
-        let dir = self.last_copy(|dir| dir.join(data_dir).is_dir())?;
+        let source = self.read_unit().ok().flatten()?.source;
+        let copy = self.last_copy(&source, |dir| dir.join(data_dir).is_dir());
+
+        // Terragrunt 0.x runs a unit without a source in the unit's own directory.
+        let may_run_in_place = matches!(source, UnitSource::None | UnitSource::Unknown);
+        let has_run_in_place = may_run_in_place && self.data_dir.unchecked().is_dir();
+        let own = has_run_in_place.then(|| ConfinedPath::new(&self.dir));
+
+        let candidates = own.into_iter().chain(copy);
+        let dir = candidates.max_by_key(|dir| last_init(&dir.unchecked().join(data_dir)))?;
         self.moved_to(&dir, data_dir)
     }
 
     /// The download that Terragrunt has used last for this unit, even if `init` had nothing to
     /// install there. Blocks the thread.
     pub fn last_download(&self) -> Option<DownloadedSource> {
-        let copy = self.last_copy(Path::is_dir)?;
+        let source = self.read_unit().ok().flatten()?.source;
+        let copy = self.last_copy(&source, Path::is_dir)?;
         DownloadedSource::find(&fs::canonicalize(copy.unchecked()).ok()?)
     }
 
-    /// The newest working copy of a unit that `is_match` accepts.
-    fn last_copy(&self, is_match: impl Fn(&Path) -> bool) -> Option<ConfinedPath> {
+    /// The newest downloaded copy of a unit with this `source` that `is_match` accepts.
+    fn last_copy(
+        &self,
+        source: &UnitSource,
+        is_match: impl Fn(&Path) -> bool,
+    ) -> Option<ConfinedPath> {
         let RootModuleKind::Unit(environment) = &self.kind else { return None };
 
-        let subdir = match self.read_unit().ok().flatten()?.source {
+        let subdir = match source {
             UnitSource::None | UnitSource::Unknown => PathBuf::new(),
             UnitSource::Local { subdir, .. } => subdir.into(),
             UnitSource::Package { source, .. } => source.directory().ok()?.as_str().into(),
@@ -220,6 +235,13 @@ pub fn has_configuration(dir: &Path) -> bool {
 /// Whether `dir` has the file of a Terragrunt unit, as a unit and its working copies do.
 pub fn has_unit_file(dir: &Path) -> bool {
     unit_file(dir).is_some()
+}
+
+/// When `init` has last written to `data_dir`. The time of a unit's own directory would not show
+/// that, because editors and `lock` change it, too.
+fn last_init(data_dir: &Path) -> Option<SystemTime> {
+    let manifest = data_dir.join("modules").join("modules.json");
+    fs::modified_time(data_dir).max(fs::modified_time(&manifest))
 }
 
 /// The entries of `dir`; none if it cannot be listed.

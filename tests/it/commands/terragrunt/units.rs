@@ -467,3 +467,42 @@ fn modules_count_as_installed_only_if_they_are_downloaded() {
     fixture.cx.env("TMPDIR", fixture.cx.work_dir().join("unit/own.tf"));
     run(&fixture, &["install"]).expect_code(0);
 }
+
+/// A unit without a source whose packages are in its own directory, as Terragrunt 0.x leaves it.
+fn unit_installed_in_place() -> Fixture {
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("unit/main.tf", remote_module_call());
+    run(&fixture, &["lock"]).expect_code(0);
+    run(&fixture, &["install", "--no-cache"]).expect_code(0);
+
+    write_unit(&fixture, "", "");
+    fixture
+}
+
+#[test]
+fn unit_that_ran_in_place_is_verified_and_repaired() {
+    let fixture = unit_installed_in_place();
+    run(&fixture, &["verify"]).expect_code(0);
+
+    let package = format!("providers/{HOST}/acme/net/1.0.0/{LINUX}");
+    for dir in ["modules/far", &package] {
+        fixture.cx.write(&format!("unit/.terraform/{dir}/added.tf"), "");
+
+        run(&fixture, &["verify"]).expect_code(exit_code::VERIFICATION);
+        run(&fixture, &["verify", "--fix"]).expect_code(0);
+    }
+}
+
+#[test]
+fn old_run_in_place_does_not_hide_a_newer_working_copy() {
+    let fixture = unit_installed_in_place();
+    let copy = "unit/.terragrunt-cache/a/b";
+    fixture.cx.write(&format!("{copy}/main.tf"), remote_module_call());
+    fixture.install_in(copy, ["--no-cache"]).expect_code(0);
+    fixture.cx.write(&format!("{copy}/.terraform/modules/far/added.tf"), "");
+
+    // This makes the unit's directory newer than that of the working copy.
+    fixture.cx.write("unit/README.md", "");
+
+    run(&fixture, &["verify"]).expect_code(exit_code::VERIFICATION);
+}
