@@ -188,11 +188,18 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "TG_DOWNLOAD_DIR, TERRAGRUNT_DOWNLOAD",
         "Where `list` and `verify` look for the working copies of Terragrunt units.",
     ),
-    ("TG_WORKING_DIR", "Where Terragrunt starts. `exec` looks for units there."),
-    ("TG_TF_PATH", "The program that Terragrunt runs. Its name is a hint for `--tool`."),
     (
-        "TERRAGRUNT_TFPATH, ATMOS_COMPONENTS_TERRAFORM_COMMAND",
-        "`exec` warns if one of these or `TG_TF_PATH` bypasses its shims.",
+        "TG_WORKING_DIR, TERRAGRUNT_WORKING_DIR",
+        "Where Terragrunt starts. `exec` looks for units there.",
+    ),
+    (
+        "TG_TF_PATH, TERRAGRUNT_TFPATH",
+        "The program that Terragrunt runs. Its name is a hint for `--tool`. `exec` warns if it \
+         bypasses the shims.",
+    ),
+    (
+        "ATMOS_COMPONENTS_TERRAFORM_COMMAND",
+        "The program that Atmos runs. `exec` warns if it bypasses the shims.",
     ),
     (
         "TF_VAR_*",

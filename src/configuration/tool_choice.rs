@@ -76,9 +76,9 @@ impl ToolChoice {
     pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
         let settings = tofu_only_config_file(environment, home)
             .map(|file| ToolIndicators::single(Tool::Tofu, &file));
-        let program = environment.non_empty(environment::TG_TF_PATH);
-        let program =
-            program.and_then(|path| ToolIndicators::from_program(path, environment::TG_TF_PATH));
+        let program = environment
+            .first_non_empty(&[environment::TG_TF_PATH, environment::TERRAGRUNT_TFPATH])
+            .and_then(|(name, path)| ToolIndicators::from_program(path, name));
 
         let hints = program.or(settings).unwrap_or_else(|| installed_program_hints(environment));
         Self::from_hints(hints, "default")
@@ -339,8 +339,16 @@ mod tests {
 
     #[test]
     fn tool_is_detected_from_the_program_of_terragrunt() {
-        let variables = [("TG_TF_PATH".to_owned(), "/opt/bin/tofu".to_owned())];
-        let choice = ToolChoice::detect_on_machine(&variables.into_iter().collect(), None);
-        assert_eq!(choice, ToolChoice { tool: Tool::Tofu, chosen_by: ToolChoiceOrigin::Hints });
+        for (current, former, tool) in [
+            ("/opt/bin/tofu", "", Tool::Tofu),
+            ("", "/opt/bin/tofu", Tool::Tofu),
+            ("terraform", "tofu", Tool::Terraform),
+        ] {
+            let variables = [("TG_TF_PATH", current), ("TERRAGRUNT_TFPATH", former)];
+            let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
+
+            let choice = ToolChoice::detect_on_machine(&variables.into_iter().collect(), None);
+            assert_eq!(choice, ToolChoice { tool, chosen_by: ToolChoiceOrigin::Hints });
+        }
     }
 }

@@ -127,10 +127,13 @@ pub const TERRAGRUNT_DOWNLOAD: &str = "TERRAGRUNT_DOWNLOAD";
 /// The directory that Terragrunt starts in. Ignored if empty.
 pub const TG_WORKING_DIR: &str = "TG_WORKING_DIR";
 
+/// The former name of [`TG_WORKING_DIR`]. Ignored if empty.
+pub const TERRAGRUNT_WORKING_DIR: &str = "TERRAGRUNT_WORKING_DIR";
+
 /// The program that Atmos runs. Ignored if empty.
 pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
 
-/// The registry of Terragrunt's `tfr:///` sources. Ignored if empty.
+/// The registry of Terragrunt's `tfr:///` sources. It has no former name. Ignored if empty.
 pub const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
 
 /// Accepts pointers in place of the git-lfs files of a mirrored module.
@@ -368,6 +371,11 @@ impl Environment {
     /// The value of `name`, unless it is empty.
     pub fn non_empty(&self, name: &str) -> Option<&str> {
         self.get(name).filter(|value| !value.is_empty())
+    }
+
+    /// The name and the value of the first of these variables that is set and not empty.
+    pub fn first_non_empty<'n>(&self, names: &[&'n str]) -> Option<(&'n str, &str)> {
+        names.iter().find_map(|name| Some((*name, self.non_empty(name)?)))
     }
 
     /// The program `name` in the first directory of [`PATH`] that has it. On Windows, it may have

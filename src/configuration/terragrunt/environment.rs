@@ -29,14 +29,14 @@ impl UnitEnvironment {
         let allowed =
             allowed.iter().map(|name| (name.clone(), environment.get(name).map(str::to_owned)));
         let registry_host = environment.non_empty(environment::TG_TF_DEFAULT_REGISTRY_HOST);
-        let download_dir = environment.non_empty(environment::TG_DOWNLOAD_DIR);
-        let download_dir = download_dir.or(environment.non_empty(environment::TERRAGRUNT_DOWNLOAD));
+        let download_dir = environment
+            .first_non_empty(&[environment::TG_DOWNLOAD_DIR, environment::TERRAGRUNT_DOWNLOAD]);
 
         Self {
             allowed: allowed.collect(),
             registry_host: registry_host.map(str::to_owned),
             mirror_host: None,
-            download_dir: download_dir.map(PathBuf::from),
+            download_dir: download_dir.map(|(_, dir)| dir.into()),
         }
     }
 

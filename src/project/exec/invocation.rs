@@ -98,8 +98,9 @@ impl Invocation {
     /// The absolute directories in which Terragrunt may have started. It passes its own `PWD` on to
     /// the tool.
     pub(super) fn start_dirs(&self, environment: &Environment) -> Vec<PathBuf> {
-        let option =
-            self.working_dir.as_deref().or(environment.non_empty(environment::TG_WORKING_DIR));
+        let variable = environment
+            .first_non_empty(&[environment::TG_WORKING_DIR, environment::TERRAGRUNT_WORKING_DIR]);
+        let option = self.working_dir.as_deref().or(variable.map(|(_, dir)| dir));
         let current = environment.non_empty(environment::PWD).map(Path::new);
 
         // A wrapper script sets `PWD` to the working copy.
@@ -130,4 +131,21 @@ fn working_dir_option(args: &[OsString]) -> Option<String> {
 
     words.find(|word| matches!(*word, "--working-dir" | "--terragrunt-working-dir"))?;
     words.next().map(str::to_owned)
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_names_of_the_variable_select_the_start_directory() {
+        for name in ["TG_WORKING_DIR", "TERRAGRUNT_WORKING_DIR"] {
+            let variables = [("PWD", "/repository"), (name, "live")];
+            let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
+            let environment = Environment::from_iter(variables);
+
+            let invocation = Invocation::from_environment(&environment).unwrap();
+            assert_eq!(invocation.start_dirs(&environment), [Path::new("/repository/live")]);
+        }
+    }
 }
