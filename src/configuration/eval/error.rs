@@ -18,6 +18,16 @@ pub enum EvalError {
     /// The tool refuses the expression too, except inside `try` or `can`.
     #[error("{0}")]
     Invalid(String),
+    /// A value lacks an attribute of the path that selects a part of it.
+    ///
+    /// Lazy evaluation passes the path of a reference on to the definition that it names, so this
+    /// may be the fault of either. [`Self::in_reference`] finds out which.
+    #[error("{message}")]
+    MissingAttribute {
+        message: String,
+        /// How many names of the path follow the missing one.
+        following: usize,
+    },
     /// A variable or local has an invalid definition, which the tool refuses even inside `try`.
     #[error("`{}` is invalid: {message}", name.escape_debug())]
     InvalidDefinition {
@@ -186,11 +196,32 @@ impl EvalError {
         self
     }
 
+    /// Turns an invalid definition in another file into a failure of the call that reads that
+    /// file, which `try` catches.
+    pub(crate) fn in_read_file(self) -> Self {
+        if let Self::InvalidDefinition { .. } = self {
+            return Self::Invalid(self.to_string());
+        }
+        self
+    }
+
+    /// Makes a reference invalid if it names the missing attribute itself. `appended` is the end of
+    /// its path, which an outer reference has added.
+    pub(crate) fn in_reference(self, appended: &[&str]) -> Self {
+        if let Self::MissingAttribute { message, following } = &self
+            && *following >= appended.len()
+        {
+            return Self::invalid(message);
+        }
+        self
+    }
+
     /// Shortens the texts in the error. They quote the configuration, and every reference to a
     /// failed value copies its error.
     pub(crate) fn truncate(mut self) -> Self {
         let texts = match &mut self {
             Self::Invalid(text)
+            | Self::MissingAttribute { message: text, .. }
             | Self::NoValue { variable: text, .. }
             | Self::NotConstant { variable: text }
             | Self::Sensitive { name: text }
@@ -261,7 +292,7 @@ impl EvalError {
             Self::Restricted(ValueRestriction::UnreadableWorkspace { .. }) => {
                 "delete that file, or select the workspace with `TF_WORKSPACE`".to_owned()
             }
-            Self::Invalid(_) | Self::InvalidDefinition { .. } => {
+            Self::Invalid(_) | Self::MissingAttribute { .. } | Self::InvalidDefinition { .. } => {
                 "correct the expression or the file that sets the value".to_owned()
             }
             Self::Sensitive { .. }

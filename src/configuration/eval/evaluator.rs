@@ -321,21 +321,32 @@ impl<'e> Evaluator<'e> {
         let further_steps = path.len().saturating_sub(1) * STEP_COST;
         self.limit.charge(further_steps + path.iter().map(|name| name.len()).sum::<usize>())?;
 
+        self.eval_path(operand, &path, bindings, depth).map_err(|error| error.in_reference(rest))
+    }
+
+    /// Evaluates the part of `operand` that the attributes in `path` select.
+    fn eval_path(
+        &self,
+        operand: &Expression,
+        path: &[&str],
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
         if let Expression::Name(root) = operand
             && bindings.get(root).is_none()
         {
-            return self.references.resolve(root, &path, depth);
+            return self.references.resolve(root, path, depth);
         }
 
         if let Expression::Call(call) = operand
             && self.references.defines_function(&call.name)
         {
             let arguments = self.eval_arguments(call, bindings, depth)?;
-            let value = self.references.call(&call.name, &arguments, &path, depth)?;
+            let value = self.references.call(&call.name, &arguments, path, depth)?;
             return self.check_new_value(value);
         }
 
-        select(self.eval(operand, bindings, depth)?, &path)
+        select(self.eval(operand, bindings, depth)?, path)
     }
 
     fn eval_for(
@@ -625,15 +636,26 @@ fn split_attributes(mut expression: &Expression) -> (&Expression, Vec<&str>) {
 }
 
 /// The part of `value` that the attributes in `path` select.
-pub(crate) fn select(value: Value, path: &[&str]) -> EvalResult {
-    path.iter().try_fold(value, |operand, name| {
-        // `list.0` is a deprecated form of `list[0]`.
-        let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
-        if operand.as_mapping().is_some() || is_number {
-            return index_value(&operand, &Value::from(*name));
-        }
-        Err(no_such_element(name))
-    })
+pub(crate) fn select(mut value: Value, path: &[&str]) -> EvalResult {
+    for (index, name) in path.iter().enumerate() {
+        value = match select_attribute(&value, name) {
+            Err(EvalError::Invalid(message)) => {
+                let following = path.len() - index - 1;
+                return Err(EvalError::MissingAttribute { message, following });
+            }
+            attribute => attribute?,
+        };
+    }
+    Ok(value)
+}
+
+fn select_attribute(operand: &Value, name: &str) -> EvalResult {
+    // `list.0` is a deprecated form of `list[0]`.
+    let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
+    if operand.as_mapping().is_some() || is_number {
+        return index_value(operand, &Value::from(name));
+    }
+    Err(no_such_element(name))
 }
 
 fn index_value(operand: &Value, key: &Value) -> EvalResult {

@@ -50,7 +50,9 @@ pub(super) fn call(
         let file = scope.absolute(&expect_string(file)?);
         return match default {
             [default] if scope.find(&file)?.is_none() => select(default.clone(), path),
-            _ => Scope::new(scope.context, scope.load(&file)?).exposed(path, depth),
+            _ => Scope::new(scope.context, scope.load(&file)?)
+                .exposed(path, depth)
+                .map_err(EvalError::in_read_file),
         };
     }
 

@@ -197,7 +197,7 @@ impl<'s> Scope<'s> {
         let full_name = format!("{block_name}.{}", path.join("."));
         let Some(text) = block.get(*name) else {
             let message = format!("`{}` does not exist", full_name.escape_debug());
-            return Err(EvalError::Invalid(message));
+            return Err(EvalError::MissingAttribute { message, following: rest.len() });
         };
 
         let UnitContext { limit, values, .. } = self.context;
@@ -216,12 +216,24 @@ impl<'s> Scope<'s> {
         value
     }
 
+    /// The value at `path` in the locals. Terragrunt evaluates all locals before their uses, so
+    /// `try` does not catch a failure in the definition of one.
+    fn local(&self, path: &[&str], depth: usize) -> EvalResult {
+        let locals = &self.file.locals;
+        let [name, ..] = path else {
+            return object(locals.keys().map(String::as_str), |name| self.local(&[name], depth));
+        };
+
+        let value = self.block("local", locals, path, depth);
+        value.map_err(|error| error.in_definition(&format!("local.{name}")))
+    }
+
     /// The value at `path` in this file, as `expose` and `read_terragrunt_config` show it.
     pub(super) fn exposed(&self, path: &[&str], depth: usize) -> EvalResult {
         let file = &self.file;
         match path {
             [] => object(["locals", "inputs"], |name| self.exposed(&[name], depth)),
-            ["locals", rest @ ..] => self.block("local", &file.locals, rest, depth),
+            ["locals", rest @ ..] => self.local(rest, depth),
             _ if !file.includes.is_empty() => {
                 Err(EvalError::Unsupported("the merged settings of a file with `include`"))
             }
@@ -260,7 +272,7 @@ impl<'s> Scope<'s> {
 impl ReferenceResolver for Scope<'_> {
     fn resolve(&self, root: &str, path: &[&str], depth: usize) -> EvalResult {
         match root {
-            "local" => self.block(root, &self.file.locals, path, depth),
+            "local" => self.local(path, depth),
             "include" => self.resolve_include(path, depth),
             "values" => {
                 let file = self.load(&self.file.dir().join(VALUES_FILE))?;

@@ -160,6 +160,63 @@ fn only_what_the_source_needs_is_evaluated() {
     }
 }
 
+/// The value of `expression` in a unit whose `local.x` has this `definition`. The included file has
+/// a valid local and a broken one.
+fn value_with_local(definition: &str, expression: &str) -> String {
+    let root = "locals {\n map = { a = 1 }\n broken = file(\"no.json\")\n}\n";
+    let locals = format!("locals {{\n map = {{ a = 1 }}\n x = {definition}\n}}\n");
+    let unit = format!("{INCLUDE}{locals}{}", source_with(expression));
+
+    shown_value(&Repository::new(&[(UNIT, &unit), (ROOT, root)]))
+}
+
+#[test]
+fn try_and_can_do_not_catch_a_failure_in_the_definition_of_a_local() {
+    for (definition, argument, invalid) in [
+        ("get_env(\"UNSET\")", "local.x", "x"),
+        ("jsondecode(file(\"no.json\"))", "local.x.a", "x"),
+        ("{ a = file(\"no.json\") }", "local.x.a", "x"),
+        ("local.missing", "local.x.a", "x"),
+        ("local.map.missing", "local.x", "x"),
+        ("local.map.missing", "local.x.a.b", "x"),
+        ("merge(local.map.missing)", "local.x.a", "x"),
+        ("values.missing", "local[\"x\"]", "x"),
+        ("read_terragrunt_config(\"no.hcl\")", "local.x.locals.a", "x"),
+        ("read_terragrunt_config(\"../../root.hcl\")", "local.x.locals.broken", "x"),
+        ("get_env(\"UNSET\")", "read_terragrunt_config(local.x)", "x"),
+        ("1", "include.root.locals.broken", "broken"),
+    ] {
+        for expression in [format!("try({argument}, 0)"), format!("can({argument})")] {
+            let shown = value_with_local(definition, &expression);
+            let expected = format!("the source: `local.{invalid}` is invalid: ");
+            assert!(shown.starts_with(&expected), "{definition}, {expression}: {shown}");
+        }
+    }
+}
+
+#[test]
+fn try_catches_a_failure_of_its_own_argument() {
+    for (definition, argument) in [
+        ("file(\"unused.json\")", "local.missing"),
+        ("local.map", "local.x.missing"),
+        ("local.map", "local.x.missing.more"),
+        ("local.map.a", "local.x.missing"),
+        ("merge(local.map)", "local.x[\"missing\"]"),
+        ("read_terragrunt_config(\"../../root.hcl\")", "local.x.locals.missing"),
+        ("read_terragrunt_config(\"../../root.hcl\")", "local.x.locals.map.missing"),
+        ("read_terragrunt_config(\"../../root.hcl\")", "local.x.inputs.missing"),
+        ("read_terragrunt_config(\"no.hcl\", {})", "local.x.locals"),
+        ("try(read_terragrunt_config(\"../../root.hcl\"), {})", "local.x.locals"),
+        ("1", "values.missing"),
+        ("1", "include.root.locals.missing"),
+        ("1", "read_terragrunt_config(\"no.hcl\").locals.a"),
+        ("1", "read_terragrunt_config(\"../../root.hcl\").locals.broken"),
+    ] {
+        let shown = value_with_local(definition, &format!("try({argument}, \"default\")"));
+        assert_eq!(shown, "default", "{definition}, {argument}");
+    }
+}
+
 #[test]
 fn only_allowed_variables_are_read() {
     let repository = |expression| Repository::new(&[(UNIT, &source_with(expression))]);

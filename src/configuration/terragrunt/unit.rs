@@ -268,7 +268,12 @@ impl UnresolvedUnitPart {
     /// Whether evaluation found a mistake, such as a missing file, and not just a value that is
     /// unavailable.
     pub fn is_invalid(&self) -> bool {
-        matches!(self.reason, EvalError::Invalid(_))
+        matches!(
+            self.reason,
+            EvalError::Invalid(_)
+                | EvalError::MissingAttribute { .. }
+                | EvalError::InvalidDefinition { .. }
+        )
     }
 
     pub(crate) fn block(kind: &str, label: &str, reason: EvalError) -> Self {
