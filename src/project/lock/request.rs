@@ -71,7 +71,11 @@ impl LockRequest<'_> {
 
         match (self.is_upgrade, self.has_names()) {
             (false, _) => kept,
-            (true, false) => VersionOverrides::unlock_all(),
+            // A provider with unknown constraints stays pinned, so its version can be rejected.
+            (true, false) => VersionOverrides {
+                rejected_versions: self.rejected_versions,
+                ..VersionOverrides::unlock_all()
+            },
             (true, true) => VersionOverrides {
                 unpinned_providers: UnlockedDependencies::Only(
                     self.only_providers.iter().cloned().collect(),

@@ -23,7 +23,7 @@ use crate::resolve::conflict::{contradiction_error, explain_conflict, explain_mi
 use crate::resolve::diff::ProviderChange;
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
-use crate::roots::{ConfiguredRoot, SourceId};
+use crate::roots::{ConfiguredRoot, SourceId, UnresolvedConfig};
 
 /// A root module whose modules have been read, and whose providers are to be selected.
 pub(crate) struct ProviderSelection<'r> {
@@ -112,6 +112,7 @@ impl ProviderSelection<'_> {
                 policy,
                 inherited,
                 lacks_constraints: required.lacks_constraints(),
+                unresolved: &required.unresolved,
             });
         }
 
@@ -133,11 +134,12 @@ impl ProviderSelection<'_> {
 
         let name = addr.for_display(self.resolved.tool());
         let is_named = self.overrides.names_provider(addr);
+        let still_fits = |locked| self.constraints[addr].allows(locked, Prereleases::ExactOnly);
         if is_named {
             tracing::warn!(
                 "upgrading `{name}` also where its constraints are unknown; check that `init` accepts the version"
             );
-        } else if self.resolved.locks.provider_version(addr).is_some() {
+        } else if self.resolved.locks.provider_version(addr).is_some_and(still_fits) {
             hint!("`{name}` keeps its version where its constraints are unknown")
                 .and(hint!(
                     "upgrade it there with `init -upgrade`, or anyway with ",
@@ -170,6 +172,7 @@ struct VersionQuery<'r> {
     inherited: Option<&'r Version>,
     /// Whether a module that could not be read may have further constraints.
     lacks_constraints: bool,
+    unresolved: &'r UnresolvedConfig,
 }
 
 /// The version of each required provider, or why there is none, by root module index and address.
@@ -305,6 +308,7 @@ async fn select_for_provider<'r>(
                 let version = query.select(&available).await;
                 if let Ok(version) = &version {
                     warn_about_downgrade(&query, version);
+                    warn_about_unchecked_replacement(&query);
                 }
 
                 let all = available.versions.iter().map(|entry| &entry.version);
@@ -342,6 +346,17 @@ fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
         tracing::warn!(
             "`{}` is downgraded from {previous} to {selected}, because the locked version is no longer available",
             query.addr
+        );
+    }
+}
+
+/// Warns if a locked version is replaced although some constraints are unknown. The text names no
+/// version or root module, so that it is printed once for each provider.
+fn warn_about_unchecked_replacement(query: &VersionQuery<'_>) {
+    if query.rejected.is_some() && query.unresolved.may_constrain(query.addr) {
+        let name = query.addr.for_display(query.root.module.tool);
+        tracing::warn!(
+            "`{name}` needs another version where some of its constraints are unknown; check that `init` accepts the version"
         );
     }
 }

@@ -506,3 +506,36 @@ fn old_run_in_place_does_not_hide_a_newer_working_copy() {
 
     run(&fixture, &["verify"]).expect_code(exit_code::VERIFICATION);
 }
+
+/// The units `unit` and `other`, which cannot be read completely. Both have locked `acme/net` 1.0.0,
+/// and their source now has this `constraint`.
+fn two_unreadable_units(constraint: &str) -> Fixture {
+    let fixture = Fixture::standard();
+    let write_units = |more| {
+        write_unit(&fixture, "../app", more);
+        fixture.cx.write("other/terragrunt.hcl", fixture.cx.read("unit/terragrunt.hcl"));
+    };
+
+    write_units("");
+    for constraint in ["1.0.0", ">= 1.0.0"] {
+        fixture.root_in("app", [("acme/net", constraint)]);
+        fixture.run(["lock", "--recursive"]).expect_code(0);
+    }
+
+    write_units(UNKNOWN);
+    fixture.root_in("app", [("acme/net", constraint)]);
+    fixture
+}
+
+#[test]
+fn replacing_a_version_with_unknown_constraints_warns_once() {
+    for line in ["lock --recursive", "lock --recursive --upgrade"] {
+        let fixture = two_unreadable_units(">= 1.1.0");
+
+        let outcome = fixture.cx.run(line.split(' ')).expect_code(0);
+
+        assert_eq!(locked(&fixture)[0], "1.1.0");
+        assert_eq!(outcome.stderr.matches("constraints are unknown").count(), 1, "{outcome}");
+        assert!(!outcome.stderr.contains("keeps its version"), "{outcome}");
+    }
+}
