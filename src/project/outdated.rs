@@ -10,6 +10,7 @@ use provender_packages::report::{WriteMode, format_names};
 
 use crate::candidates::{
     UpgradeCandidates, UpgradeGoal, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
+    warn_about_unknown_constraints,
 };
 use crate::lock::LockOptions;
 use crate::resolve::ModuleReadMode;
@@ -76,7 +77,11 @@ pub async fn outdated(
     let mut planner = Box::pin(UpgradePlanner::new(&downloader, &request, files)).await?;
     Box::pin(planner.plan()).await;
 
-    Ok(OutdatedReport::new(&planner.roots, options))
+    let report = OutdatedReport::new(&planner.roots, options);
+    if options.is_check {
+        warn_about_unknown_constraints(&report.rows);
+    }
+    Ok(report)
 }
 
 impl OutdatedReport {

@@ -9,6 +9,7 @@ use provender_foundation::version::{
 };
 use provender_packages::module::prerelease_syntax;
 
+use crate::candidates::choice::UpgradeBlocker;
 use crate::candidates::files::VersionSpans;
 use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
 use crate::candidates::rewrite::{UpperBounds, lower_bound, rewrite_constraint};
@@ -117,7 +118,7 @@ pub(crate) struct Dependency {
     /// The error from listing the dependency's versions.
     pub(super) error: Option<Diagnostic>,
     /// Why the dependency has to keep its version, even if newer releases are available.
-    pub(super) blocked: Option<String>,
+    pub(super) blocked: Option<UpgradeBlocker>,
 }
 
 /// The newest releases that the release policy allows.
@@ -181,6 +182,10 @@ impl Dependency {
 
     pub(super) fn is_selected(&self) -> bool {
         self.selection == UpgradeRule::Selected
+    }
+
+    pub(super) fn has_unknown_constraints(&self) -> bool {
+        self.blocked == Some(UpgradeBlocker::UnknownConstraints)
     }
 
     /// Parses the texts of constraints by the rules for its kind of package.

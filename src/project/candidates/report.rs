@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use provender_foundation::diagnostic::hint;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
+use provender_packages::report::format_names;
 
 use crate::candidates::choice::{HeldBackRelease, UpgradeChoice};
 use crate::candidates::dependency::{
@@ -13,7 +15,7 @@ use crate::candidates::dependency::{
 use crate::candidates::planner::UpgradePlan;
 use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
 use crate::candidates::rewrite::lower_bound;
-use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
+use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot, unknown_constraints_hint};
 
 /// The versions of a provider or a module call in one root module.
 #[derive(Debug)]
@@ -29,7 +31,7 @@ pub struct UpgradeCandidates {
     pub current: Option<Release>,
     /// Why `current` is deprecated.
     pub deprecation: Option<String>,
-    /// The newest version that the constraints allow.
+    /// The newest version that the constraints allow. If some are unknown, the version that stays.
     pub allowed: Option<Release>,
     /// The release that `upgrade` selects. `None` if no release fits, or if the upgrade removes the
     /// dependency.
@@ -43,6 +45,8 @@ pub struct UpgradeCandidates {
     pub unchecked: Option<&'static str>,
     /// Whether the dependency can move to another version within its constraints.
     pub is_behind: bool,
+    /// Whether the provider keeps its version, because some of its constraints are unknown.
+    pub has_unknown_constraints: bool,
     /// How far the run may upgrade the dependency.
     pub goal: UpgradeGoal,
 }
@@ -53,12 +57,39 @@ impl UpgradeCandidates {
         self.compatible.is_some() && self.compatible != self.current
     }
 
-    /// Whether the newest version needs `--major`.
+    /// Whether to advise `--major`. That option does not help against unknown constraints.
+    pub fn needs_major(&self) -> bool {
+        self.has_new_major() && !self.has_unknown_constraints
+    }
+
+    /// Whether the newest version is incompatible with the one that `upgrade` selects.
     pub fn has_new_major(&self) -> bool {
         let reached = self.compatible.as_ref().or(self.current.as_ref());
         reached.zip(self.newest.as_ref()).is_some_and(|(reached, newest)| {
             newest > reached && !newest.version.is_compatible_with(&reached.version)
         })
+    }
+}
+
+/// Warns once for each provider that has a newer release, but keeps its version because its
+/// constraints are unknown.
+pub(crate) fn warn_about_unknown_constraints(rows: &[UpgradeCandidates]) {
+    let mut held = BTreeMap::<_, Vec<_>>::new();
+    for row in rows {
+        // A version that the user has named gets an error instead.
+        let is_named = matches!(row.goal, UpgradeGoal::Exactly(_));
+        let has_newer = row.held_back.is_some() || row.has_new_major();
+        if row.has_unknown_constraints && has_newer && !is_named {
+            held.entry(row.package.to_string()).or_default().extend(&row.root);
+        }
+    }
+
+    for (name, roots) in held {
+        let mut warning = hint!("`{name}` keeps its version where its constraints are unknown");
+        if !roots.is_empty() {
+            warning = warning.text(format!(" ({})", format_names(&roots)));
+        }
+        warning.and(unknown_constraints_hint(name).for_roots(roots)).warn();
     }
 }
 
@@ -115,6 +146,13 @@ impl UpgradePlan<'_> {
             .iter()
             .find(|release| Some(*release) == dependency.current.as_ref());
 
+        // `allowed` is what `lock --upgrade` selects, which does not guess at unknown constraints.
+        let has_unknown_constraints = dependency.has_unknown_constraints();
+        let allowed = match dependency.keepable(&dependency.constraints) {
+            Some(kept) if has_unknown_constraints => Some(kept.clone()),
+            Some(_) | None => newest.allowed,
+        };
+
         UpgradeCandidates {
             package: dependency.package.clone(),
             id: dependency.id.clone(),
@@ -123,13 +161,14 @@ impl UpgradePlan<'_> {
             locked: dependency.locked.clone(),
             current: dependency.current.clone(),
             deprecation: listed.and_then(|release| release.deprecation.clone()),
-            allowed: newest.allowed,
+            allowed,
             compatible: choice.and_then(|choice| choice.release.clone()),
             newest: newest.stable,
             newer_prerelease: newest.prerelease,
             held_back,
             unchecked: dependency.unchecked,
             is_behind,
+            has_unknown_constraints,
             goal: dependency.goal.clone(),
         }
     }

@@ -42,6 +42,7 @@ pub(crate) use overrides::{RejectedVersions, UnlockedDependencies, VersionOverri
 pub(crate) use parsed_root::{ParsePurpose, ParsedRoot};
 pub(crate) use providers::{
     ProviderSelection, downgrade_error, lock_again, select_providers, source_version_error,
+    unknown_constraints_hint,
 };
 pub use required_packages::{
     NamedRoot, RequiredPackages, RequiredProviderVersions, find_required_packages,

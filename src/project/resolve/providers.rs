@@ -9,7 +9,7 @@ use tracing::Instrument;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Location, LocationStyle, LockSuggestion, Suggestion, hint,
+    Diagnostic, ErrorKind, Hint, Location, LocationStyle, LockSuggestion, Suggestion, hint,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
@@ -141,10 +141,7 @@ impl ProviderSelection<'_> {
             );
         } else if self.resolved.locks.provider_version(addr).is_some_and(still_fits) {
             hint!("`{name}` keeps its version where its constraints are unknown")
-                .and(hint!(
-                    "upgrade it there with `init -upgrade`, or anyway with ",
-                    Suggestion::relock(name)
-                ))
+                .and(unknown_constraints_hint(name))
                 .warn();
         }
         is_named
@@ -205,6 +202,11 @@ fn locked_version(
         ProviderChange::Rejected { locked: locked.clone(), constraints: constraints.clone() };
     let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
     Err(error.hint(update_locks_hint(lock_again(change.needs_downgrade()))))
+}
+
+/// How to upgrade the provider `name` in the root modules where its constraints are unknown.
+pub(crate) fn unknown_constraints_hint(name: String) -> Hint {
+    hint!("upgrade it there with `init -upgrade`, or anyway with ", Suggestion::relock(name))
 }
 
 /// The command for providers whose locked versions no longer fit.

@@ -10,7 +10,9 @@ use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Summary, WriteMode};
 
-use crate::candidates::{UpgradeGoals, UpgradePlanner, UpgradeRequest};
+use crate::candidates::{
+    UpgradeGoals, UpgradePlanner, UpgradeRequest, warn_about_unknown_constraints,
+};
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
 use crate::resolve::{ModuleReadMode, UnusedEntries};
 use crate::roots::{
@@ -68,6 +70,7 @@ pub async fn upgrade(
     }
 
     let mut report = result?;
+    warn_about_unknown_constraints(&report.candidates);
     if options.needs_details {
         report.changes.look_up_details(&roots, context.settings.jobs).await;
     }

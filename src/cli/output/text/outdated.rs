@@ -143,14 +143,16 @@ fn deprecation_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
 
 /// A sentence for each release that is held back, and each reason. Releases that are too new are
 /// left out, because a warning has already named them.
-pub(super) fn held_back_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
-    let mut grouped: BTreeMap<_, BTreeMap<&String, BTreeSet<String>>> = BTreeMap::new();
+pub(super) fn held_back_lines<'r>(
+    rows: impl IntoIterator<Item = &'r UpgradeCandidates>,
+) -> Vec<String> {
+    let mut grouped: BTreeMap<_, BTreeMap<&str, BTreeSet<String>>> = BTreeMap::new();
     for row in rows {
-        if let Some(HeldBackRelease { release, blocker: UpgradeBlocker::Other(reason) }) =
-            &row.held_back
+        if let Some(HeldBackRelease { release, blocker }) = &row.held_back
+            && !matches!(blocker, UpgradeBlocker::TooNew { .. })
         {
             let reasons = grouped.entry((row.package.to_string(), release)).or_default();
-            reasons.entry(reason).or_default().extend(row.root.clone());
+            reasons.entry(blocker.reason()).or_default().extend(row.root.clone());
         }
     }
 
@@ -208,7 +210,7 @@ fn summary_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
     };
     let mut lines = vec![format!("{} can be upgraded{allowed}", parts.join(" and "))];
 
-    match count(&checked, UpgradeCandidates::has_new_major) {
+    match count(&checked, UpgradeCandidates::needs_major) {
         0 => {}
         1 => lines.push("1 has a version that needs `--major`".to_owned()),
         majors => lines.push(format!("{majors} have versions that need `--major`")),

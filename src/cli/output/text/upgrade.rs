@@ -61,7 +61,9 @@ impl Report for UpgradeReport {
 
 /// Reports the dependencies that are held back, are not checked, or need `--major`.
 fn print_blockers(report: &UpgradeReport, printer: &Printer) {
-    for line in held_back_lines(&report.candidates) {
+    // A provider with unknown constraints already has a warning, with a hint.
+    let rows = report.candidates.iter().filter(|row| !row.has_unknown_constraints);
+    for line in held_back_lines(rows) {
         tracing::warn!("{line}");
     }
 
@@ -79,7 +81,7 @@ fn print_blockers(report: &UpgradeReport, printer: &Printer) {
 fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
     let releases: BTreeSet<_> = rows
         .iter()
-        .filter(|row| row.goal == UpgradeGoal::Compatible && row.has_new_major())
+        .filter(|row| row.goal == UpgradeGoal::Compatible && row.needs_major())
         .filter_map(|row| Some(format!("`{}` {}", row.package, row.newest.as_ref()?)))
         .collect();
 

@@ -22,7 +22,7 @@ use crate::candidates::dependency::{
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
 use crate::candidates::rewrite::{UpperBounds, rewrite_constraint};
-use crate::resolve::downgrade_error;
+use crate::resolve::{downgrade_error, unknown_constraints_hint};
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,6 +30,8 @@ pub enum UpgradeBlocker {
     /// The release is below the minimum age or, if `until` is `None`, newer than `not_after`. The
     /// user has already been warned.
     TooNew { until: Option<Timestamp> },
+    /// A part of the configuration that was not read may have constraints on the provider.
+    UnknownConstraints,
     /// Any other reason, worded to follow "it is held back: ".
     Other(String),
 }
@@ -39,9 +41,11 @@ impl UpgradeBlocker {
         Self::Other(format!("it is not published for `{platform}`"))
     }
 
-    pub(crate) fn reason(&self) -> &str {
+    /// The text that follows "it is held back: ".
+    pub fn reason(&self) -> &str {
         match self {
             Self::TooNew { .. } => "it is too new",
+            Self::UnknownConstraints => "an unresolved part may exclude it",
             Self::Other(reason) => reason,
         }
     }
@@ -102,8 +106,8 @@ impl UpgradeChoice {
         constraints: Vec<Constraint>,
         mut rejections: RejectedReleases,
     ) -> Self {
-        if let Some(reason) = &dependency.blocked {
-            rejections.rest = Some(UpgradeBlocker::Other(reason.clone()));
+        if let Some(blocker) = &dependency.blocked {
+            rejections.rest = Some(blocker.clone());
         }
 
         // Reject deprecated releases, unless the user has asked for an exact version.
@@ -270,7 +274,12 @@ impl UpgradeChoice {
             if let Some(held_back) = self.held_back() {
                 let error = ErrorKind::NotFound.error(held_back.blocker.reason());
                 let error = error.context(format!("cannot select `{package}` {version}"));
-                return Some(error.hint("name another version, or edit the constraints by hand"));
+                let hint = if dependency.has_unknown_constraints() {
+                    unknown_constraints_hint(package.to_string())
+                } else {
+                    hint!("name another version, or edit the constraints by hand")
+                };
+                return Some(error.hint(hint));
             }
         }
 

@@ -14,6 +14,7 @@ use provender_foundation::fs::normalize_path;
 use provender_foundation::version::{VersionConstraints, VersionTag};
 use provender_packages::module::{GitModule, find_lock_entry};
 
+use crate::candidates::choice::UpgradeBlocker;
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
 use crate::candidates::goals::UpgradeGoals;
@@ -132,9 +133,10 @@ impl DependencyReader<'_> {
         if let Some(key) = required.unresolved.calls.first()
             && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
         {
-            dependency.blocked = Some(format!("module `{key}` was not read, and may exclude it"));
+            let reason = format!("module `{key}` was not read, and may exclude it");
+            dependency.blocked = Some(UpgradeBlocker::Other(reason));
         } else if required.unresolved.may_constrain(addr) {
-            dependency.blocked = Some("an unresolved part may exclude it".to_owned());
+            dependency.blocked = Some(UpgradeBlocker::UnknownConstraints);
         }
 
         for (key, declared) in required.graph.dependents(addr) {
@@ -185,7 +187,8 @@ impl DependencyReader<'_> {
         let mut dependency = Dependency::new(id, package, self.root.tool);
         dependency.is_own = !DependencyGraph::is_downloaded(&written.location);
         if matches!(called.package, CallPackage::Failed { mismatch: Some(_), .. }) {
-            dependency.blocked = Some("its package differs from the locked one".to_owned());
+            let reason = "its package differs from the locked one".to_owned();
+            dependency.blocked = Some(UpgradeBlocker::Other(reason));
         }
 
         let mut git = None;

@@ -218,11 +218,8 @@ fn provider_with_unknown_constraints_is_upgraded_only_by_name() {
         fixture.cx.write(LOCK, &stale);
         write_unit(&fixture, source, more);
 
-        for (command, reason) in [
-            (&["upgrade"][..], "an unresolved part may exclude it"),
-            (&["lock", "--upgrade"], "keeps its version where its constraints are unknown"),
-            (&["install", "--upgrade"], "keeps its version where its constraints are unknown"),
-        ] {
+        let reason = "keeps its version where its constraints are unknown";
+        for command in [&["upgrade"][..], &["lock", "--upgrade"], &["install", "--upgrade"]] {
             let outcome = run(&fixture, command).expect_code(0);
             assert!(outcome.to_string().contains(reason), "{outcome}");
             assert_eq!(fixture.cx.read(LOCK), stale, "{outcome}");
@@ -538,4 +535,30 @@ fn replacing_a_version_with_unknown_constraints_warns_once() {
         assert_eq!(outcome.stderr.matches("constraints are unknown").count(), 1, "{outcome}");
         assert!(!outcome.stderr.contains("keeps its version"), "{outcome}");
     }
+}
+
+#[test]
+fn held_provider_gets_a_hint_that_upgrades_it() {
+    let fixture = two_unreadable_units(">= 1.0.0");
+    let run = |line: &str| fixture.cx.run(line.split(' ').chain(["--recursive"]));
+    let hint = "upgrade it there with `init -upgrade`, or anyway with `provender ";
+
+    let row = run("outdated --json").expect_code(0).result()["outdated"][0].clone();
+    assert_eq!([&row["allowed"], &row["newest"]], ["1.0.0", "2.0.0"]);
+
+    let named = format!("upgrade {HOST}/acme/net@1.1.0");
+    run(&named).expect_failure(exit_code::NOT_FOUND, hint);
+    for line in ["upgrade", "upgrade --major", "upgrade --check", "outdated --check"] {
+        let outcome = run(line).expect_code(0);
+
+        assert_eq!(outcome.stderr.matches(hint).count(), 1, "{outcome}");
+        assert!(outcome.stderr.contains("are unknown (`other`, `unit`)"), "{outcome}");
+        assert!(!outcome.to_string().contains("--major"), "{outcome}");
+    }
+    assert_eq!(locked(&fixture)[0], "1.0.0");
+
+    let warning = run("upgrade").stderr;
+    let command = warning.split_once(hint).unwrap().1.split('`').next().unwrap();
+    fixture.cx.run(command.split(' ')).expect_code(0);
+    assert_eq!(locked(&fixture)[0], "2.0.0");
 }
