@@ -26,8 +26,8 @@ mod verify;
 mod versions;
 
 pub use candidates::{
-    DependencyAddr, EditedFile, HeldBackRelease, Release, UpgradeBlocker, UpgradeCandidates,
-    UpgradeGoal, UpgradeGoals,
+    ConstraintChange, DependencyAddr, EditedFile, HeldBackRelease, Release, UpgradeBlocker,
+    UpgradeCandidates, UpgradeGoal, UpgradeGoals,
 };
 pub use exec::{
     ExecRequest, ImpliedMirror, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool,

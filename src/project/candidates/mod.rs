@@ -36,7 +36,7 @@ pub use files::EditedFile;
 pub use goals::UpgradeGoals;
 pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
 pub use release::{DependencyAddr, Release};
-pub use report::UpgradeCandidates;
+pub use report::{ConstraintChange, UpgradeCandidates};
 pub(crate) use report::{ResolvedReleases, warn_about_unknown_constraints};
 pub(crate) use sources::ReleaseLists;
 pub(crate) use unselected_roots::{UnselectedRoot, UnselectedRoots};

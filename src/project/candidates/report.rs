@@ -93,6 +93,15 @@ pub(crate) fn warn_about_unknown_constraints(rows: &[UpgradeCandidates]) {
     }
 }
 
+/// A constraint that an upgrade edits. Both texts are only the constraint or the version in a tag,
+/// because the rest of its line may be secret (promise 5).
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ConstraintChange {
+    pub package: DependencyAddr,
+    pub old: String,
+    pub new: String,
+}
+
 /// The release of each dependency in one resolution of a root module; `None` if it has none.
 pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, DependencyAddr), Option<Release>>;
 
@@ -110,6 +119,23 @@ impl UpgradePlan<'_> {
             }
         }
         rows
+    }
+
+    /// The constraints that are edited although their dependency keeps its version, as after the
+    /// user has lowered a pin.
+    pub(crate) fn constraint_changes(&self) -> Vec<ConstraintChange> {
+        let mut changes = Vec::new();
+        for choice in self.choices.values().filter(|choice| choice.new_release().is_none()) {
+            for constraint in &choice.unshared {
+                let edit = constraint.spans().and_then(|spans| choice.edits.get(&spans.version));
+                changes.extend(edit.map(|new| ConstraintChange {
+                    package: choice.dependency.package.clone(),
+                    old: constraint.text.clone(),
+                    new: new.clone(),
+                }));
+            }
+        }
+        changes
     }
 
     /// How many module calls have a source that cannot be computed, and so have no row.

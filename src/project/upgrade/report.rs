@@ -8,7 +8,9 @@ use serde::{Serialize, Serializer};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
 
-use crate::candidates::{EditedFile, HeldBackRelease, Release, UpgradeCandidates};
+use crate::candidates::{
+    ConstraintChange, EditedFile, HeldBackRelease, Release, UpgradeCandidates,
+};
 use crate::roots::RunSummary;
 use crate::upgrade::changes::VersionChanges;
 
@@ -19,6 +21,8 @@ pub struct UpgradeReport {
     /// The paths of `files` are shown relative to this directory.
     pub dir: PathBuf,
     pub changes: VersionChanges,
+    /// The edits that `changes` does not explain, because the version stays.
+    pub constraint_changes: BTreeSet<ConstraintChange>,
     /// The rows that `outdated` would have shown.
     pub candidates: Vec<UpgradeCandidates>,
     pub write_mode: WriteMode,

@@ -11,7 +11,7 @@ use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Summary, WriteMode};
 
 use crate::candidates::{
-    UpgradeGoals, UpgradePlanner, UpgradeRequest, warn_about_unknown_constraints,
+    UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest, warn_about_unknown_constraints,
 };
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
 use crate::resolve::{ModuleReadMode, UnusedEntries};
@@ -132,6 +132,11 @@ async fn upgrade_roots(
         files,
         dir: dir.to_owned(),
         changes,
+        constraint_changes: planner
+            .roots
+            .iter()
+            .flat_map(UpgradePlan::constraint_changes)
+            .collect(),
         candidates,
         write_mode,
         is_check,

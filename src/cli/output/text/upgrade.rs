@@ -8,8 +8,8 @@ use jiff::Timestamp;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{WriteMode, pluralize};
 use provender_project::{
-    ChangeDetails, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport, VersionChange,
-    VersionChanges,
+    ChangeDetails, ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport,
+    VersionChange, VersionChanges,
 };
 
 use crate::output::abbreviation::{format_long_list, is_verbose};
@@ -88,11 +88,15 @@ fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
     Vec::from_iter(releases)
 }
 
-/// The changed versions and the edited files.
+/// The changed versions and constraints, and the edited files.
 fn result_lines(report: &UpgradeReport) -> Vec<String> {
     let mut lines = Vec::from_iter(change_lines(&report.changes));
     if lines.is_empty() {
         lines.push("no version changes".to_owned());
+    }
+
+    for ConstraintChange { package, old, new } in &report.constraint_changes {
+        lines.push(format!("~ `{package}` constraint \"{old}\" -> \"{new}\""));
     }
 
     let verb = match report.write_mode {

@@ -453,3 +453,26 @@ fn excluded_example_holds_its_module_back_only_with_a_lock_file() {
     assert!(stderr.contains("check the constraints in `examples/a`"), "{stderr}");
     assert!(locks_version(&fixture, ".", "2.0.0"));
 }
+
+#[test]
+fn constraint_that_is_edited_without_a_new_version_is_printed() {
+    let fixture = with_module("");
+    let write_pins = |net: &str, module: &str| {
+        let call = constrained_module_call(&format!("\"{module}\" # hunter2"));
+        fixture.cx.write("main.tf", required_providers([("acme/net", net)]) + &call);
+    };
+    write_pins("1.2.0", "1.1.0");
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    write_pins("1.1.0", "~> 1.0.0");
+
+    assert_snapshot!(run_upgrade(&fixture, &[]), @r#"
+    code: 0
+    --- stdout
+    no version changes
+    ~ registry.example.test/acme/net constraint "1.1.0" -> "1.2.0"
+    ~ registry.example.test/acme/far/any constraint "~> 1.0.0" -> "~> 1.1.0"
+    edited main.tf
+    kept 1 provider package (1.3 KiB) and 1 module
+    --- stderr
+    "#);
+}
