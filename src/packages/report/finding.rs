@@ -130,38 +130,38 @@ impl FindingKind {
                 .fixable(),
             Self::ChangedKey => FindingKindSpec::new("changed-key", ErrorKind::Verification, "the signing key is not one of those that are known for the provider")
                 .invalidating_verdict()
-                .with_hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with `provender mirror ADDRESS@VERSION --accept-new-keys` and the same `--mirror` and `--keys`")),
+                .with_hint(changed_key_hint),
             Self::ExpiredKey => FindingKindSpec::new("expired-key", ErrorKind::Verification, "the signing key has expired, and `--expired-keys reject` is set")
                 .invalidating_verdict()
-                .with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
+                .with_hint(|_| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
             Self::UnpublishedHash => FindingKindSpec::new("unpublished-hash", ErrorKind::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced")
-                .with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
+                .with_hint(|_| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
             Self::UncheckedHash => FindingKindSpec::new("unchecked-hash", ErrorKind::Verification, "a locked hash cannot be checked, because it may belong to a platform that the mirror lacks")
-                .with_hint(|| hint!("add a missing platform to the mirror with `provender mirror ADDRESS@VERSION --platform OS_ARCH --to MIRROR`").or(hint!("run the check against the origin registry"))),
+                .with_hint(missing_platform_hint),
             Self::WrongIndex => FindingKindSpec::new("wrong-index", ErrorKind::Verification, "an index, or another document for clients, is missing or does not match the catalog")
                 .fixable(),
             Self::NotPublished => FindingKindSpec::new("not-published", ErrorKind::NotFound, "the registry does not have the version, or not for any of the platforms")
-                .with_hint(|| hint!("run ", Suggestion::relock("ADDRESS".to_owned()), " to select another version").and("a mirror may still have this one")),
+                .with_hint(not_published_hint),
             Self::Missing => FindingKindSpec::new("missing", ErrorKind::Difference, "a file, package or module is missing")
                 .invalidating_verdict()
                 .fixable(),
             Self::Unlocked => FindingKindSpec::new("unlocked", ErrorKind::Difference, "a package or module is not in the lock file, or the `h1` hash of an installed provider is not")
-                .with_hint(|| update_locks_hint(LockSuggestion::repair())),
+                .with_hint(|_| update_locks_hint(LockSuggestion::repair())),
             Self::MovedSource => FindingKindSpec::new("moved-source", ErrorKind::Difference, "Terragrunt would download another commit or version of a unit's source than the locked one")
-                .with_hint(|| hint!("name a tag, a commit or an exact version in the source").or(hint!("accept the new one with ", Suggestion::relock("module.terragrunt-source".to_owned())))),
+                .with_hint(|_| hint!("name a tag, a commit or an exact version in the source").or(hint!("accept the new one with ", Suggestion::relock("module.terragrunt-source".to_owned())))),
             Self::Incomparable => FindingKindSpec::new("incomparable", ErrorKind::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory")
-                .with_hint(|| hint!("run ", Suggestion::lock(), " to add the `h1` and `zh` hashes of the package that the registry publishes")),
+                .with_hint(|_| hint!("run ", Suggestion::lock(), " to add the `h1` and `zh` hashes of the package that the registry publishes")),
             Self::NotExecutable => FindingKindSpec::new("not-executable", ErrorKind::Difference, "the plugin of an installed package is not executable")
                 .fixable()
-                .with_hint(|| hint!("run with `--fix` to make the plugin executable again")),
+                .with_hint(|_| hint!("run with `--fix` to make the plugin executable again")),
             Self::Leftover => FindingKindSpec::new("leftover", ErrorKind::Difference, "an interrupted run left a git bundle, or a hidden `.terraform-provider-*.zip` that `terraform providers mirror` may use as the package")
                 .fixable(),
             Self::UnexpectedFile => FindingKindSpec::new("stray", ErrorKind::Difference, "a file that no catalog or index explains; the tools may install from it")
-                .with_hint(|| hint!("add the package with `provender mirror`, or with `provender publish` if it is your own release").and("move any other file elsewhere, since it may be the only copy")),
+                .with_hint(|_| hint!("add the package with `provender mirror`, or with `provender publish` if it is your own release").and("move any other file elsewhere, since it may be the only copy")),
             Self::ManuallyEdited => FindingKindSpec::new("hand-edited", ErrorKind::Difference, "a lock file has a list of hashes that no tool would write")
-                .with_hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(Suggestion::lock(), " writes it as the tools do"))),
+                .with_hint(|_| hint!("compare the lock file with its last reviewed version").and(hint!(Suggestion::lock(), " writes it as the tools do"))),
             Self::InvalidLockFile => FindingKindSpec::new("bad-lock", ErrorKind::Local, "a lock file cannot be parsed, or has an unresolved merge conflict")
-                .with_hint(|| hint!(Suggestion::lock(), " repairs `constraints`").and(hint!("after a merge conflict, take the main branch's lock files, run ", Suggestion::lock(), ", and repeat your own upgrades"))),
+                .with_hint(|_| hint!(Suggestion::lock(), " repairs `constraints`").and(hint!("after a merge conflict, take the main branch's lock files, run ", Suggestion::lock(), ", and repeat your own upgrades"))),
         }
     }
 
@@ -190,9 +190,29 @@ impl FindingKind {
         self.spec().fixability
     }
 
-    pub(crate) fn hint(self) -> Option<Hint> {
-        self.spec().hint.map(|hint| hint())
+    pub(crate) fn hint(self, subject: &FindingSubject) -> Option<Hint> {
+        self.spec().hint.map(|hint| hint(subject))
     }
+}
+
+fn changed_key_hint(subject: &FindingSubject) -> Hint {
+    hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ")
+        .item(format!("`provender mirror {} --accept-new-keys`", subject.to_argument()))
+        .text(" and the same `--mirror` and `--keys`")
+}
+
+fn missing_platform_hint(subject: &FindingSubject) -> Hint {
+    hint!("add a missing platform to the mirror with ")
+        .item(format!(
+            "`provender mirror {} --platform OS_ARCH --to MIRROR`",
+            subject.to_argument()
+        ))
+        .or("run the check against the origin registry")
+}
+
+fn not_published_hint(subject: &FindingSubject) -> Hint {
+    let lock = subject.address().map_or_else(Suggestion::lock_newest, Suggestion::relock);
+    hint!("run ", lock, " to select another version").and("a mirror may still have this one")
 }
 
 struct FindingKindSpec {
@@ -202,7 +222,7 @@ struct FindingKindSpec {
     invalidates_verdict: bool,
     fixability: Fixability,
     /// Builds the hint. It is a function, because most lookups need only the other fields.
-    hint: Option<fn() -> Hint>,
+    hint: Option<fn(&FindingSubject) -> Hint>,
 }
 
 impl FindingKindSpec {
@@ -222,13 +242,13 @@ impl FindingKindSpec {
     }
 
     fn fixable(self) -> Self {
-        let hint = || {
+        let hint = |_: &FindingSubject| {
             hint!("after finding the cause, run with `--fix` to restore what is changed or missing")
         };
         Self { fixability: Fixability::Automatic, hint: Some(hint), ..self }
     }
 
-    fn with_hint(self, hint: fn() -> Hint) -> Self {
+    fn with_hint(self, hint: fn(&FindingSubject) -> Hint) -> Self {
         Self { hint: Some(hint), ..self }
     }
 }
@@ -250,6 +270,12 @@ impl FindingSubject {
     pub fn version_text(&self) -> Option<String> {
         let module_version = self.module.as_ref().and_then(|module| module.version.clone());
         self.version.as_ref().map(ToString::to_string).or(module_version)
+    }
+
+    /// The address and any version as one argument of a command: `ADDRESS@VERSION`.
+    fn to_argument(&self) -> String {
+        let parts: Vec<_> = self.address().into_iter().chain(self.version_text()).collect();
+        parts.join("@")
     }
 
     /// A provider as a whole, without a version or platform.
@@ -355,6 +381,21 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+
+    #[test]
+    fn hints_name_the_address_and_the_version_of_their_subject() {
+        let addr = "example.com/acme/net".parse().unwrap();
+        let subject = FindingSubject::version(&addr, &"1.2.3".parse().unwrap());
+        let text = |kind: FindingKind| format!("{:?}", kind.hint(&subject));
+
+        for hint in FindingKind::ALL.map(text) {
+            assert!(!hint.contains("ADDRESS") && !hint.contains("VERSION"), "{hint}");
+        }
+        for hint in [FindingKind::ChangedKey, FindingKind::UncheckedHash].map(text) {
+            assert!(hint.contains("mirror example.com/acme/net@1.2.3 --"), "{hint}");
+        }
+        assert!(text(FindingKind::NotPublished).contains("example.com/acme/net"));
+    }
 
     #[test]
     fn every_kind_is_listed_once_with_a_unique_name() {

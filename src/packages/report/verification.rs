@@ -295,5 +295,5 @@ fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
         return Some(update_locks_hint(LockSuggestion::repair().platform(platform)));
     }
 
-    finding.hint.clone().or_else(|| finding.kind.hint())
+    finding.hint.clone().or_else(|| finding.kind.hint(&finding.subject))
 }

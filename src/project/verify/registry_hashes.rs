@@ -161,6 +161,8 @@ fn unowned_findings(owners: &HashOwners, id: &PackageId, unowned: &[&PackageHash
                 "the hash may be forged; where the registry is reachable, check it with ",
                 Suggestion::VerifyWithoutMirror
             )
+            .and("it may also be that of the release's manifest, which no plain mirror knows")
+            .and("see the guide to Artifactory and Nexus")
         });
         findings.push(Finding { hint, ..finding });
     }
