@@ -320,5 +320,7 @@ fn no_match_hint(pattern: &PackagePattern, written: &PackagePattern) -> String {
     if is_public(host) {
         return check;
     }
-    format!("{check}; if the packages are private, run `provender login {host}`")
+    format!(
+        "{check}; if the packages are private and you have no token, run `provender login {host}`"
+    )
 }

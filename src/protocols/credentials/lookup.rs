@@ -58,6 +58,8 @@ pub struct Credentials {
     /// By host, the file with a token that is ignored because `TF_CLI_CONFIG_FILE` is set. The
     /// tools ignore these files, too.
     ignored_token_files: BTreeMap<Hostname, PathBuf>,
+    /// The credentials file, which is the only file that `login` edits.
+    pub(super) login_file: Option<PathBuf>,
     helper: Option<CredentialsHelper>,
     cache: Arc<SingleFlightCache<Hostname, Option<HostCredentials>>>,
 }
@@ -205,16 +207,19 @@ impl Credentials {
             Some(source) if usable.is_none() => {
                 hint!("the block in {source} has no usable token; set its `token`")
             }
-            Some(source @ CredentialsSource::File(location)) => CliConfig::renewal_hint(
-                &location.file,
-            )
-            .map_or_else(
-                || {
-                    hint!("the token in {source} may have expired or lack access to this address")
-                        .and(log_in)
-                },
-                Hint::from,
-            ),
+            Some(source @ CredentialsSource::File(location)) => {
+                let problem =
+                    hint!("the token in {source} may have expired or lack access to this address");
+
+                // `login` refuses to replace a token in any other file than its own.
+                if self.login_file.as_ref() == Some(&location.file) {
+                    problem.and(log_in)
+                } else if let Some(renewal) = CliConfig::renewal_hint(&location.file) {
+                    renewal.into()
+                } else {
+                    problem.and("put a new token there")
+                }
+            }
             Some(source @ CredentialsSource::Helper(_)) => {
                 hint!("the token from {source} may have expired or lack access to this address")
                     .and(log_in)

@@ -35,6 +35,8 @@ impl CredentialsPaths {
     /// warning if the configured helper is not installed.
     pub fn credentials(&self, environment: &Environment, config: &CliConfig) -> Credentials {
         let mut credentials = Credentials::new(environment, config);
+        credentials.login_file.clone_from(&self.file);
+
         match self.helper(config) {
             Some(Ok(helper)) => credentials = credentials.with_helper(helper),
             Some(Err(error)) => tracing::warn!("ignoring the credentials helper: {error}"),

@@ -234,6 +234,25 @@ fn refused_token_is_reported_but_not_shown() {
 }
 
 #[test]
+fn login_is_advised_only_for_a_token_that_it_can_replace() {
+    let host = "registry.example.test";
+    let mut fixture = registry_with_token();
+    fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
+    let services = fixture.registry.host_block(host);
+
+    fixture.cx.user_config(&format!("{services}credentials \"{host}\" {{ token = \"old\" }}\n"));
+    let outcome =
+        fixture.mirror([NET]).expect_failure(exit_code::AUTHENTICATION, "put a new token there");
+    assert!(!outcome.stderr.contains("provender login"), "{outcome}");
+
+    fixture.cx.user_config(&services);
+    let file = fixture.cx.terraform_dir().join("credentials.tfrc.json");
+    let stored = serde_json::json!({ "credentials": { host: { "token": "old" } } });
+    fixture.cx.write(file.to_str().unwrap(), stored.to_string());
+    fixture.mirror([NET]).expect_failure(exit_code::AUTHENTICATION, "this address; log in with");
+}
+
+#[test]
 fn token_from_a_variable_is_sent_only_to_the_api() {
     let fixture = with_token(registry_with_token());
     fixture.mirror([NET]).expect_code(0);
