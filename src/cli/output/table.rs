@@ -44,8 +44,8 @@ impl Table {
         self.rows.push(cells.into_iter().map(shorten).collect());
     }
 
-    /// One line for the header and one for each row, without trailing spaces. In a terminal, a line
-    /// is too long only if its own cells do not fit.
+    /// One line for the header and one for each row, without trailing spaces. In a terminal, a row
+    /// loses padding only where that saves a line.
     pub(crate) fn render(&self) -> Lines {
         self.render_within(stdout_width().unwrap_or(usize::MAX))
     }
@@ -87,9 +87,11 @@ impl Table {
         widths
     }
 
-    /// Whether the header or most rows exceed `max_width` if the columns have these `widths`.
+    /// Whether the header or most rows need an extra line if the columns have these `widths`.
     fn overflows(&self, widths: &[usize], max_width: usize) -> bool {
-        let is_too_long = |row: &[String]| length(&pad_cells(row, widths, usize::MAX)) > max_width;
+        let is_too_long = |row: &[String]| {
+            pad_cells(row, widths, max_width) != pad_cells(row, widths, usize::MAX)
+        };
         let long_rows = self.rows.iter().filter(|row| is_too_long(row)).count();
 
         is_too_long(&self.rows[0]) || long_rows > self.rows.len() / 2
@@ -97,11 +99,11 @@ impl Table {
 }
 
 /// A cell that is wider than its column moves the next cells of its own row, as far as needed. The
-/// padding ends where it would make the line exceed `max_width`.
+/// padding ends where it would make the row take one more line of `max_width` columns.
 fn pad_cells(cells: &[String], widths: &[usize], max_width: usize) -> String {
     let cells = &cells[..cells.len().min(widths.len())];
-    let unpadded = cells.join(&" ".repeat(GAP));
-    let mut spare = max_width.saturating_sub(length(unpadded.trim_end()));
+    let unpadded = length(cells.join(&" ".repeat(GAP)).trim_end());
+    let mut spare = unpadded.next_multiple_of(max_width.max(1)) - unpadded;
 
     let mut line = String::new();
     let mut next_column = 0;
@@ -185,6 +187,19 @@ mod tests {
                 "c  4.0.0-prerelease1"
             ]
         );
+    }
+
+    #[test]
+    fn rows_that_wrap_anyway_keep_their_padding() {
+        let mut table = Table::new(&["name", "platforms"]);
+        for name in ["a", "bb", "ccc", "monitoring"] {
+            table.add_row(vec![name.to_owned(), "x".repeat(60)]);
+        }
+
+        let padded = table.render_within(usize::MAX).to_string();
+        for width in [25, 40] {
+            assert_eq!(table.render_within(width).to_string(), padded);
+        }
     }
 
     #[test]
