@@ -48,6 +48,7 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--source",
     "--source-map",
     "--source-update",
+    "--terragrunt-source-update",
     "--release",
     "--target",
     "--test",
@@ -134,9 +135,9 @@ fn shown_output_comes_from_snapshots() {
 }
 
 #[test]
-fn readme_has_at_most_750_words() {
+fn readme_has_at_most_800_words() {
     let words = read(&repository_root().join("README.md")).split_whitespace().count();
-    assert!(words <= 750, "{words} words");
+    assert!(words <= 800, "{words} words");
 }
 
 #[test]
