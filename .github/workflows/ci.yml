@@ -20,6 +20,8 @@ env:
   # Pinned, because each release of Rust brings new lints.
   RUSTUP_TOOLCHAIN: 1.95.0
   CARGO_INCREMENTAL: 0
+  # A test fails if it cannot use its program, unless PROVENDER_MISSING_TOOLS lists that program.
+  PROVENDER_REQUIRE_TOOLS: 1
 
 jobs:
   linux:
@@ -50,9 +52,9 @@ jobs:
     runs-on: macos-15
     timeout-minutes: 90
     env:
-      # The Linux job runs the tests that need these.
+      # The Linux job runs the tests that need these. On macOS, the tools ignore SSL_CERT_FILE, and so trust no test server.
       PROVENDER_MISSING_TOOLS: >-
-        chromium dbus-run-session docker-registry gnome-keyring-daemon minio nginx setsid
+        chromium dbus-run-session docker-registry gnome-keyring-daemon minio nginx setsid SSL_CERT_FILE
         PROVENDER_AZURITE PROVENDER_NEWER_TERRAFORM PROVENDER_OIDC_PROVIDER PROVENDER_REAL_PROVIDERS
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -106,7 +108,7 @@ jobs:
         run: |
           mapfile -t skipped < <(sed -nE 's/^([a-z][^ ]*).*/--skip=\1/p' .ci/wine-faults.txt)
           # Skips the tests that need other programs, which the Linux job has.
-          unset CI
+          unset PROVENDER_REQUIRE_TOOLS
           cargo test --locked --test it -- "${skipped[@]}" commands::install commands::mirror commands::login commands::verify
       - run: cargo run --locked --example demo
 

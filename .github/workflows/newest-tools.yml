@@ -17,6 +17,7 @@ env:
   # The same as in `ci.yml`.
   RUSTUP_TOOLCHAIN: 1.95.0
   CARGO_INCREMENTAL: 0
+  PROVENDER_REQUIRE_TOOLS: 1
 
 jobs:
   newest:

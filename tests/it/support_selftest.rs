@@ -433,3 +433,32 @@ fn the_real_terraform_installs_from_this_registry() {
         assert!(lock.contains(&hash), "{lock}");
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn probe_accepts_only_a_program_that_starts_and_is_recent() {
+    use provender_test_support::probe;
+
+    let shell = TestContext::with_program("/bin/sh");
+    for (script, expected) in [
+        ("echo Terraform v1.11.0", Ok((1, 11))),
+        ("echo OpenTofu v1.11.0-rc1", Ok((1, 11))),
+        ("echo terragrunt version 2.0.1", Ok((2, 0))),
+        (
+            "echo Terraform v1.5.7; echo the latest is 1.15.5",
+            Err("its version 1.5.7 is older than 1.11"),
+        ),
+        ("echo latest", Err("it prints no known version")),
+        (
+            "echo no version is set >&2; exit 126",
+            Err("it fails without your environment and home directory: no version is set"),
+        ),
+    ] {
+        let version = probe::version(shell.command(["-c", script]), (1, 11));
+        assert_eq!(version, expected.map_err(str::to_owned), "{script}");
+    }
+
+    let missing = TestContext::with_program(shell.path("missing"));
+    assert!(probe::run(missing.command(["version"])).unwrap_err().starts_with("it does not start"));
+    assert!(probe::trust("terraform", &shell.binary).is_err());
+}

@@ -26,7 +26,7 @@
 //! | `interactive` | a running program that prompts for input |
 //! | `nginx`, `external_store` | a real web server; real object stores |
 //! | `serve` | a running `provender serve`, and a raw HTTP client |
-//! | `programs` | finding other programs, and reporting what is skipped without them |
+//! | `programs`, `probe` | finding and trying other programs, and reporting what is skipped |
 //! | `keyring_session` | a desktop session with its own keyring |
 //! | `exit_code` | names for the exit codes |
 //! | `context`, `process`, `filter`, `tree`, `terraform` | running programs, checking results |
@@ -61,6 +61,7 @@ pub mod nginx;
 pub mod oauth;
 pub mod oci;
 pub mod oidc;
+pub mod probe;
 pub mod process;
 pub mod programs;
 pub mod provider;

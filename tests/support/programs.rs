@@ -1,16 +1,27 @@
 //! Other programs that tests need, and what happens without them: a test is skipped with a note,
-//! or fails if `CI` is set.
+//! or fails if `PROVENDER_REQUIRE_TOOLS` is set.
+//!
+//! A program counts as installed only if the tests can use it. A version manager's shim, for
+//! example, does not start without the user's home directory.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::io::{self, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use parking_lot::Mutex;
 
+use super::context::TestContext;
+use super::fixtures::names::NEWER_TERRAFORM;
+use super::probe;
+
 /// Where Unix systems have their utilities and servers, whatever `PATH` says.
 const SYSTEM_DIRS: [&str; 4] = ["/usr/bin", "/bin", "/usr/sbin", "/usr/local/sbin"];
+
+/// Turns a skipped test into a failure. Our CI sets it. `CI` itself is also set in other people's
+/// pipelines, which need not have our tools.
+const REQUIRE_TOOLS: &str = "PROVENDER_REQUIRE_TOOLS";
 
 /// Lists, separated by spaces, the programs and variables that a CI machine is known to lack.
 const MISSING_TOOLS: &str = "PROVENDER_MISSING_TOOLS";
@@ -22,8 +33,8 @@ pub fn search_dirs() -> Vec<PathBuf> {
     env::split_paths(&path).chain(system).collect()
 }
 
-/// The path of the program `name` in [`search_dirs`]. If it is missing, reports that tests are
-/// skipped.
+/// The path of the program `name` in [`search_dirs`]. If it is missing or unusable, reports that
+/// tests are skipped.
 pub fn find(name: &str) -> Option<PathBuf> {
     let found = search_dirs()
         .into_iter()
@@ -33,25 +44,72 @@ pub fn find(name: &str) -> Option<PathBuf> {
     if found.is_none() {
         report_missing(name, &format!("`{name}` on PATH"));
     }
-    found
+    found.filter(|program| is_usable(name, program))
 }
 
-/// The program that the environment variable names. If it is unset, reports that tests are skipped.
+/// The program that the environment variable names. If it is unset or unusable, reports that tests
+/// are skipped.
 pub fn from_variable(variable: &str) -> Option<PathBuf> {
     let found = env::var_os(variable).map(PathBuf::from);
     if found.is_none() {
         report_missing(variable, &format!("a program in {variable}"));
     }
-    found
+    found.filter(|program| is_usable(variable, program))
 }
 
-/// Fails the test in CI, and reports it as skipped elsewhere.
+/// Whether `program` starts in a test's environment, and is recent enough. `name` is its name or its
+/// variable. The oldest versions are those that CI tests.
+fn is_usable(name: &str, program: &Path) -> bool {
+    passes_probe(name, &format!("`{}`", program.display()), || {
+        let context = TestContext::with_program(program);
+        let starts = |option| probe::run(context.command([option])).map(drop);
+        let is_at_least = |oldest| probe::version(context.command(["version"]), oldest).map(drop);
+
+        match name {
+            "terraform" | "tofu" => is_at_least((1, 11)),
+            NEWER_TERRAFORM => is_at_least((1, 15)),
+            "terragrunt" => probe::terragrunt_version(&context),
+            "openssl" => is_at_least((3, 0)),
+            "chromium" | "curl" | "docker-registry" | "minio" | "node" => starts("--version"),
+            "nginx" => starts("-v"),
+            // The rest are directories, or utilities without a portable option to try.
+            _ => Ok(()),
+        }
+    })
+}
+
+/// Whether the tool `name` in `program` trusts the certificates of the test servers. If not,
+/// reports that tests are skipped.
+pub(super) fn trusts_test_servers(name: &str, program: &Path) -> bool {
+    let requirement = format!("`{}` to reach a test server", program.display());
+    passes_probe("SSL_CERT_FILE", &requirement, || probe::trust(name, program))
+}
+
+/// Runs the `probe` of a `requirement` once in this process, and reports its failure to each test.
+/// `name` is its entry in [`MISSING_TOOLS`].
+fn passes_probe(name: &str, requirement: &str, probe: impl FnOnce() -> Result<(), String>) -> bool {
+    static RESULTS: Mutex<BTreeMap<String, Result<(), String>>> = Mutex::new(BTreeMap::new());
+
+    let result =
+        RESULTS.lock().entry(format!("{name} {requirement}")).or_insert_with(probe).clone();
+    if let Err(reason) = &result {
+        report_missing(name, &format!("{requirement}, because {reason}"));
+    }
+    result.is_ok()
+}
+
+/// Whether this is our own CI, where no test may be skipped for the lack of a program.
+pub fn are_required() -> bool {
+    env::var_os(REQUIRE_TOOLS).is_some_and(|value| !value.is_empty())
+}
+
+/// Fails the test in our CI, and reports it as skipped elsewhere.
 fn report_missing(name: &str, requirement: &str) {
-    let is_ci = env::var_os("CI").is_some_and(|value| !value.is_empty());
     let known = env::var(MISSING_TOOLS).unwrap_or_default();
     assert!(
-        !is_ci || known.split_whitespace().any(|tool| tool == name),
-        "with CI set, this test needs {requirement}; to skip it, add `{name}` to {MISSING_TOOLS}"
+        !are_required() || known.split_whitespace().any(|tool| tool == name),
+        "cannot run the tests that need {requirement}\n\
+         to skip them, add `{name}` to {MISSING_TOOLS}, or unset {REQUIRE_TOOLS}"
     );
 
     report_skipped(requirement);

@@ -129,7 +129,8 @@ impl MirrorServer {
         client.env("GIT_CONFIG_GLOBAL", dir.join("gitconfig"));
     }
 
-    /// Runs the commands of the server's set-up page in `client`, including those for git.
+    /// Runs the commands of the server's set-up page in `client`, including those for git. They
+    /// need `curl`.
     pub fn run_setup(&self, client: &mut TestContext) {
         client.env_remove("TF_CLI_CONFIG_FILE");
         client.env("TOKEN", TOKEN);

@@ -1,14 +1,15 @@
-//! Finds the real `terraform` and `tofu`, if they are installed.
+//! Finds the real `terraform`, `tofu` and `terragrunt`, if the tests can use them. Each function
+//! reports the tools that it leaves out.
+//!
+//! Most tests let the tool connect to a test server, so it must trust that server's certificate.
+//! The functions that end with `without_tls` are for the other tests, which also run on macOS.
 
 use std::path::PathBuf;
-use std::process::Command;
 
-use super::filter::Filters;
-use super::process::RunningProcess;
+use super::context::TestContext;
+use super::fixtures::names::NEWER_TERRAFORM;
+use super::probe::{self, MinorVersion};
 use super::programs;
-
-/// The environment variable with the path of a newer `terraform`.
-const NEWER: &str = "PROVENDER_NEWER_TERRAFORM";
 
 /// The names of both tools' programs.
 pub const TOOLS: [&str; 2] = ["terraform", "tofu"];
@@ -24,34 +25,46 @@ pub struct RealTool {
 
 impl RealTool {
     /// Its major and minor version.
-    pub fn version(&self) -> (u64, u64) {
-        let mut command = Command::new(&self.program);
-        command.args(["version", "-json"]).env_clear().env("CHECKPOINT_DISABLE", "1");
-        let output =
-            RunningProcess::start(command, Filters::default()).wait().expect_code(0).json();
+    pub fn version(&self) -> MinorVersion {
+        let context = TestContext::with_program(&self.program);
+        probe::version(context.command(["version"]), (0, 0)).expect("it has passed this probe")
+    }
 
-        let version = output["terraform_version"].as_str().expect("both tools use this key");
-        let version = semver::Version::parse(version).expect("it is a semantic version");
-        (version.major, version.minor)
+    fn trusts_test_servers(&self) -> bool {
+        programs::trusts_test_servers(self.name, &self.program)
     }
 }
 
-/// Every installed tool: `terraform` from `PATH`, a newer one, and `tofu` from `PATH`.
+/// Every usable tool: `terraform` from `PATH`, a newer one, and `tofu` from `PATH`.
 pub fn all() -> Vec<RealTool> {
-    let newer = programs::from_variable(NEWER);
-    let terraforms = find_terraform().into_iter().chain(newer);
-    let terraforms = terraforms.map(|program| RealTool { name: "terraform", program });
-    terraforms.chain(tofu()).collect()
+    all_without_tls().into_iter().filter(RealTool::trusts_test_servers).collect()
 }
 
-/// Finds `terraform` on `PATH`. Reports a skipped test if it is missing.
+/// Like [`all`], for a test in which the tools make no TLS connection.
+pub fn all_without_tls() -> Vec<RealTool> {
+    let newer = programs::from_variable(NEWER_TERRAFORM);
+    let newer = newer.map(|program| RealTool { name: "terraform", program });
+
+    [find_without_tls("terraform"), newer, find_without_tls("tofu")].into_iter().flatten().collect()
+}
+
+/// Finds one of [`TOOLS`] on `PATH`, for a test in which it makes no TLS connection.
+pub fn find_without_tls(name: &'static str) -> Option<RealTool> {
+    Some(RealTool { name, program: programs::find(name)? })
+}
+
+/// Finds `terraform` on `PATH`.
 pub fn find_terraform() -> Option<PathBuf> {
-    programs::find("terraform")
+    find_without_tls("terraform").filter(RealTool::trusts_test_servers).map(|tool| tool.program)
 }
 
-/// Finds `tofu` on `PATH`. Reports a skipped test if it is missing.
+/// Finds `tofu` on `PATH`.
 pub fn tofu() -> Option<RealTool> {
-    let name = "tofu";
-    let program = programs::find(name)?;
-    Some(RealTool { name, program })
+    find_without_tls("tofu").filter(RealTool::trusts_test_servers)
+}
+
+/// Finds `terragrunt` on `PATH`.
+pub fn find_terragrunt() -> Option<PathBuf> {
+    let name = "terragrunt";
+    programs::find(name).filter(|program| programs::trusts_test_servers(name, program))
 }

@@ -9,7 +9,7 @@ use provender_test_support::filter::Filters;
 use provender_test_support::fixtures::names::REAL_PROVIDERS;
 use provender_test_support::process::RunningProcess;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::terraform::RealTool;
+use provender_test_support::terraform::{RealTool, find_terragrunt};
 use provender_test_support::{Outcome, TestContext, programs, repository, symlink};
 use regex::Regex;
 
@@ -43,7 +43,7 @@ impl<'a> Machine<'a> {
         let mut context = TestContext::new();
         symlink(&context.binary, context.path("bin/provender")).unwrap();
         symlink(&tool.program, context.path("bin").join(tool.name)).unwrap();
-        if let Some(terragrunt) = programs::find("terragrunt") {
+        if let Some(terragrunt) = find_terragrunt() {
             symlink(terragrunt, context.path("bin/terragrunt")).unwrap();
         }
         fs::write(context.home().join(".gitconfig"), GIT_CONFIG).unwrap();
@@ -194,6 +194,5 @@ impl<'a> Machine<'a> {
 /// Without Terragrunt, or providers for it to plan with, the rest of a page still runs.
 fn has_programs_for(command: &str) -> bool {
     !command.split_whitespace().any(|word| word == "terragrunt")
-        || (programs::find("terragrunt").is_some()
-            && programs::from_variable(REAL_PROVIDERS).is_some())
+        || (find_terragrunt().is_some() && programs::from_variable(REAL_PROVIDERS).is_some())
 }

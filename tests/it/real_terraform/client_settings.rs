@@ -8,7 +8,7 @@ use provender_test_support::fixtures::real_tool::{
 use provender_test_support::module::versioned_call;
 use provender_test_support::repository::create_tagged;
 use provender_test_support::serve::{MirrorServer, TOKEN};
-use provender_test_support::terraform::{self, RealTool};
+use provender_test_support::terraform::{self, RealTool, find_terragrunt};
 use provender_test_support::tls::Authority;
 use provender_test_support::{TestContext, TestRegistry, TestServer, programs};
 
@@ -81,7 +81,7 @@ impl ServerFixture {
         let init = client.run_program(&tool.program, ["-chdir=root", "init", "-no-color"]);
         assert!(init.code == 0 && init.stdout.contains("signed, key ID"), "{init}");
 
-        let Some(terragrunt) = programs::find("terragrunt") else { return };
+        let Some(terragrunt) = find_terragrunt() else { return };
 
         // As the settings advise for a port other than 443.
         let credentials = format!("credentials \"127.0.0.1\" {{ token = \"{TOKEN}\" }}\n");
@@ -103,6 +103,7 @@ impl ServerFixture {
 }
 
 fn assert_clients_install(options: &[&str]) {
+    let Some(_) = programs::find("curl") else { return };
     let fixture = ServerFixture::start(options);
     let mut tools = terraform::all();
     tools.dedup_by_key(|tool| tool.name);

@@ -14,6 +14,7 @@ use provender_test_support::fixtures::real_tool::{
 };
 use provender_test_support::module::versioned_call;
 use provender_test_support::serve::MirrorServer;
+use provender_test_support::terraform::find_terragrunt;
 use provender_test_support::{Reply, TestRegistry, exit_code, programs, terraform};
 
 const DEFAULT_HOST: &str = "registry.terraform.io";
@@ -60,7 +61,7 @@ fn app_call() -> String {
 
 #[test]
 fn init_needs_only_the_mirror() {
-    for tool in terraform::all() {
+    for tool in terraform::all_without_tls() {
         let fixture = behind_mirror(&tool);
         fixture.context.write("root/main.tf", app_call());
 
@@ -148,7 +149,7 @@ fn plan_works_after_the_links_for_init_are_removed() {
 
 #[test]
 fn init_from_module_needs_only_the_mirror() {
-    for tool in terraform::all() {
+    for tool in terraform::all_without_tls() {
         let fixture = behind_mirror(&tool);
         std::fs::create_dir(fixture.context.work_dir().join("root")).unwrap();
 
@@ -161,7 +162,7 @@ fn init_from_module_needs_only_the_mirror() {
 
 #[test]
 fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_shim() {
-    let Some(terragrunt) = programs::find("terragrunt") else { return };
+    let Some(terragrunt) = find_terragrunt() else { return };
     let Some(tool) = terraform::all().into_iter().next() else { return };
 
     let mut fixture = behind_mirror(&tool);
@@ -254,7 +255,7 @@ fn init_leaves_the_same_versions_and_exit_code_as_the_tool_alone() {
 
 #[test]
 fn test_directory_needs_only_the_mirror() {
-    for tool in terraform::all() {
+    for tool in terraform::all_without_tls() {
         let fixture = behind_mirror(&tool);
         let test = format!("run \"a\" {{\n  module {{ source = \"{HOST}/acme/app/any\" }}\n}}\n");
         fixture.context.write("root/main.tf", "");

@@ -13,7 +13,7 @@ fn registry() -> TestRegistry {
 #[test]
 fn init_uses_the_implied_local_mirror() {
     let registry = registry();
-    let Some(fixture) = RealToolFixture::with_registry(&registry) else {
+    let Some(fixture) = RealToolFixture::without_tls(&registry) else {
         return;
     };
 
@@ -33,7 +33,7 @@ fn init_uses_the_implied_local_mirror() {
 #[test]
 fn init_uses_a_named_directory() {
     let registry = registry();
-    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::without_tls(&registry) else {
         return;
     };
 

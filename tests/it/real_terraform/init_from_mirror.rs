@@ -97,7 +97,7 @@ fn assert_init_gives(fixture: &RealToolFixture, locks: &[String]) {
 
 #[test]
 fn filesystem_mirror_serves_every_kind_of_version_and_host() {
-    for tool in terraform::all() {
+    for tool in terraform::all_without_tls() {
         let registry = registry();
         let mut fixture = RealToolFixture::with_tool(&tool, &registry);
         let locks = with_filled_mirror(&fixture, registry, &[current_platform()]);
@@ -297,7 +297,7 @@ fn lock_file_of_the_connected_side_holds_on_the_air_gapped_side() {
 #[test]
 fn filesystem_mirror_serves_a_host_with_a_port() {
     let registry = registry();
-    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::without_tls(&registry) else {
         return;
     };
 
@@ -317,7 +317,7 @@ fn filesystem_mirror_serves_a_host_with_a_port() {
 #[test]
 fn leftovers_of_a_killed_run_are_harmless() {
     let registry = registry();
-    let Some(mut fixture) = RealToolFixture::with_registry(&registry) else {
+    let Some(mut fixture) = RealToolFixture::without_tls(&registry) else {
         return;
     };
 

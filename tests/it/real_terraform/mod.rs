@@ -1,7 +1,7 @@
 //! Checks that the real `terraform` and `tofu` accept our results, and compares them with their
 //! own.
 //!
-//! A test is skipped with a message if its tool is not on `PATH`; with `CI` set, it fails instead.
+//! A test is skipped with a message if its tool is missing or unusable; in our CI, it fails instead.
 //! Tests that install from our results use each tool of
 //! `support::terraform::all`.
 

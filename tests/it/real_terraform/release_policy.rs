@@ -9,7 +9,8 @@ use provender_test_support::fixtures::real_tool::{
 };
 use provender_test_support::module::call;
 use provender_test_support::repository::create_tagged;
-use provender_test_support::{Reply, TestRegistry, exit_code, programs, terraform};
+use provender_test_support::terraform::find_terragrunt;
+use provender_test_support::{Reply, TestRegistry, exit_code, terraform};
 
 fn with_rules_file(tool: &terraform::RealTool, registry: &TestRegistry) -> RealToolFixture {
     let mut fixture = RealToolFixture::with_tool(tool, registry);
@@ -74,7 +75,7 @@ fn init_fails_for_a_denied_provider_whoever_needs_it() {
 
 #[test]
 fn source_of_a_unit_runs_only_if_no_rule_can_deny_it() {
-    let Some(terragrunt) = programs::find("terragrunt") else { return };
+    let Some(terragrunt) = find_terragrunt() else { return };
     let Some(tool) = terraform::all().into_iter().next() else { return };
     let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let mut context = with_rules_file(&tool, &registry).context;
@@ -102,7 +103,7 @@ fn source_of_a_unit_runs_only_if_no_rule_can_deny_it() {
 
 #[test]
 fn terragrunt_copies_only_allowed_versions_and_verified_hashes_from_a_source() {
-    let Some(terragrunt) = programs::find("terragrunt") else { return };
+    let Some(terragrunt) = find_terragrunt() else { return };
     let Some(tool) = terraform::all().into_iter().next() else { return };
     let registry =
         TestRegistry::new([portable_provider("acme/net").version("1.0.0").version("2.0.0")]);

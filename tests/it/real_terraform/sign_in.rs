@@ -71,6 +71,7 @@ fn log_in(client: &TestContext, tool: &RealTool, host: &str, user: &str) -> Outc
 #[test]
 fn tools_log_in_and_apply_published_releases() {
     let mut operator = TestContext::new();
+    let Some(_) = programs::find("curl") else { return };
     let Some(providers) = programs::from_variable(REAL_PROVIDERS) else { return };
     let Some(_issuer) = start_issuer(&mut operator) else { return };
 

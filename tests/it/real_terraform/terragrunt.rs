@@ -9,14 +9,15 @@ use provender_test_support::fixtures::real_tool::{
     RealToolFixture, configuration, current_platform, portable_provider,
 };
 use provender_test_support::repository::git;
-use provender_test_support::{Outcome, Reply, TestRegistry, exit_code, programs, symlink, tree};
+use provender_test_support::terraform::find_terragrunt;
+use provender_test_support::{Outcome, Reply, TestRegistry, exit_code, symlink, tree};
 
 #[test]
 fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
     let net = portable_provider("acme/net").version("1.0.0").version("2.0.0");
     let registry = TestRegistry::new([net, portable_provider("acme/dns").version("2.0.0")]);
     let Some(mut fixture) = RealToolFixture::with_registry(&registry) else { return };
-    let Some(terragrunt) = programs::find("terragrunt") else { return };
+    let Some(terragrunt) = find_terragrunt() else { return };
 
     fixture.context.env("TG_TF_PATH", &fixture.tool.program);
     let context = &fixture.context;
@@ -56,7 +57,7 @@ struct Live {
 impl Live {
     fn new(registry: &TestRegistry) -> Option<Self> {
         let mut fixture = RealToolFixture::with_registry(registry)?;
-        let terragrunt = programs::find("terragrunt")?;
+        let terragrunt = find_terragrunt()?;
         symlink(&fixture.tool.program, fixture.context.path("bin/terraform")).unwrap();
         fixture.context.env("TG_TF_PATH", "terraform");
         fixture.context.env("TG_NON_INTERACTIVE", "true");

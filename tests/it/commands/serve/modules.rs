@@ -18,7 +18,7 @@ use provender_test_support::module::call;
 use provender_test_support::repository::git;
 use provender_test_support::serve::MirrorServer;
 use provender_test_support::{
-    Fault, Outcome, ProviderSpec, Reply, TestContext, TestServer, exit_code, tree,
+    Fault, Outcome, ProviderSpec, Reply, TestContext, TestServer, exit_code, programs, tree,
 };
 use serde_json::json;
 
@@ -271,6 +271,7 @@ fn locked_commit_is_pulled_if_the_stored_branch_is_older() {
 
 #[test]
 fn git_settings_apply_only_to_downloads_that_are_not_excluded() {
+    let Some(_) = programs::find("curl") else { return };
     let origins = pull_through_origins();
     let net = origins.repository("net");
     net.commit([("main.tf", "# 1")], "v1");

@@ -1,12 +1,9 @@
 //! Sign-in with an OIDC issuer, and `--open-public-packages`.
 
-use std::path::Path;
-
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
 use provender_test_support::Reply;
-use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, NET};
 use provender_test_support::fixtures::served_mirror::{
@@ -21,11 +18,13 @@ use provender_test_support::oidc::{
     CLIENT_SECRET, METADATA_PATH, OIDC_CLIENT_ID, SIGNING_SECRET, configure_sign_in,
 };
 use provender_test_support::serve::{MirrorServer, TOKEN};
+use provender_test_support::{exit_code, programs};
 use serde_json::json;
 use url::form_urlencoded::byte_serialize;
 
 #[test]
 fn provender_login_ends_with_a_token_or_the_reason() {
+    let Some(curl) = programs::find("curl") else { return };
     let (mut fixture, issuer) = mirror_with_issuer();
     fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
 
@@ -34,7 +33,7 @@ fn provender_login_ends_with_a_token_or_the_reason() {
     let login = || {
         let login = fixture.cx.spawn_interactive(["login", server.address(), "--no-browser"]);
         let browser = ["-sSL", "--cacert", ca_file, &login.wait_for_url()];
-        fixture.cx.run_program(Path::new("curl"), browser).expect_code(0);
+        fixture.cx.run_program(&curl, browser).expect_code(0);
         login.wait()
     };
 

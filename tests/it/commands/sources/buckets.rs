@@ -339,7 +339,7 @@ fn tools_install_the_same_files_from_the_same_store() {
     let ours = found();
     assert!(ours.len() > 5, "{ours:#?}");
 
-    for tool in terraform::all() {
+    for tool in terraform::all_without_tls() {
         // OpenTofu 1.11 uses HTTPS even for `s3::http://`.
         if tool.name == "tofu" && tool.version() == (1, 11) {
             continue;

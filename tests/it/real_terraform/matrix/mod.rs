@@ -11,7 +11,8 @@ mod upstream;
 
 use std::env;
 
-use provender_test_support::{programs, terraform};
+use provender_test_support::terraform;
+use provender_test_support::terraform::find_terragrunt;
 
 use cell::Cell;
 use checkout::Tools;
@@ -37,7 +38,7 @@ const DEFAULT_CELLS: &str = "
 fn locked_marks_are_applied_or_a_hint_repairs_the_failure() {
     let name = env::var("PROVENDER_MATRIX_TOOL").unwrap_or_else(|_| "terraform".to_owned());
     let Some(tool) = terraform::all().into_iter().find(|tool| tool.name == name) else { return };
-    let Some(terragrunt) = programs::find("terragrunt") else { return };
+    let Some(terragrunt) = find_terragrunt() else { return };
     let tools = Tools { tool, terragrunt };
     let cells = selected_cells();
 
