@@ -15,12 +15,12 @@ use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
-use std::{env, fs, io, thread};
+use std::{env, fs, thread};
 
 use provender_foundation::address::Platform;
 use provender_settings::Environment;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{InteractiveProcess, TestRegistry, oauth, tree};
+use provender_test_support::{InteractiveProcess, TestRegistry, oauth, probe, programs, tree};
 
 use playground::{AS_PROVENDER, Playground};
 use registries::{
@@ -39,6 +39,9 @@ const VERIFICATION_FAILED: i32 = 10;
 
 /// The rule that the demo adds to the server's configuration.
 const DENIAL: &str = r#"deny "acme/net@2.1.0" { reason = "drops routes on upgrade" }"#;
+
+/// The oldest Terraform that is known to read the demo's Ed25519 signing keys.
+const OLDEST_TERRAFORM: probe::MinorVersion = (1, 7);
 
 /// Longer than a server takes to notice new rules.
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(30);
@@ -251,22 +254,31 @@ fn air_gapped_side(demo: &Demo) -> Result<MirrorServer, Box<dyn Error>> {
     Ok(server)
 }
 
-/// Runs the real `terraform`, if it is installed, and prints what it has installed.
+/// Runs the real `terraform`, if the demo can use it, and prints what it has installed.
 fn terraform_init(demo: &Demo) -> Outcome {
-    println!("$ terraform -chdir=offline init | grep Installed");
-    let mut command = demo.command(Path::new("terraform"), "-chdir=offline init -no-color");
-    // On Windows, `terraform` ignores `HOME`.
-    command.env("TF_CLI_CONFIG_FILE", demo.dir.join("home").join(SETTINGS));
-
-    let output = match command.output() {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            println!("(not run, because `terraform` is not installed)");
-            return Ok(());
-        }
-        output => output?,
+    let terraform = |arguments| {
+        let mut command = demo.command(Path::new("terraform"), arguments);
+        // On Windows, `terraform` ignores `HOME`.
+        command.env("TF_CLI_CONFIG_FILE", demo.dir.join("home").join(SETTINGS));
+        command
     };
+
+    println!("$ terraform -chdir=offline init | grep Installed");
+    if let Err(reason) = probe::version(terraform("version"), OLDEST_TERRAFORM) {
+        println!("(The demo goes on without `terraform`, because {reason})");
+        return Ok(());
+    }
+
+    let output = terraform("-chdir=offline init -no-color").output()?;
     if !output.status.success() {
-        return Err(String::from_utf8_lossy(&output.stderr).into_owned().into());
+        // A user's `terraform` may run in a sandbox, or be built for another platform. Only in our
+        // CI is a failure known to be ours.
+        let error = String::from_utf8_lossy(&output.stderr);
+        if programs::are_required() {
+            return Err(error.into());
+        }
+        println!("{}\n(The demo goes on, although `terraform` has failed)", error.trim());
+        return Ok(());
     }
 
     let stdout = String::from_utf8_lossy(&output.stdout);
