@@ -500,9 +500,10 @@ mod tests {
 
     #[test]
     fn absent_and_empty_states_have_no_providers() {
-        let nowhere = Path::new("/nonexistent/terraform.tfstate");
+        let dir = tempfile::tempdir().unwrap();
+        let nowhere = &dir.path().join("missing/terraform.tfstate");
         assert_eq!(
-            read_state_providers(nowhere, &ReadRoot::new(Path::new("/")), Tool::Tofu).unwrap(),
+            read_state_providers(nowhere, &ReadRoot::new(dir.path()), Tool::Tofu).unwrap(),
             StateProviders::default()
         );
         assert_eq!(state(" \n").unwrap(), StateProviders::default());

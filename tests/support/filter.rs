@@ -1,4 +1,5 @@
-//! Makes output reproducible by replacing paths, ports and durations with placeholders.
+//! Makes output reproducible by replacing paths, ports, durations and error numbers with
+//! placeholders.
 
 use std::path::{MAIN_SEPARATOR, Path};
 
@@ -30,7 +31,8 @@ impl Filters {
     pub fn apply(&self, text: &str) -> String {
         let text = self.0.iter().fold(text.to_owned(), |text, (from, to)| text.replace(from, to));
         let text = without_usual_platform(&without_durations(&with_slashes(text)));
-        LOOPBACK.iter().fold(text, |text, name| without_ports(&text, name))
+        let text = without_numbers(&text, "(os error ", "[ERRNO]");
+        LOOPBACK.iter().fold(text, |text, name| without_numbers(&text, name, "[PORT]"))
     }
 }
 
@@ -77,14 +79,14 @@ fn without_durations(text: &str) -> String {
     filtered
 }
 
-/// `text` with the digits after each `name` replaced by `[PORT]`.
-fn without_ports(text: &str, name: &str) -> String {
+/// `text` with the digits after each `name` replaced by `placeholder`.
+fn without_numbers(text: &str, name: &str, placeholder: &str) -> String {
     let mut pieces = text.split(name);
     let mut filtered = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let rest = piece.trim_start_matches(|letter: char| letter.is_ascii_digit());
         filtered.push_str(name);
-        filtered.push_str(if rest.len() == piece.len() { "" } else { "[PORT]" });
+        filtered.push_str(if rest.len() == piece.len() { "" } else { placeholder });
         filtered.push_str(rest);
     }
 

@@ -125,10 +125,16 @@ pub fn report_skipped(requirement: &str) {
     }
 }
 
-/// `git`, for building repositories. Some of its commands are scripts that need the utilities.
+/// `git`, for building repositories. It gets none of the user's variables, such as a proxy. Some of
+/// its commands are scripts that need the utilities.
 pub fn git_command() -> Command {
     // With a bare name and its own `PATH`, the child would be forked from this large process.
-    let mut git = Command::new(find("git").expect("git is installed"));
+    let mut git = Command::new(find("git").expect("the tests need `git`"));
+    git.env_clear();
+    for name in ["SystemRoot", "TEMP", "TMPDIR"] {
+        git.envs(env::var_os(name).map(|value| (name, value)));
+    }
+
     git.env("PATH", env::join_paths(search_dirs()).expect("they come from such a list"));
     git
 }

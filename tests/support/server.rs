@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
+use provender_foundation::process::raise_open_file_limit;
 use tokio::sync::oneshot;
 use tokio_rustls::TlsAcceptor;
 
@@ -93,6 +94,9 @@ impl TestServer {
     }
 
     fn start(acceptor: Option<TlsAcceptor>, state: State) -> Self {
+        // The servers of all running tests share this process, and macOS starts it with 256 files.
+        raise_open_file_limit();
+
         let listener = TcpListener::bind("127.0.0.1:0").expect("a loopback port is free");
         listener.set_nonblocking(true).expect("a socket can be non-blocking");
         let address = listener.local_addr().expect("a bound socket has an address");

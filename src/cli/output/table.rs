@@ -50,7 +50,8 @@ impl Table {
         self.render_within(stdout_width().unwrap_or(usize::MAX))
     }
 
-    fn render_within(&self, max_width: usize) -> Lines {
+    /// Like [`Self::render`], for a terminal of `max_width` columns.
+    pub(crate) fn render_within(&self, max_width: usize) -> Lines {
         let mut columns: Vec<_> =
             (0..self.rows[0].len()).map(|index| self.column_widths(index)).collect();
         let widest = |columns: &[Vec<usize>]| -> Vec<usize> {

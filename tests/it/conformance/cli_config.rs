@@ -277,16 +277,18 @@ fn unusual_files_are_reported_as_the_tools_do() {
         let situation = text_at(case, "situation");
         let mut home = Home::new();
         let path = home.directory.path().join(".terraformrc");
+        let missing = home.directory.path().join("missing/x");
         match situation {
             "missing override" => {
-                home.variables.insert("TF_CLI_CONFIG_FILE".to_owned(), "/nonexistent/x".to_owned());
+                home.variables
+                    .insert("TF_CLI_CONFIG_FILE".to_owned(), missing.display().to_string());
             }
             "override is a directory" => {
                 home.variables.insert("TF_CLI_CONFIG_FILE".to_owned(), "/".to_owned());
             }
             "rc is a directory" => std::fs::create_dir(path).unwrap(),
             #[cfg(unix)]
-            "rc is a dangling link" => std::os::unix::fs::symlink("/nonexistent/x", path).unwrap(),
+            "rc is a dangling link" => std::os::unix::fs::symlink(missing, path).unwrap(),
             other => {
                 report.skip(other, "not on this system");
                 continue;

@@ -92,7 +92,10 @@ impl CommandLines {
     /// Adds the commands in `-h` and `--help` of `command` and its subcommands.
     fn add_help(&mut self, command: &mut Command) {
         let origin = format!("the help of `{}`", command.get_name());
-        for help in [command.render_help(), command.render_long_help()] {
+
+        // Without a width, clap would wrap the examples for the terminal in which the tests run.
+        let mut wide = command.clone().term_width(100);
+        for help in [wide.render_help(), wide.render_long_help()] {
             let help = help.to_string();
             self.add_prose(&origin, &help);
 

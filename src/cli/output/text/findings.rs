@@ -68,7 +68,7 @@ fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
     }
 
     // The first row is the header.
-    let mut rows = table.render().into_iter();
+    let mut rows = table.render_within(width.unwrap_or(usize::MAX)).into_iter();
     lines.extend(rows.next());
     for (group, row) in groups.iter().zip(rows) {
         lines.push(row);

@@ -29,7 +29,7 @@ fn refused_connection_is_reported() {
       caused by: cannot discover the services of `localhost:[PORT]`
       caused by: no complete response from `https://localhost:[PORT]/.well-known/terraform.json` after 2 attempts
       caused by: the connection was refused
-      caused by: Connection refused (os error 111)
+      caused by: Connection refused (os error [ERRNO])
 
     hint: check the host and port, and `HTTPS_PROXY` if you need a proxy
     ");

@@ -482,7 +482,7 @@ fn unreadable_directory_is_reported_and_the_rest_installed() {
     wrote .terraform.lock.hcl in a
     installed 1 provider into a in [TIME]
     --- stderr
-    warning: skipping root modules: cannot read the directory `b/c`: Permission denied (os error 13)
+    warning: skipping root modules: cannot read the directory `b/c`: Permission denied (os error [ERRNO])
     + registry.example.test/acme/net 1.1.0
     ");
 }

@@ -219,7 +219,7 @@ fn directory_that_cannot_be_written_is_reported() {
     --- stdout
     --- stderr
     error: cannot read the directory `mirror`
-      caused by: Not a directory (os error 20)
+      caused by: Not a directory (os error [ERRNO])
 
     hint: a file exists where a directory is needed; move the file, or choose another directory
     ");
