@@ -192,6 +192,15 @@ pub fn pause_polling() {
     thread::sleep(Duration::from_millis(20));
 }
 
+/// Runs `wait` on another thread, and fails the test unless it returns within [`WAIT_TIMEOUT`]. It is
+/// for a call that would block for ever if the program under test has exited early.
+#[track_caller]
+pub fn with_timeout<T: Send + 'static>(wait: impl FnOnce() -> T + Send + 'static) -> T {
+    let (sender, receiver) = mpsc::channel();
+    thread::spawn(move || sender.send(wait()));
+    receiver.recv_timeout(WAIT_TIMEOUT).expect("the program does what the test waits for")
+}
+
 /// Converts arguments to owned strings.
 pub fn owned_arguments<const N: usize>(args: [&str; N]) -> Vec<String> {
     args.map(str::to_owned).to_vec()

@@ -189,6 +189,8 @@ fn ctrl_c_ends_the_wait_at_once() {
 fn browser_gets_the_url_and_the_environment() {
     use std::os::unix::fs::PermissionsExt;
 
+    use provender_test_support::process::with_timeout;
+
     let mut fixture = LoginFixture::new();
     let script = fixture.cx.path("browser");
     let pipe = fixture.cx.path("seen");
@@ -204,7 +206,7 @@ fn browser_gets_the_url_and_the_environment() {
 
     let login = fixture.cx.spawn_interactive(["login", &fixture.host()]);
     let url = login.wait_for_url();
-    let seen = fs::read_to_string(&pipe).unwrap();
+    let seen = with_timeout(move || fs::read_to_string(pipe)).unwrap();
     assert!(seen.starts_with(&format!("--new-window {url}\n")), "{seen}");
     assert!(seen.contains("VSCODE_IPC_HOOK_CLI=socket"), "{seen}");
 

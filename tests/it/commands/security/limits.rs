@@ -10,6 +10,7 @@ use provender_test_support::fixtures::login::{LoginFixture, with_token_response}
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::oauth::{TOKEN_PATH, browse};
+use provender_test_support::process::with_timeout;
 use provender_test_support::repository::git;
 use provender_test_support::{Fault, Reply, exit_code, tree};
 
@@ -67,7 +68,8 @@ fn silent_git_server_times_out_and_no_helper_survives() {
 
     let arguments = ["install", "--modules-only", "-C", "a"];
     let running = fixture.base.cx.spawn(arguments);
-    let (connection, _) = listener.accept().unwrap();
+    let waiting = listener.try_clone().unwrap();
+    let (connection, _) = with_timeout(move || waiting.accept()).unwrap();
     running.interrupt();
     assert_closed(connection);
     running.wait().expect_failure(exit_code::INTERRUPTED, "interrupted");
