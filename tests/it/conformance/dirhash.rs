@@ -12,14 +12,30 @@ use sha2::{Digest as _, Sha256};
 
 use super::support::{Report, check_eq, text_at};
 
+/// The cases with names that differ only in case, are not UTF-8, or have a character that Windows
+/// reserves.
+const LINUX_ONLY: [&str; 7] = [
+    "backslash-name",
+    "byte-order-sort",
+    "latin1-name",
+    "line break in a nested name",
+    "non-utf8-name",
+    "sort",
+    "space-and-tab-name",
+];
+
 #[test]
 fn package_hashes_are_as_the_tools_compute_them() {
     let mut report = Report::new("dirhash.json");
     for case in cases("dirhash.json") {
+        let name = text_at(&case, "name");
         match text_at(&case, "kind") {
-            "zip" => report.case(text_at(&case, "name"), check_zip(&case)),
-            "dir" => report.case(text_at(&case, "name"), check_tree(&case)),
-            "files" => report.case(text_at(&case, "name"), files(&case)),
+            _ if !cfg!(target_os = "linux") && LINUX_ONLY.contains(&name) => {
+                report.skip(name, "it needs a file system of Linux");
+            }
+            "zip" => report.case(name, check_zip(&case)),
+            "dir" => report.case(name, check_tree(&case)),
+            "files" => report.case(name, files(&case)),
             other => panic!("unknown kind `{other}`"),
         }
     }

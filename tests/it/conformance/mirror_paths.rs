@@ -20,6 +20,9 @@ fn mirrors_are_searched_as_the_tools_do() {
     for case in cases("mirror-paths.json") {
         let name = case["name"].as_str().map_or_else(|| case.to_string(), str::to_owned);
         match text_at(&case, "kind") {
+            "search" | "implied-dir" if cfg!(windows) => {
+                report.skip(&name, "it records the links and the home directories of Unix");
+            }
             "search" => report.case(&name, searched(&case)),
             "implied-dir"
                 if cfg!(target_os = "macos")

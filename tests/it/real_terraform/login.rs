@@ -76,6 +76,7 @@ fn terraform_logout_removes_our_token() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
 fn terraform_reads_the_keyring_through_our_helper() {
     let Some((fixture, registry, _oauth)) = setup() else {
         return;
@@ -118,6 +119,7 @@ fn terraform_reads_the_keyring_through_our_helper() {
 
 /// The tools use `provender` as their credentials helper on a machine without a keyring.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
 fn tools_reach_public_registries_without_a_keyring() {
     let net = portable_provider("acme/net").version("1.0.0");
     let registry = TestRegistry::new([net]);
@@ -147,6 +149,7 @@ fn tools_reach_public_registries_without_a_keyring() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
 fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
     let Some(tofu) = terraform::tofu() else {
         return;

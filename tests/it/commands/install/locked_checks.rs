@@ -39,6 +39,7 @@ fn directories_whose_tests_call_each_other_are_checked() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs a file system that takes any bytes")]
 fn file_with_a_non_utf8_name_is_checked() {
     let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", "");

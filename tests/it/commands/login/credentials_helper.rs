@@ -218,7 +218,8 @@ fn install_helper_puts_this_program_where_the_tools_look() {
     assert_eq!(fs::read_to_string(&link).unwrap(), "theirs");
 }
 
-/// A fixture without a keyring, whose credentials helper is `provender`.
+/// A fixture without a keyring, whose credentials helper is `provender`. Only on Linux can a
+/// variable hide the keyring.
 fn without_keyring() -> LoginFixture {
     let mut fixture = LoginFixture::new();
     fixture.cx.env("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent");
@@ -251,6 +252,7 @@ fn call_helper(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outco
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
 fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
     let fixture = without_keyring();
     let input = format!("{{\"token\":\"{REGISTRY_TOKEN}\"}}");
@@ -280,6 +282,7 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
 fn helper_rejects_invalid_calls() {
     let fixture = without_keyring();
     for (arguments, input, reason) in [
@@ -296,6 +299,7 @@ fn helper_rejects_invalid_calls() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
 fn missing_keyring_is_reported_before_a_login_and_by_a_logout() {
     let fixture = without_keyring();
     fixture.registry.clear_requests();
@@ -308,6 +312,7 @@ fn missing_keyring_is_reported_before_a_login_and_by_a_logout() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
 fn status_lists_the_hosts_whose_tokens_are_in_the_keyring() {
     let fixture = without_keyring();
     record_keyring_host(&fixture, "example.com");

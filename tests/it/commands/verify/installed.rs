@@ -254,6 +254,7 @@ fn link(to: &std::path::Path, at: &std::path::Path) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs a case-sensitive file system")]
 fn provider_under_another_spelling_is_reported_and_removed() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
