@@ -85,6 +85,7 @@ jobs:
           pwd >>"$GITHUB_PATH"
       - run: cargo test --locked --no-fail-fast
       - run: cargo run --locked --example demo
+        if: ${{ !cancelled() }}
 
   windows:
     runs-on: windows-2025
@@ -101,16 +102,20 @@ jobs:
             ~/.cargo/registry
             target/debug
           key: ${{ github.job }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.*') }}
-      - run: cargo test --locked --lib
+      # Each step also runs after a failure, so that one run reports all failures.
+      - run: cargo test --locked --no-fail-fast --lib
       - run: cargo test --locked --test it -- conformance hostile_input
+        if: ${{ !cancelled() }}
       # The snapshots of other command tests have Unix paths.
       - name: Run the same command tests as .ci/wine
+        if: ${{ !cancelled() }}
         run: |
           mapfile -t skipped < <(sed -nE 's/^([a-z][^ ]*).*/--skip=\1/p' .ci/wine-faults.txt)
           # Skips the tests that need other programs, which the Linux job has.
           unset PROVENDER_REQUIRE_TOOLS
           cargo test --locked --test it -- "${skipped[@]}" commands::install commands::mirror commands::login commands::verify
       - run: cargo run --locked --example demo
+        if: ${{ !cancelled() }}
 
   oldest-rust:
     runs-on: ubuntu-24.04
