@@ -135,6 +135,7 @@ jobs:
           key: ${{ github.job }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.*') }}
       - name: Compare the toolchain with Cargo.toml
         run: grep -qx "rust-version = \"$RUSTUP_TOOLCHAIN\"" Cargo.toml
+      - run: cargo check --locked --all-targets
       - run: cargo test --locked --lib
       - run: cargo run --locked --example demo
 

@@ -1,10 +1,9 @@
 //! `exec` checks what the tool has added. A script stands in for a release with unknown features.
 
 use std::fs;
-use std::time::Duration;
 
 use provender_foundation::address::Platform;
-use provender_test_support::fixtures::basic::{Fixture, write_program};
+use provender_test_support::fixtures::basic::{DAY, Fixture, write_program};
 use provender_test_support::fixtures::names::{HOST, MANIFEST};
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
@@ -16,7 +15,7 @@ fn fixture(project_file: &str) -> Fixture {
     let fixture = registry_with_remote_module();
     let platform = Platform::current().to_string();
     let spec = |address| ProviderSpec::new(address).platforms([platform.as_str()]).version("1.0.0");
-    fixture.registry.publish(&spec("acme/net").age(Duration::from_hours(30 * 24)));
+    fixture.registry.publish(&spec("acme/net").age(30 * DAY));
     fixture.registry.publish(&spec("acme/dns"));
 
     fixture.root([("acme/net", "")]);
