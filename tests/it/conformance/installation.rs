@@ -115,13 +115,16 @@ pub(super) fn install_provider(
 
 /// Installs what one root module requires.
 pub(super) async fn install_root(
-    module: RootModule,
+    mut module: RootModule,
     source: &dyn PackageSource,
     modules: &ModuleResolver,
     downloader: &ProviderDownloader<'_>,
     platform: &str,
     scope: DependencyScope,
 ) -> Result<Summary, Diagnostic> {
+    // Without `HOME`, the installation would create its file locks in the user's real data directory.
+    module.user_data_dir = None;
+
     let overridden = BTreeMap::new();
     let plugin_cache = None;
     let root = ConfiguredRoot {
