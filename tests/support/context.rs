@@ -14,10 +14,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
+use provender_foundation::address::Platform;
 use provender_settings::{Environment, implied_mirror_dir, user_data_dir};
 use tempfile::TempDir;
 
 use super::filter::Filters;
+use super::fixtures::names::LINUX;
 use super::interactive::InteractiveProcess;
 use super::process::{Outcome, RunningProcess};
 use super::terraform::{TOOLS, find_terraform};
@@ -216,6 +218,16 @@ impl TestContext {
     pub fn config(&mut self, text: &str) {
         let file = write_with_parents(&self.path("cli.tfrc"), text.as_bytes());
         self.env("TF_CLI_CONFIG_FILE", file);
+    }
+
+    /// Makes new lock entries the same as on `linux_amd64`. Elsewhere, `install --platform` would
+    /// also download and lock this machine's platform, unless a project file lists others.
+    pub fn lock_only_linux(&mut self) {
+        if Platform::current().to_string() != LINUX {
+            let text = format!("platforms = [\"{LINUX}\"]\n");
+            let file = write_with_parents(&self.path("platforms.hcl"), text.as_bytes());
+            self.env("PROVENDER_CONFIG", file);
+        }
     }
 
     /// Sets an environment variable for all later runs.

@@ -10,6 +10,7 @@ mod registries;
 use std::fs;
 use std::path::Path;
 
+use provender_test_support::fixtures::real_tool::current_platform;
 use provender_test_support::{InteractiveProcess, TestContext, oauth, tree};
 
 use super::page::{FIRST_STEPS, Page};
@@ -75,7 +76,8 @@ fn first_steps_work_for_both_tools() {
         cx.write(&format!("{DIR}/{tool}/main.tf"), page.file());
         let mut lines =
             vec![paste.clone(), format!("cd ../{tool}"), format!("export PROVENDER_TOOL={tool}")];
-        lines.extend(page.commands().filter(|command| program(command) == "provender").cloned());
+        let commands = page.commands().filter(|command| program(command) == "provender");
+        lines.extend(commands.map(|command| command.replace("linux_amd64", &current_platform())));
 
         start_shell(&cx, &lines).wait().expect_code(0);
 

@@ -119,6 +119,7 @@ fn slow_down(registry: &TestRegistry) {
 
 fn isolated_context(modules: &ModuleOrigins) -> TestContext {
     let mut cx = TestContext::new();
+    cx.lock_only_linux();
     modules.configure(&mut cx);
     cx
 }

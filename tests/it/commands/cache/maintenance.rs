@@ -15,7 +15,7 @@ use serde_json::json;
 
 /// A fixture whose cache holds `acme/net` 1.0.0, 1.1.0 and 2.0.0, used in this order.
 fn with_filled_cache() -> Fixture {
-    let fixture = Fixture::standard();
+    let fixture = Fixture::standard().locking_only_linux();
     for version in ["1.0.0", "1.1.0", "2.0.0"] {
         fixture.root_in(version, [("acme/net", version)]);
         fixture.install_in(version, []).expect_code(0);

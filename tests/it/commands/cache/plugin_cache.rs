@@ -14,7 +14,7 @@ use provender_test_support::{ProviderSpec, tree};
 
 /// A fixture with an empty plugin cache, and root modules `a` and `b` that require the same provider.
 fn fixture() -> Fixture {
-    let mut fixture = Fixture::standard();
+    let mut fixture = Fixture::standard().locking_only_linux();
     fs::create_dir(plugins(&fixture)).unwrap();
     let path = plugins(&fixture);
     configure(&mut fixture, &format!("plugin_cache_dir = \"{}\"\n", path.display()));

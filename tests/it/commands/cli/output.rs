@@ -181,7 +181,7 @@ fn verbose_shows_the_requests() {
 
 #[test]
 fn verbose_lines_start_with_their_package() {
-    let fixture = registry_with_remote_module();
+    let fixture = registry_with_remote_module().locking_only_linux();
     fixture.cx.write("main.tf", remote_module_call() + &required_providers([("acme/dns", "")]));
     let outcome = fixture.install(["-v"]).expect_code(0);
 

@@ -52,7 +52,7 @@ fn net_in(fixture: &Fixture, dir: &str) -> PathBuf {
 
 #[test]
 fn every_root_module_gets_its_packages_and_its_lock_file() {
-    let fixture = two_roots();
+    let fixture = two_roots().locking_only_linux();
     assert_snapshot!(recursive(&fixture, ["-j1"]), @"
     code: 0
     --- stdout

@@ -53,7 +53,7 @@ fn entries_stay_while_a_module_is_not_read() {
 
 #[test]
 fn requirements_of_local_modules_count() {
-    let fixture = two_providers();
+    let fixture = two_providers().locking_only_linux();
     let call = "module \"near\" {\n  source = \"./near\"\n}\n";
     fixture.cx.write("main.tf", required_providers([("acme/net", ">= 1.0.0")]) + call);
     let inner = required_providers([("acme/net", "< 2.0.0"), ("acme/dns", "")]);

@@ -10,7 +10,7 @@ const PACKAGE: &str = ".terraform/providers/registry.example.test/acme/net";
 
 #[test]
 fn fresh_root_module_gets_packages_and_a_lock_file() {
-    let fixture = Fixture::standard();
+    let fixture = Fixture::standard().locking_only_linux();
     fixture.root([("acme/net", "~> 1.0")]);
 
     let outcome = fixture.install([]);
@@ -94,7 +94,7 @@ fn locked_version_wins_over_newer_ones() {
 
 #[test]
 fn upgrade_takes_the_newest_that_the_constraints_allow() {
-    let fixture = Fixture::standard();
+    let fixture = Fixture::standard().locking_only_linux();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
     fixture.root([("acme/net", "~> 1.0")]);
@@ -158,7 +158,7 @@ fn chdir_names_the_root_module() {
 #[test]
 fn platform_of_another_machine_is_installed_and_locked() {
     let net = ProviderSpec::new("acme/net").platforms([LINUX, FOREIGN]).version("1.0.0");
-    let fixture = Fixture::with_providers([net]);
+    let fixture = Fixture::with_providers([net]).locking_only_linux();
     fixture.root([("acme/net", "1.0.0")]);
 
     let outcome = fixture.run(["install", "--platform", FOREIGN]);

@@ -536,6 +536,8 @@ fn unknown_blocks_are_preserved() {
     assert_eq!(fixture.lock_file(), with(&block(&fixture, "acme/net", "1.0.0", "~> 1.0")));
     lock(&fixture, ["--check"]).expect_code(0);
 
+    // Without a project file, the new version would also get this machine's platform.
+    fixture.cx.write("provender.hcl", format!("platforms = [\"{LINUX}\", \"{MACOS}\"]\n"));
     fixture.install(["--upgrade"]).expect_code(0);
     assert_eq!(fixture.lock_file(), with(&block(&fixture, "acme/net", "1.1.0", "~> 1.0")));
 

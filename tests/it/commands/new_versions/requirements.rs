@@ -22,7 +22,7 @@ fn calls(name: &str, pin: &str) -> String {
 
 #[test]
 fn requirement_is_evaluated_for_each_call() {
-    let fixture = Fixture::standard();
+    let fixture = Fixture::standard().locking_only_linux();
     fixture.cx.write("child/main.tf", requires_pin());
     fixture.cx.write("main.tf", calls("a", "< 2.0.0") + &calls("b", "!= 1.1.0"));
 

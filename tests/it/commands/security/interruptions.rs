@@ -150,7 +150,8 @@ fn killed_run_leaves_nothing_partial_and_the_next_completes() {
 /// Starts a recursive install in the root modules `a`, `b` and `c`. The last two need the provider
 /// whose download stalls.
 fn stalling_tree() -> (Fixture, RunningProcess, String) {
-    let (fixture, archive) = with_stalled_download();
+    let (mut fixture, archive) = with_stalled_download();
+    fixture.cx.lock_only_linux();
     fixture.root_in("a", [("acme/dns", "")]);
     fixture.root_in("b", [("acme/dns", ""), ("acme/net", "")]);
     fixture.root_in("c", [("acme/net", "")]);

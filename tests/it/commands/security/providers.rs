@@ -533,6 +533,7 @@ fn with_replayed_signature(as_listed: &'static str) -> Fixture {
         let own = paths::filename("acme/net", "2.0.0", LINUX);
         document["filename"] = own.replace("net_2.0.0", as_listed).into();
     })])
+    .locking_only_linux()
 }
 
 #[test]

@@ -6,7 +6,8 @@ use std::time::SystemTime;
 use insta::assert_snapshot;
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_line, write_program};
-use provender_test_support::fixtures::names::LOCK_FILE;
+use provender_test_support::fixtures::names::{HOST, LOCK_FILE};
+use provender_test_support::fixtures::real_tool::current_platform;
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
@@ -231,6 +232,9 @@ fn initialized_unit() -> Fixture {
     publish_module_releases(&fixture, "far", &[("1.0.0", "# one"), ("2.0.0", "# two")]);
     write_program(&fixture, "bin/tofu", "true");
 
+    // The shim installs this machine's platform.
+    fixture.cx.write("provender.hcl", format!("platforms = [\"{}\"]\n", current_platform()));
+
     fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu"));
     generate(&fixture, "");
     fixture.cx.write(&format!("{COPY}/terragrunt.hcl"), "");
@@ -271,7 +275,8 @@ fn working_copy_from_before_an_upgrade_is_repaired_by_init() {
 #[test]
 fn path_in_a_working_copy_is_printed_without_its_hashes() {
     let fixture = initialized_unit();
-    fs::write(fixture.installed_in(COPY, "1.0.0", "added"), "").unwrap();
+    let package = format!("{HOST}/acme/net/1.0.0/{}", current_platform());
+    fixture.cx.write(&format!("{COPY}/.terraform/providers/{package}/added"), "");
 
     let outcome = run_line(&fixture, "verify -r").expect_code(exit_code::VERIFICATION);
 

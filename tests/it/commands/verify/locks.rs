@@ -13,7 +13,7 @@ use provender_test_support::{
 
 /// A lock file of `acme/net` 1.0.0, and a mirror of it for two platforms.
 fn locked_and_mirrored(net: ProviderSpec) -> Fixture {
-    let fixture = Fixture::with_providers([net]);
+    let fixture = Fixture::with_providers([net]).locking_only_linux();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
     fixture.mirror(["--platform", "darwin_arm64", "--lock", LOCK_FILE]).expect_code(0);
