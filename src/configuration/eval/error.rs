@@ -21,7 +21,7 @@ pub enum EvalError {
     /// A value lacks an attribute of the path that selects a part of it.
     ///
     /// Lazy evaluation passes the path of a reference on to the definition that it names, so this
-    /// may be the fault of either. [`Self::in_reference`] finds out which.
+    /// may be the fault of either. `in_reference` finds out which.
     #[error("{message}")]
     MissingAttribute {
         message: String,
