@@ -66,7 +66,7 @@ pub fn version(command: Command, oldest: MinorVersion) -> Result<MinorVersion, S
 /// Checks that the program of `context` is Terragrunt 1.0 or newer.
 ///
 /// Fails like [`version`]. Some builds, such as conda-forge's, call themselves `latest`. They must
-/// have an option that came with 1.0.
+/// have an option that 1.0 has and 0.85 lacks.
 pub fn terragrunt_version(context: &TestContext) -> Result<(), String> {
     if !run(context.command(["--version"]))?.contains("version latest") {
         return version(context.command(["--version"]), (1, 0)).map(drop);
