@@ -536,7 +536,7 @@ impl EntryContents {
         })
     }
 
-    /// Fails if these contents do not belong into `catalog`, or cannot become file names.
+    /// Fails if these contents do not belong into `catalog`, or cannot become file names and URLs.
     pub(crate) fn validate(&self, catalog: &CatalogId) -> Result<(), &'static str> {
         /// Leaves room for suffixes in the 255 bytes that file systems allow.
         const MAX_NAME_LEN: usize = 150;
@@ -546,9 +546,12 @@ impl EntryContents {
                 let platforms = release.packages.keys().map(|platform| platform.to_string().len());
                 (release.version.to_string(), addr.ty().len() + platforms.max().unwrap_or(0))
             }
-            (CatalogId::Module(_), Self::Module(release)) => (release.version.to_string(), 0),
-            (CatalogId::Repository(_), Self::Repository(_))
-            | (CatalogId::Archive(_), Self::Archive(_)) => return Ok(()),
+            (CatalogId::Module(_), Self::Module(release)) => {
+                release.package.iter().try_for_each(ModulePackage::validate)?;
+                (release.version.to_string(), 0)
+            }
+            (CatalogId::Archive(_), Self::Archive(archive)) => return archive.package.validate(),
+            (CatalogId::Repository(_), Self::Repository(_)) => return Ok(()),
             _ => return Err("an entry is of another kind than its catalog"),
         };
 
@@ -574,5 +577,25 @@ mod tests {
 
         assert!(catalog.render_within(len).is_ok());
         assert!(catalog.render_within(len - 1).is_err());
+    }
+
+    #[test]
+    fn subdir_may_have_neither_a_query_nor_a_parent() {
+        let catalog = "modules/a.test/acme/vpc/aws".parse().unwrap();
+
+        for (subdir, is_valid) in [
+            ("modules/a b@1#2%20", true),
+            ("a..b/..c", true),
+            ("x?archive=tgz", false),
+            ("x/..", false),
+            (r"x\..\y", false),
+        ] {
+            let package =
+                serde_json::json!({ "sha256": "a".repeat(64), "size": 1, "subdir": subdir });
+            let release = serde_json::json!({ "version": "1.0.0", "package": package });
+            let contents = EntryContents::Module(serde_json::from_value(release).unwrap());
+
+            assert_eq!(contents.validate(&catalog).is_ok(), is_valid, "{subdir}");
+        }
     }
 }

@@ -54,6 +54,18 @@ pub struct ModulePackage {
     pub(crate) archive: Option<Sha256Digest>,
 }
 
+impl ModulePackage {
+    /// Fails if `subdir` could mean one thing to our checks and another to the tools. It goes into
+    /// the download URL unescaped, where a `?` would start the query.
+    pub(super) fn validate(&self) -> Result<(), &'static str> {
+        let subdir = self.subdir.as_deref().unwrap_or_default();
+        if subdir.contains('?') || subdir.split(['/', '\\']).any(|part| part == "..") {
+            return Err("the directory of a module has a `?` or a `..` part");
+        }
+        Ok(())
+    }
+}
+
 /// A module source that is neither in a registry nor a repository.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Archive {
