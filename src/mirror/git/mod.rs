@@ -10,6 +10,6 @@ mod update;
 
 pub use copy::{RepositoryCopies, RepositoryCopy, stored_repository};
 pub(crate) use name::{repository_address, source_id};
-pub use name::{repository_id, url_prefix};
+pub use name::{repository_host, repository_id, url_prefix};
 pub use update::refresh_repository;
 pub(crate) use update::{RepositoryWriter, repair_repository};

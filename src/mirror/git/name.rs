@@ -44,9 +44,13 @@ pub(crate) fn source_id(source: &GitSource) -> Result<(CatalogId, String), Diagn
 
 /// `HOST[:PORT]/PATH`, with the path as `url` spells it.
 pub(crate) fn repository_address(url: &str) -> Option<String> {
-    let name = repository_name(url)?;
     let path = url.get(url_prefix(url)?.len()..)?;
-    Some(format!("{}/{}", name.split('/').next()?, path.split('?').next()?))
+    Some(format!("{}/{}", repository_host(url)?, path.split('?').next()?))
+}
+
+/// `HOST[:PORT]`, as in the name of the repository at `url`.
+pub fn repository_host(url: &str) -> Option<String> {
+    repository_name(url)?.split('/').next().map(str::to_owned)
 }
 
 /// The part of a URL before its path, for git's `insteadOf`: `https://HOST/` or `git@HOST:`.

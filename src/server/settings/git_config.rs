@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_mirror::catalog::Repository;
-use provender_mirror::git::url_prefix;
+use provender_mirror::git::{repository_host, url_prefix};
 
 use crate::settings::BaseUrl;
 
@@ -30,14 +30,16 @@ impl GitRules {
         self.hosts.entry(host.to_owned()).or_insert_with(|| usual_prefixes(host))
     }
 
-    /// Redirects a repository's URLs, except `file:` URLs, whose rule would match all local
-    /// repositories.
+    /// Redirects each URL of a repository to the mirrored repositories of that URL's own host. The
+    /// catalog may come from another mirror, whose `source` could name any host.
     pub(super) fn add_repository(&mut self, repository: &Repository) {
-        let host = repository.source.split('/').next().unwrap_or_default();
+        for url in &repository.urls {
+            let Some((host, prefix)) = repository_host(url).zip(url_prefix(url)) else { continue };
 
-        for prefix in repository.urls.iter().filter_map(|url| url_prefix(url)) {
-            if is_plain(host) && is_plain(prefix) && !prefix.starts_with("file:") {
-                self.add_host(host).insert(prefix.to_owned());
+            // A rule for `https:` would match every host, and one for `file:` all local repositories.
+            let names_one_host = prefix.contains(['/', '@']) && !prefix.starts_with("file:");
+            if names_one_host && is_plain(&host) && is_plain(prefix) {
+                self.add_host(&host).insert(prefix.to_owned());
             }
         }
     }
@@ -105,4 +107,29 @@ fn usual_prefixes(host: &str) -> BTreeSet<String> {
 /// Whether part of a URL needs no escaping in a git configuration.
 fn is_plain(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/@%+[]".contains(c))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn url_is_redirected_only_to_its_own_host() {
+        for (url, expected) in [
+            ("https://a.test/acme/vpc.git", Some("a.test")),
+            ("https://b.test:8443/acme/vpc.git", Some("b.test:8443")),
+            ("deploy@b.test:acme/vpc.git", Some("b.test")),
+            ("https:b.test/acme/vpc.git", None),
+            ("file:///acme/vpc.git", None),
+        ] {
+            let mut repository = Repository::default();
+            repository.source = "a.test/acme/vpc".to_owned();
+            repository.urls.extend([url.to_owned()]);
+
+            let mut rules = GitRules::default();
+            rules.add_repository(&repository);
+
+            assert!(rules.hosts.keys().eq(expected), "{url}: {rules:?}");
+        }
+    }
 }
