@@ -67,20 +67,19 @@ impl Secret {
     }
 
     /// The byte ranges of the secret in `text`, which can overlap. A short secret only matches as a
-    /// whole word.
+    /// whole word. A range includes the line breaks and indentation of a wrapped secret.
     pub fn find_ranges(&self, text: &str) -> Vec<Range<usize>> {
-        if self.0.is_empty() || !text.contains(&self.0) {
-            return Vec::new();
-        }
+        let Some(first) = self.0.chars().next() else { return Vec::new() };
 
         let is_in_word = |range: &Range<usize>| {
             text[..range.start].ends_with(char::is_alphanumeric)
                 || text[range.end..].starts_with(char::is_alphanumeric)
         };
 
-        let starts = text.char_indices().map(|(start, _)| start);
-        let starts = starts.filter(|start| text[*start..].starts_with(&self.0));
-        let ranges = starts.map(|start| start..start + self.0.len());
+        let ranges = text.match_indices(first).filter_map(|(start, _)| {
+            let rest = self.0.chars().try_fold(&text[start..], strip_wrapped_char)?;
+            Some(start..text.len() - rest.len())
+        });
         ranges.filter(|range| !(self.is_short() && is_in_word(range))).collect()
     }
 
@@ -88,6 +87,16 @@ impl Secret {
     pub fn expose(&self) -> &str {
         &self.0
     }
+}
+
+/// The text after the character `expected`. `None` unless only white space and control characters
+/// come before that, which may be JSON-escaped.
+fn strip_wrapped_char(mut text: &str, expected: char) -> Option<&str> {
+    while !text.starts_with(expected) {
+        let plain = text.strip_prefix(|c: char| c.is_whitespace() || c.is_control());
+        text = plain.or_else(|| text.strip_prefix('\\')?.strip_prefix(['n', 'r', 't']))?;
+    }
+    text.strip_prefix(expected)
 }
 
 /// Masks all `ranges` at once, since one mask could keep another secret from being recognised.
@@ -163,6 +172,16 @@ mod tests {
         ] {
             let body = format!(r#"{{"message":"wrong {repeated}"}}"#).into_bytes();
             assert_eq!(Secret::new(secret).redact_bytes(body), br#"{"message":"wrong ***"}"#);
+        }
+    }
+
+    #[test]
+    fn wrapped_secret_is_redacted_as_a_whole() {
+        let secret = Secret::new("s3cret-t0ken");
+
+        for separator in ["\n", "\r\n", "\n    ", " ", "\0", r"\r\n\t"] {
+            let body = format!("bad\ns3cr{separator}et-t{separator}0ken\nfound");
+            assert_eq!(secret.redact_bytes(body.into()), b"bad\n***\nfound", "{separator:?}");
         }
     }
 }

@@ -32,8 +32,8 @@ use provender_foundation::task::WaitGuard;
 
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
-    AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, SpecifiedBy, TransportErrorKind,
-    is_https_or_loopback, name_proxy, receive_with_timeout,
+    AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, ProxyUrl, SpecifiedBy,
+    TransportErrorKind, is_https_or_loopback, name_proxy, receive_with_timeout,
 };
 
 /// The timeout for a request to an instance metadata endpoint. It is short, because the endpoint
@@ -138,7 +138,8 @@ impl Service {
         tracing::info!("{} `{}`", head.method, RedactedUrl::new(&url));
         let is_get = head.method == Method::GET;
         let form = if head.method == Method::POST { body.as_bytes() } else { None };
-        let secrets = request_secrets(&url, &head.headers, form.map_or(&[], |bytes| bytes));
+        let mut secrets = request_secrets(&url, &head.headers, form.map_or(&[], |bytes| bytes));
+        secrets.extend(client.proxy_for(&url).into_iter().flat_map(ProxyUrl::secrets));
 
         let pending = http_client.request(head.method, url.clone()).headers(head.headers);
         let pending = pending.body(reqwest::Body::wrap(body)).send();

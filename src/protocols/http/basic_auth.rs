@@ -25,10 +25,11 @@ pub(crate) fn set_userinfo(url: &mut Url, name: &str, password: &Secret) {
 
 /// The password in a URL, and the encoded login that is sent for it.
 pub(crate) fn url_secrets(url: &Url) -> Vec<Secret> {
-    let Some(password) = url.password().and_then(unescape) else {
+    if !has_userinfo(url) {
         return Vec::new();
-    };
+    }
 
+    let password = url.password().and_then(unescape).unwrap_or_default();
     let login = [&unescape(url.username()).unwrap_or_default()[..], &password].join(&b':');
     vec![Secret::new(STANDARD.encode(login)), Secret::new(String::from_utf8_lossy(&password))]
 }

@@ -14,6 +14,7 @@ use crate::http::attempt::{
 use crate::http::basic_auth::url_secrets;
 use crate::http::client::{AttemptTimeouts, Client};
 use crate::http::error::HttpError;
+use crate::http::proxy::ProxyUrl;
 use crate::http::request_body::RequestBody;
 use crate::http::response::{Response, header_pairs, header_str};
 use crate::http::retry::attempts::Attempts;
@@ -167,8 +168,9 @@ impl Client {
                 read_response(stream, request.max_size, request.overflow, timeouts).await?;
 
             if !response.is_success() {
-                for token in sent_path_tokens(&request.url) {
-                    response.body = token.redact_bytes(response.body);
+                let proxy_login = response.details.proxy.iter().flat_map(ProxyUrl::secrets);
+                for secret in proxy_login.chain(sent_path_tokens(&request.url)) {
+                    response.body = secret.redact_bytes(response.body);
                 }
             }
 

@@ -11,7 +11,7 @@ use provender_foundation::address::{escape_component, unescape};
 use provender_foundation::secret::Secret;
 
 use crate::http::access::host_and_port;
-use crate::http::basic_auth::has_userinfo;
+use crate::http::basic_auth::{has_userinfo, url_secrets};
 use crate::http::challenge::{Challenges, Scheme};
 use crate::http::loopback::is_loopback;
 use crate::http::no_proxy::NoProxy;
@@ -115,6 +115,11 @@ impl ProxyUrl {
         stream.write_all((lines.join("\r\n") + "\r\n\r\n").as_bytes()).await.ok()?;
 
         read_head(stream).await
+    }
+
+    /// The password and the encoded login, which an error response may repeat (promise 5).
+    pub(crate) fn secrets(&self) -> Vec<Secret> {
+        self.url().as_ref().map(url_secrets).unwrap_or_default()
     }
 
     fn url(&self) -> Option<Url> {

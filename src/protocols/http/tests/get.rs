@@ -290,3 +290,19 @@ async fn proxy_gets_the_request_and_its_login_as_written() {
     let login = format!("proxy-authorization: basic {}", STANDARD.encode("jo:p@ss/wA"));
     assert!(sent.starts_with("get http://a.invalid/x ") && sent.contains(&login.to_lowercase()));
 }
+
+#[tokio::test]
+async fn login_of_the_proxy_is_masked_in_an_error_response() {
+    for login in ["jo:hunter2-hunter2", "a-token-as-the-user:"] {
+        let body = format!("gone for {}", STANDARD.encode(login));
+        let proxy =
+            Server::start(move |_, _| ScriptedResponse::complete(410, &[], body.as_str())).await;
+        let address = format!("{login}@127.0.0.1:{}", proxy.url("").port().unwrap());
+        let proxies =
+            Proxies { http: ProxyUrl::parse("HTTP_PROXY", &address), ..Proxies::default() };
+        let client = Client::new(ClientOptions { proxies, ..options() }).unwrap();
+
+        let request = DocumentRequest::new("http://a.invalid/x".parse().unwrap(), 1000);
+        assert_eq!(client.get(&request).await.unwrap().body, b"gone for ***");
+    }
+}
