@@ -249,15 +249,21 @@ fn read_source_locks(
     let unusable = || {
         ErrorKind::Local
             .error(format!("the `{LOCK_FILE_NAME}` in the unit's source is unreadable or invalid"))
-            .hint(format!("to go on without it, create an empty `{LOCK_FILE_NAME}` in the unit"))
+            .hint("repair it in the source, or put a repaired copy into the unit")
     };
 
-    match LockFileText::read(&dir.join(LOCK_FILE_NAME), read_root) {
-        Ok(None) => Ok(ProviderLocks::default()),
+    let mut locks = match LockFileText::read(&dir.join(LOCK_FILE_NAME), read_root) {
+        Ok(None) => ProviderLocks::default(),
         Ok(Some(LockFileText { text, outside_error: None })) => {
             ProviderLocks::parse_with(&text, tool, NonCanonicalConstraints::Accept)
-                .map_err(|_| unusable())
+                .map_err(|_| unusable())?
         }
-        Ok(Some(_)) | Err(_) => Err(unusable()),
+        Ok(Some(_)) | Err(_) => return Err(unusable()),
+    };
+
+    // The user cannot change how the source formats its hashes, so no check may report that.
+    for lock in locks.providers.values_mut() {
+        Arc::make_mut(lock).hashes = lock.sorted_hashes().into_iter().cloned().collect();
     }
+    Ok(locks)
 }

@@ -18,7 +18,7 @@ use provender_project::{HashOwners, LockCoverage, PackageHasher, has_checksums};
 /// The hashes in lock files, by version. A package has to match each of these lists.
 #[derive(Default)]
 pub(super) struct HashesByVersion<'a> {
-    locked: BTreeMap<(&'a ProviderAddr, &'a Version), Vec<&'a [PackageHash]>>,
+    locked: BTreeMap<(&'a ProviderAddr, Version), Vec<&'a [PackageHash]>>,
     /// The hashes of the mirrored packages of these versions.
     mirrored: Mutex<BTreeMap<PackageId, Vec<PackageHash>>>,
     /// Downloads other platforms' packages to find out which platform a locked `h1:` hash belongs
@@ -32,8 +32,18 @@ impl<'a> HashesByVersion<'a> {
         hasher: Option<PackageHasher<'a>>,
     ) -> Self {
         let mut locked = BTreeMap::<_, Vec<_>>::new();
-        for ProviderRequirement { addr, choice, locked: hashes, .. } in requirements {
-            if let VersionChoice::Exactly(version) = choice
+        for requirement in requirements {
+            let ProviderRequirement { addr, choice, locked: hashes, .. } = requirement;
+            let version = if let VersionChoice::Exactly(version) = choice {
+                Some(version.clone())
+            } else if requirement.previous.is_none() {
+                // A unit requires the version of its source by an exact constraint.
+                requirement.constraints.exact_version()
+            } else {
+                None
+            };
+
+            if let Some(version) = version
                 && hashes.iter().any(|hash| hash.scheme() != HashScheme::Other)
             {
                 locked.entry((addr, version)).or_default().push(hashes.as_slice());
@@ -143,6 +153,6 @@ impl<'a> HashesByVersion<'a> {
     }
 
     fn locks<'s>(&'s self, id: &'s PackageId) -> &'s [&'s [PackageHash]] {
-        self.locked.get(&(&id.addr, &id.version)).map_or(&[], Vec::as_slice)
+        self.locked.get(&(&id.addr, id.version.clone())).map_or(&[], Vec::as_slice)
     }
 }

@@ -94,7 +94,7 @@ impl<'g> MirrorRequirements<'g> {
             if options.lock_files != LockFileRule::Ignore {
                 self.providers.extend(provider.requirements(&by));
 
-                let lock = provider.lock.clone().filter(|lock| !lock.hashes.is_empty());
+                let lock = provider.entry().filter(|lock| !lock.hashes.is_empty()).cloned();
                 locks.providers.extend(lock.map(|lock| (provider.addr.clone(), lock)));
             }
             if options.wants_newest() {

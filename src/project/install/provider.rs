@@ -227,11 +227,12 @@ impl<'p> ProviderInRoot<'p> {
     fn locked_hashes(&self) -> LockedHashes<'_> {
         let state = &self.install.state;
         let hashes = state.existing_hashes(self.id);
+        let is_locked = state.existing_lock(self.id).is_some() || !hashes.is_empty();
 
-        match (self.install.options.lock_mode, state.existing_lock(self.id)) {
-            (LockMode::Locked, _) => LockedHashes::Required(hashes),
-            (LockMode::Keep | LockMode::Upgrade, Some(_)) => LockedHashes::Locked(hashes),
-            (LockMode::Keep | LockMode::Upgrade, None) => LockedHashes::Unlocked,
+        match self.install.options.lock_mode {
+            LockMode::Locked => LockedHashes::Required(hashes),
+            LockMode::Keep | LockMode::Upgrade if is_locked => LockedHashes::Locked(hashes),
+            LockMode::Keep | LockMode::Upgrade => LockedHashes::Unlocked,
         }
     }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, ProviderLocks};
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ReasonDetail};
+use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, Suggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::hash::HashScheme;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
@@ -95,6 +95,9 @@ impl<'r> LockPlan<'r> {
     /// Writes the lock files, or in a dry run records each that would change. If the providers
     /// cannot be locked, neither file is written, because new modules may reject the old providers.
     async fn apply(&self, write_mode: WriteMode) {
+        if let Some(error) = self.state.lost_entry_error() {
+            self.state.fail(error);
+        }
         let is_blocked = write_mode == WriteMode::Write && self.state.has_failed();
 
         if self.locks_modules && !is_blocked {
@@ -139,6 +142,7 @@ impl<'r> LockPlan<'r> {
                 state.mark_written();
                 state.record_written_locks(&new);
                 self.note_removed_providers();
+                self.note_copied_hashes(&new);
             }
             Ok(WriteOutcome::WouldChange) => state.add_difference(self.provider_difference(&new)),
             Err(error) => {
@@ -172,6 +176,21 @@ impl<'r> LockPlan<'r> {
             let text = format!("removed `{addr}`, which is no longer required");
             let for_all = format!("removed `{addr}` where it is no longer required");
             self.state.options.reporter.note_in_root(&text.into(), Some(&for_all));
+        }
+    }
+
+    /// Prints a note if the `new` locks have hashes from a unit's source. Its author may have added
+    /// any hash, and a reviewer would take them all for verified.
+    fn note_copied_hashes(&self, new: &ProviderLocks) {
+        let has_copied = new.providers.iter().any(|(addr, new)| {
+            let inherited = self.state.resolved.required().inherited_lock(addr);
+            inherited.is_some_and(|old| old.version == new.version && !old.hashes.is_empty())
+        });
+
+        if has_copied {
+            let note = hint!("note: copied hashes from the lock file of a unit's source");
+            let check = hint!("check them with ", Suggestion::VerifyPublished);
+            self.state.options.reporter.suggest(&note.and(check));
         }
     }
 

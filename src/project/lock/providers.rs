@@ -492,7 +492,8 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    /// Locks the `added` hashes of a package. The outcome says whether there are any.
+    /// Locks the `added` hashes of a package. The outcome says whether the lock file gains any,
+    /// which includes inherited ones.
     fn record_hashes(
         &self,
         state: &LockingState<'_>,
@@ -500,7 +501,8 @@ impl<'a> LockRun<'a, '_> {
         hashed: &HashedPackage,
         added: Vec<PackageHash>,
     ) {
-        let action = match (added.is_empty(), self.options.write_mode) {
+        let is_unchanged = added.is_empty() && state.existing_lock(id).is_some();
+        let action = match (is_unchanged, self.options.write_mode) {
             (true, _) => Action::Kept,
             (false, WriteMode::Write) => Action::Locked,
             (false, WriteMode::DryRun) => Action::WouldLock,

@@ -126,10 +126,11 @@ fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> Prov
     let mut constraints = resolved.constraints().clone();
 
     if !locks_everything(resolved, request) {
-        // The first lock file of a unit replaces that of its source, whose other versions must
+        // The first lock file of a unit replaces that of its source, whose other entries must
         // stay.
         let locks_any = request.only_providers.iter().any(|addr| constraints.contains_key(addr));
-        let is_inherited = |addr: &ProviderAddr| resolved.required().source_version(addr).is_some();
+        let is_inherited =
+            |addr: &ProviderAddr| resolved.required().source_locks.contains_key(addr);
 
         constraints.retain(|addr, _| {
             request.only_providers.contains(addr) || (locks_any && is_inherited(addr))

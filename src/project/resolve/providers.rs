@@ -9,7 +9,8 @@ use tracing::Instrument;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, Location, LocationStyle, LockSuggestion, Suggestion, hint,
+    Diagnostic, ErrorKind, Hint, Location, LocationStyle, LockSuggestion, ReasonKind, Suggestion,
+    hint,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
@@ -87,7 +88,8 @@ impl ProviderSelection<'_> {
             // Unlike a locked version, that of a unit's source still has to pass the release
             // policy.
             let inherited = required
-                .source_version(addr)
+                .inherited_lock(addr)
+                .map(|lock| &lock.version)
                 .filter(|version| pinned.map_or(!may_move, |pinned| pinned == *version));
             let pinned = if inherited.is_some() { None } else { pinned };
 
@@ -236,9 +238,17 @@ pub(crate) fn source_version_error(
     version: &Version,
     cause: Diagnostic,
 ) -> Diagnostic {
-    let lock = Suggestion::relock(addr.to_string());
+    // Repeat the providers that this run has named. Otherwise, the hints for two providers would
+    // each lead to the error of the other.
+    let lock = LockSuggestion::repair().upgrade(addr.to_string(), None);
     let hint = hint!("run ").command(lock).text(" to give the unit a version of its own");
-    cause.context(format!("the unit's source locks `{addr}` {version}")).hint(hint)
+
+    let error = cause.context(format!("the unit's source locks `{addr}` {version}"));
+    if error.reason().is_some_and(|reason| reason.kind == ReasonKind::Denied) {
+        // A denial suggests the same command, but without the other providers.
+        return error.map_hints(|own| if own.plain_text().is_some() { own } else { hint.clone() });
+    }
+    error.hint(hint)
 }
 
 /// Whether the constraints reject `locked`, and `policy` lets another version replace it. A denied

@@ -12,7 +12,7 @@ use provender_configuration::RootModuleKind;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLock, ProviderLocks};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorScope, Hint, LockSuggestion, Suggestion, hint,
+    Diagnostic, ErrorKind, ErrorScope, Hint, LockSuggestion, Suggestion, hint,
 };
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
@@ -24,6 +24,8 @@ use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::lock_file::read_locks_leniently;
 use crate::roots::lock_hashes::{HashCommand, HashRules};
+
+const INHERITED_HINT: &str = "the unit uses the `.terraform.lock.hcl` of its source; to change an entry, first copy that file into the unit";
 
 /// The commands that track their root modules in a [`LockingState`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -148,14 +150,21 @@ impl<'r> LockingState<'r> {
         selected
     }
 
-    /// The existing lock, if it has the same version.
+    /// The entry in the root module's lock file, if it has the same version.
     pub(crate) fn existing_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
         let lock = self.resolved.locks().usable.providers.get(&id.addr);
         lock.filter(|lock| lock.version == id.version)
     }
 
+    /// The entry that a unit takes from its remote source, if it has the same version.
+    fn inherited_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
+        self.resolved.required().inherited_lock(&id.addr).filter(|lock| lock.version == id.version)
+    }
+
+    /// The hashes that the package has to match, whether they are locked or inherited. Empty for a
+    /// new version.
     pub(crate) fn existing_hashes(&self, id: &PackageId) -> &[PackageHash] {
-        self.existing_lock(id).map_or(&[], |lock| &lock.hashes)
+        self.existing_lock(id).or(self.inherited_lock(id)).map_or(&[], |lock| &lock.hashes)
     }
 
     /// The rules by which `command` changes the entry of package `id`.
@@ -254,7 +263,12 @@ impl<'r> LockingState<'r> {
     }
 
     /// Records that an expected package failed. The lock file does not change then.
-    pub(crate) fn record_failure(&self, id: &PackageId, error: Diagnostic) {
+    pub(crate) fn record_failure(&self, id: &PackageId, mut error: Diagnostic) {
+        // The other hints of a mismatch assume that the root module has a lock file.
+        if error.kind() == ErrorKind::Verification && self.inherited_lock(id).is_some() {
+            error = error.hint_first(INHERITED_HINT);
+        }
+
         self.results.borrow_mut().has_failed = true;
         self.record_missing(id, error);
     }
@@ -286,6 +300,25 @@ impl<'r> LockingState<'r> {
         }
 
         error.in_root(self.options.verb(), self.root.name.as_deref())
+    }
+
+    /// The error if the new locks lack a provider that the unit's source locks, and that the unit may
+    /// require. They would hide the source's file, and `init` would accept any package (promise 3).
+    ///
+    /// `None` if there are no locks to write.
+    pub(crate) fn lost_entry_error(&self) -> Option<Diagnostic> {
+        let results = self.results.borrow();
+        let new = &results.locks.as_ref()?.providers;
+        if results.has_failed || new.is_empty() {
+            return None;
+        }
+
+        let required = self.resolved.required();
+        let mut inherited = required.source_locks.keys().filter(|addr| required.may_require(addr));
+        let lost = inherited.find(|addr| !new.contains_key(addr))?;
+
+        let message = format!("the unit gets no lock file, because that would lack `{lost}`");
+        Some(ErrorKind::Difference.error(message).hint(INHERITED_HINT))
     }
 
     /// Removes and returns the new locks, unless something failed or is unfinished, or they have

@@ -9,7 +9,9 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 
+use provender_configuration::lockfile::ProviderLock;
 use provender_configuration::{
     DependencyGraph, ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation,
     UnresolvedCall, read_state_providers, state_files,
@@ -18,13 +20,17 @@ use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Location, ResultExt, Suggestion, hint, with_causes,
 };
-use provender_foundation::version::{Prereleases, Version, VersionConstraints};
+use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
 use provender_packages::report::WarningMode;
 
 use crate::roots::lock_file::{adopt_terraform_locks, read_locks_leniently};
 use crate::roots::units::unreadable_unit_error;
 use crate::roots::unresolved::{UnknownSource, UnresolvedConfig};
+
+/// The way out if `lock` refuses a package, and advises a command that needs a lock file.
+const COPY_HINT: &str =
+    "if the unit's source has a `.terraform.lock.hcl`, you can copy that into the unit instead";
 
 /// The providers that a root module requires, and how complete that list is.
 #[derive(Debug, Default)]
@@ -40,9 +46,9 @@ pub(crate) struct ConfigRequirements {
     /// The providers that are only taken from the lock file, since an unresolved part may need
     /// them.
     pub(crate) lock_only: BTreeSet<ProviderAddr>,
-    /// The versions that the remote source of a unit locks, if the unit has no lock file. Nobody
-    /// has reviewed that file here, so its hashes are not used, and the minimum age applies.
-    pub(crate) source_versions: BTreeMap<ProviderAddr, Version>,
+    /// The lock entries in the remote source of a unit that has no lock file. Their hashes count as
+    /// the unit's own (promise 3), but the minimum age still applies to their versions.
+    pub(crate) source_locks: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     /// The hosts of registries that only third-party modules need.
     pub(crate) third_party_hosts: BTreeSet<Hostname>,
     /// The backend that is declared or may be generated; `None` for the default local state.
@@ -84,11 +90,9 @@ impl ConfigRequirements {
 
         let source_locks =
             adopt_terraform_locks(walk.source_locks.clone(), root.tool, WarningMode::Hide);
-        let source_versions =
-            source_locks.providers.into_iter().map(|(addr, lock)| (addr, lock.version.clone()));
 
         let mut required = Self {
-            source_versions: source_versions.collect(),
+            source_locks: source_locks.providers,
             requirements: walk.requirements(),
             locations: walk.locations(),
             third_party_hosts: walk.third_party_hosts(),
@@ -210,10 +214,15 @@ impl ConfigRequirements {
         self.requirements.contains_key(addr) && !self.lock_only.contains(addr)
     }
 
-    /// The version that a unit takes from its remote source, unless its constraints reject that.
-    pub(crate) fn source_version(&self, addr: &ProviderAddr) -> Option<&Version> {
-        let version = self.source_versions.get(addr)?;
-        self.requirements.get(addr)?.allows(version, Prereleases::ExactOnly).then_some(version)
+    /// Whether the provider is required, or may be by a part of the configuration that was not read.
+    pub(crate) fn may_require(&self, addr: &ProviderAddr) -> bool {
+        self.requirements.contains_key(addr) || self.unresolved.may_need_providers()
+    }
+
+    /// The entry that a unit takes from its remote source, unless its constraints reject the version.
+    pub(crate) fn inherited_lock(&self, addr: &ProviderAddr) -> Option<&Arc<ProviderLock>> {
+        let lock = self.source_locks.get(addr)?;
+        self.requirements.get(addr)?.allows(&lock.version, Prereleases::ExactOnly).then_some(lock)
     }
 
     /// Whether a module is missing that may have further constraints.
@@ -227,7 +236,12 @@ impl ConfigRequirements {
         let UnresolvedCall { key, location, .. } = self.not_installed.first()?;
         let problem = if root.is_cache_only() {
             let message = "it may require providers, and there is no lock file that lists them";
-            ErrorKind::Local.error(message).hint(hint!("run ", Suggestion::lock(), " first")).into()
+            let hint = hint!("run ", Suggestion::lock(), " first");
+            ErrorKind::Local
+                .error(message)
+                .hint(hint)
+                .with_hints(root.is_unit().then_some(COPY_HINT))
+                .into()
         } else {
             ModuleCallErrorKind::not_installed()
         };

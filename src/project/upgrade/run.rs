@@ -200,6 +200,14 @@ async fn prepare_locks<'r>(
     }
 
     for (index, lock) in &locks {
+        // Without a failed package, another plan would leave out the same provider.
+        if !lock.state.has_errors()
+            && let Some(error) = lock.state.lost_entry_error()
+        {
+            planner.fail_root(*index, vec![planner.roots[*index].in_root(error)]);
+            has_failed = true;
+        }
+
         for (package, error) in lock.state.failed_packages() {
             planner.roots[*index].reject_package(&package, error);
             has_failed = true;

@@ -132,10 +132,9 @@ fn reject_source_locks(verified: &mut ModuleVerification, resolved: &ResolvedRoo
     let required = resolved.required();
     let mut providers = required.graph.providers();
 
-    if providers.any(|(_, provider)| required.source_versions.contains_key(&provider.addr)) {
+    if providers.any(|(_, provider)| required.source_locks.contains_key(&provider.addr)) {
         let message = "the unit has no dependency lock file, so Terragrunt uses that of its source";
-        let hint =
-            hint!("run ", Suggestion::lock(), " to lock the same versions with verified hashes");
+        let hint = hint!("run ", Suggestion::lock(), " to copy its entries, and check again");
         verified.failures.push(ErrorKind::Difference.error(message).hint(hint));
     }
 }

@@ -15,8 +15,8 @@ pub struct ProviderRequirement {
     pub choice: VersionChoice,
     /// The version in a lock file, to which the minimum age does not apply.
     pub previous: Option<Version>,
-    /// The hashes that a lock file has for an exactly chosen version. If a package matches none of
-    /// them, it will be rejected where that lock file is used.
+    /// The hashes that a lock file has for `previous`, or else for the version that a unit inherits.
+    /// If a package matches none of them, it will be rejected where that lock file is used.
     pub locked: Vec<PackageHash>,
     /// The root module, lock file or project file that requires the provider, as shown to users.
     pub by: Option<String>,

@@ -109,7 +109,11 @@ impl DependencyReader<'_> {
         for DeclaredDependency { dependency, git } in &mut declarations {
             self.goals.apply(dependency);
 
+            // A unit follows the entries of its new source, which has no hashes for other versions.
+            let has_provider_entry = dependency.id.key().is_none() && dependency.current.is_some();
+
             if let Some(old) = self.before.dependencies.get(&dependency.id)
+                && !has_provider_entry
                 && old.package == dependency.package
                 && git.is_none()
             {
@@ -128,7 +132,8 @@ impl DependencyReader<'_> {
 
         dependency.locked =
             self.resolved.locks().provider_version(addr).map(Release::from_provider);
-        let inherited = required.source_version(addr).map(Release::from_provider);
+        let inherited =
+            required.inherited_lock(addr).map(|lock| Release::from_provider(&lock.version));
         dependency.current = dependency.locked.clone().or(inherited);
         if let Some(key) = required.unresolved.calls.first()
             && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))

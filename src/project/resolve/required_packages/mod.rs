@@ -14,7 +14,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::{Version, VersionConstraints};
+use provender_foundation::version::VersionConstraints;
 use provender_packages::provider::{
     ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
 };
@@ -62,8 +62,8 @@ pub struct RequiredProviderVersions {
     pub lock: Option<Arc<ProviderLock>>,
     /// The constraints in the configuration; `None` if only the lock file names the provider.
     pub constraints: Option<VersionConstraints>,
-    /// The version that a unit without a lock file takes from its remote source.
-    source_version: Option<Version>,
+    /// The entry that a unit without a lock file takes from its remote source.
+    inherited: Option<Arc<ProviderLock>>,
     /// Who chose the provider's registry. A third party must not direct the user's credentials or
     /// private network at a host (promise 6).
     pub host_by: SpecifiedBy,
@@ -86,6 +86,11 @@ impl RequiredPackages {
 }
 
 impl RequiredProviderVersions {
+    /// The entry whose hashes the tool will enforce, whether it is locked or inherited.
+    pub fn entry(&self) -> Option<&Arc<ProviderLock>> {
+        self.lock.as_ref().or(self.inherited.as_ref())
+    }
+
     /// The locked version, and the newest one that the constraints allow if they reject that or
     /// nothing is locked. Which one is the newest depends on the source that is asked. The version
     /// of a unit's source takes the place of the newest.
@@ -95,8 +100,9 @@ impl RequiredProviderVersions {
             let choice = VersionChoice::Exactly(lock.version.clone());
             requirements.push(self.requirement(VersionConstraints::default(), choice, by));
         }
-        if let Some(version) = &self.source_version {
-            let constraints = VersionConstraints::exactly(version);
+        if let Some(inherited) = &self.inherited {
+            // Unlike an exact choice, a selection applies the minimum age.
+            let constraints = VersionConstraints::exactly(&inherited.version);
             requirements.push(self.requirement(constraints, VersionChoice::Newest, by));
         } else if self.needs_selection() {
             requirements.extend(self.newest(VersionLimit::Default, by));
@@ -121,7 +127,7 @@ impl RequiredProviderVersions {
             constraints,
             choice,
             previous: self.lock.as_ref().map(|lock| lock.version.clone()),
-            locked: self.lock.as_ref().map(|lock| lock.hashes.clone()).unwrap_or_default(),
+            locked: self.entry().map(|lock| lock.hashes.clone()).unwrap_or_default(),
             by: Some(by.to_owned()),
             host_by: self.host_by,
             kind: RequirementKind::Required,

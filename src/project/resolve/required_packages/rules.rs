@@ -58,7 +58,7 @@ impl<'r> RequirementRules<'r> {
             addr: addr.resolve_alias(required.backend_host.as_ref()),
             lock: locks.get(addr).cloned(),
             constraints: required.requirements.get(addr).cloned(),
-            source_version: required.source_version(addr).cloned(),
+            inherited: required.inherited_lock(addr).cloned(),
             host_by: self.host_by(addr),
         };
 
