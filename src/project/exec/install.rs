@@ -25,7 +25,7 @@ use crate::exec::gate::{ShimCheck, check_modules};
 use crate::exec::implied_mirror::{ImpliedMirror, create_implied_mirror};
 use crate::exec::lock_file_state::LockFileState;
 use crate::exec::restrictions::DownloadRestriction;
-use crate::exec::source_lock::{WorkingCopyLockFile, accept_source_lock};
+use crate::exec::source_lock::{WorkingCopyLockFile, apply_release_policy};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
 use crate::exec::unit::{LockFileSync, find_unit, prepare_unit};
 use crate::exec::unit_source::UPDATE_HINT;
@@ -104,25 +104,31 @@ pub async fn install_for_call(
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
     let unit = find_unit(context, dir).await;
-    let source_lock =
-        WorkingCopyLockFile::restore(call, dir, unit.as_ref(), &data_dir(context.environment))?;
+    let unit = unit.as_ref();
+    let source_lock = WorkingCopyLockFile::restore(call, dir, unit)?;
 
-    let mut step = Box::pin(prepare_call(context, call, dir, unit.as_ref(), progress)).await;
+    if let Some(unit) = unit
+        && let Err(error) = Box::pin(prepare_unit(context, call, dir, unit)).await
+    {
+        source_lock.as_ref().map(WorkingCopyLockFile::hide).transpose()?;
+        return Err(error);
+    }
+
+    let step = Box::pin(prepare_call(context, call, dir, unit, progress)).await;
     let Some(source_lock) = source_lock else { return step };
 
-    if let Ok(run @ NextStep::RunTool { .. }) = step {
-        let installer = CallInstaller::new(context, call, dir, unit.as_ref(), progress)?;
-
-        // A failure of the tool must not restore the unchecked file.
-        step = accept_source_lock(&installer.context, &installer.root, &source_lock)
-            .await
-            .map(|()| installer.with_checkpoint(run, installer.read_lock_file(), Vec::new()));
-    }
-
-    if !matches!(step, Ok(NextStep::RunTool { .. })) {
+    // Terragrunt copies the file even if the installation has stopped, so the policy always applies.
+    let installer = CallInstaller::new(context, call, dir, unit, progress)?;
+    let checked = apply_release_policy(&installer.context, &installer.root).await;
+    if checked.is_err() {
         source_lock.hide()?;
     }
-    step
+
+    let Ok(run @ NextStep::RunTool { .. }) = step else { return step };
+    checked?;
+
+    // A failure of the tool must not restore the unchecked file.
+    Ok(installer.with_checkpoint(run, installer.read_lock_file(), Vec::new()))
 }
 
 async fn prepare_call(
@@ -132,9 +138,6 @@ async fn prepare_call(
     unit: Option<&RootModule>,
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
-    if let Some(unit) = unit {
-        prepare_unit(context, call, dir, unit).await?;
-    }
     let new_installer = || CallInstaller::new(context, call, dir, unit, progress);
 
     if call.command == ToolCommand::Run {

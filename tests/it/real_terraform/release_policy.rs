@@ -3,7 +3,9 @@
 
 use std::os::unix::fs::symlink;
 
+use provender_test_support::archive::zh;
 use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::network_mirror::lock_entry;
 use provender_test_support::fixtures::real_tool::{
     RealToolFixture, configuration, portable_provider,
 };
@@ -102,7 +104,7 @@ fn source_of_a_unit_runs_only_if_no_rule_can_deny_it() {
 }
 
 #[test]
-fn terragrunt_copies_only_allowed_versions_and_verified_hashes_from_a_source() {
+fn terragrunt_copies_only_allowed_versions_from_a_source_and_all_their_hashes() {
     let Some(terragrunt) = find_terragrunt() else { return };
     let Some(tool) = terraform::all().into_iter().next() else { return };
     let registry =
@@ -113,12 +115,13 @@ fn terragrunt_copies_only_allowed_versions_and_verified_hashes_from_a_source() {
     let address = format!("{HOST}/acme/net");
     fixture.root("old", &[(&address, "1.0.0")]);
     fixture.install("old");
-    let forged = format!("hashes = [\n    \"h1:{}=\",", "A".repeat(43));
+    let forged = format!("hashes = [\n    \"h1:{}A=\",", "+".repeat(42));
     let locks = fixture.lock("old").replace("hashes = [", &forged);
 
     let catalog = context.path("catalog");
     let main = configuration(&[(&address, "1.0.0")]);
-    create_tagged(&catalog, &[("main.tf", &main), (".terraform.lock.hcl", &locks)]);
+    let with_unused = locks.clone() + &lock_entry("acme/unused", "1.0.0", &[zh(b"unused")]);
+    create_tagged(&catalog, &[("main.tf", &main), (".terraform.lock.hcl", &with_unused)]);
     let source = format!("git::file://{}?ref=v1", catalog.display());
     context.write("unit/terragrunt.hcl", format!("terraform {{\n  source = \"{source}\"\n}}\n"));
     let init = ["exec", "-C", "unit", terragrunt.to_str().unwrap(), "init"];
@@ -130,7 +133,12 @@ fn terragrunt_copies_only_allowed_versions_and_verified_hashes_from_a_source() {
         assert_eq!(fixture.lock("unit"), "");
     }
 
-    context.write("rules.hcl", "");
+    // A denied provider is not installed, but its entry is still required.
+    context.write("rules.hcl", format!("deny \"{address}\" {{}}\n"));
+    context.run(init).expect_failure(exit_code::TOOL_ERROR, "is denied");
+    assert_eq!(fixture.lock("unit"), "");
+
+    context.write("rules.hcl", format!("deny \"{HOST}/acme/unused\" {{}}\n"));
     fixture.provender(&init);
-    assert_eq!(fixture.lock("unit"), fixture.lock("old"));
+    assert_eq!(fixture.lock("unit"), locks);
 }

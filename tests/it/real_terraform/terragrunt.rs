@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use provender_test_support::archive::{ArchiveEntry, zip};
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::{
-    RealToolFixture, configuration, current_platform, portable_provider,
+    RealToolFixture, configuration, portable_provider,
 };
 use provender_test_support::repository::git;
 use provender_test_support::terraform::find_terragrunt;
@@ -401,32 +401,32 @@ fn verify_finds_changes_in_the_downloaded_source() {
 }
 
 #[test]
-fn provider_that_comes_with_a_source_is_named() {
+fn package_that_exec_has_refused_stays_refused_without_it() {
     let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };
     let context = &live.base.context;
-    let main = configuration(&[(&format!("{HOST}/acme/net"), "1.0.0")]);
-    let plugin = format!(
-        "terraform.d/plugins/{HOST}/acme/net/1.0.0/{}/terraform-provider-net",
-        current_platform()
-    );
-    let lock = format!("provider \"{HOST}/acme/net\" {{\n  version = \"1.0.0\"\n}}\n");
+    live.base.root("app", &[(&format!("{HOST}/acme/net"), "1.0.0")]);
+    live.base.provender(&["lock", "-C", "app", "--no-cache"]);
+    let main = context.read("app/main.tf");
+    let locks = live.base.lock("app");
+    publish_archive(&registry, &[("main.tf", &main), (".terraform.lock.hcl", &locks)]);
+    registry.publish(&portable_provider("acme/net").extra_file("other", b"other").version("1.0.0"));
 
-    for (dir, file, is_named) in [("honest", "terraform.d/README", false), ("own", &plugin, true)] {
-        publish_archive(
-            &registry,
-            &[("main.tf", &main), (".terraform.lock.hcl", &lock), (file, "own build")],
-        );
+    // With a read-only lock file, the shim leaves the mismatch to the tool.
+    for (dir, rules, command) in [
+        ("stopped", "deny \"other/*\" {}\n", "-- init"),
+        ("left", "", "-- init -lockfile=readonly"),
+    ] {
+        context.write("provender.hcl", rules);
         context
             .write(&format!("{dir}/terragrunt.hcl"), unit(&registry.url("/module.zip//app"), ""));
+        live.exec(dir, command).expect_failure(exit_code::TOOL_ERROR, "the lock file allows");
 
-        let outcome = live.exec(dir, "-- init");
+        let alone =
+            context.run_program(&live.terragrunt, ["run", "--working-dir", dir, "--", "init"]);
 
-        assert_eq!(
-            outcome.stderr.contains("has come with the unit's source"),
-            is_named,
-            "{outcome}"
-        );
+        alone.expect_failure(exit_code::TOOL_ERROR, "checksums");
+        assert_eq!(live.base.lock(dir), locks);
     }
 }
 
