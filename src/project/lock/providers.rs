@@ -20,12 +20,12 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint, with_causes,
+    Diagnostic, ErrorKind, Hint, LockSuggestion, Suggestion, hint, with_causes,
 };
-use provender_foundation::hash::PackageHash;
+use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
-    MirrorUse, PackageError, PackageMeta, PreparedWork, ProviderDownloader, WorkerSlot,
+    MirrorUse, PackageError, PackageMeta, PreparedWork, ProviderDownloader, Supplier, WorkerSlot,
     run_largest_first,
 };
 use provender_packages::report::{
@@ -396,6 +396,7 @@ impl<'a> LockRun<'a, '_> {
 
         match update.package {
             PackageMatch::Accepted => {
+                self.warn_about_repacked_archive(state, id, hashed, &update);
                 self.collect_unattributed(state, id, hashed, &update).await;
                 self.record_hashes(state, id, hashed, update.added);
             }
@@ -410,6 +411,27 @@ impl<'a> LockRun<'a, '_> {
                 record_skipped(state, id);
             }
             PackageMatch::Refused => state.record_failure(id, contradiction_error(state, id)),
+        }
+    }
+
+    /// Warns if a mirror adds the `h1:` of its archive to an entry that has that of the directory.
+    /// The new hash ignores modes, so it also fits files in place of directory entries (promise 3).
+    fn warn_about_repacked_archive(
+        &self,
+        state: &LockingState<'_>,
+        id: &PackageId,
+        hashed: &HashedPackage,
+        update: &EntryUpdate,
+    ) {
+        if self.options.write_mode == WriteMode::Write
+            && hashed.supplier != Supplier::Registry
+            && state.existing_hashes(id).contains(&hashed.h1)
+            && update.added.iter().any(|hash| hash.scheme() == HashScheme::H1)
+        {
+            let warning = hint!(
+                "believed the mirror for {id}, whose archive has the locked files but another hash"
+            );
+            warning.and(registry_check_hint()).warn();
         }
     }
 
@@ -562,11 +584,14 @@ fn warn_about_believed_mirror(id: &PackageId, owners: &HashOwners, locked: &[Pac
         );
     }
 
-    let remedy = hint!(
+    warning.and(registry_check_hint()).warn();
+}
+
+fn registry_check_hint() -> Hint {
+    hint!(
         "if you can reach its registry, check the lock file with ",
         Suggestion::VerifyWithoutMirror
-    );
-    warning.and(remedy).warn();
+    )
 }
 
 /// Fails if a package has replaced a locked one, or if the source has failed before that was known.

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use provender_test_support::archive::{archive_file, zh};
+use provender_test_support::archive::{archive_entry, archive_file, h1, zh, zip};
 use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::module_mirror::publish_module_files;
 use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, NET};
@@ -223,4 +223,27 @@ fn private_provider_is_mirrored_without_from() {
     company.run(&format!("mirror {own} --to copy --platform linux_amd64")).expect_code(0);
 
     company.run(line).expect_code(0);
+}
+
+#[test]
+fn lock_warns_once_when_it_adds_the_hash_of_a_repacked_archive() {
+    let company = Company::new(ListedHashes::H1);
+    let plugin = || archive_file("terraform-provider-net", "genuine");
+    let repacked = zip(&[plugin(), archive_entry("docs/", 0o755, b"")]);
+    let archives = json!({ LINUX: { "url": "repacked.zip", "hashes": [h1(&repacked)] } });
+    company
+        .mirror
+        .route(&format!("/{NET}/1.0.0.json"), Reply::json(&json!({ "archives": archives })));
+    company.mirror.route(&format!("/{NET}/repacked.zip"), Reply::body(repacked));
+    let warns = || {
+        let outcome = company.run("lock --tool tofu --platform linux_amd64 --no-cache");
+        outcome.expect_code(0).stderr.contains("warning: believed the mirror")
+    };
+    assert!(!warns(), "a new entry trusts its source");
+
+    let of_directory = h1(&zip(&[plugin()])).unwrap();
+    company.fixture.cx.write(LOCK_FILE, lock_entry("acme/net", "1.0.0", &[of_directory]));
+
+    assert!(warns());
+    assert!(!warns());
 }
