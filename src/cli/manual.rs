@@ -189,6 +189,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "Where `list` and `verify` look for the working copies of Terragrunt units.",
     ),
     (
+        "TG_PROVIDER_CACHE, TERRAGRUNT_PROVIDER_CACHE",
+        "`exec` unsets these, because its own cache replaces Terragrunt's provider cache.",
+    ),
+    (
         "TG_WORKING_DIR, TERRAGRUNT_WORKING_DIR",
         "Where Terragrunt starts. `exec` looks for units there.",
     ),

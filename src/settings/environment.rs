@@ -130,6 +130,12 @@ pub const TG_WORKING_DIR: &str = "TG_WORKING_DIR";
 /// The former name of [`TG_WORKING_DIR`]. Ignored if empty.
 pub const TERRAGRUNT_WORKING_DIR: &str = "TERRAGRUNT_WORKING_DIR";
 
+/// Turns on Terragrunt's provider cache. `exec` removes it.
+pub const TG_PROVIDER_CACHE: &str = "TG_PROVIDER_CACHE";
+
+/// The former name of [`TG_PROVIDER_CACHE`].
+pub const TERRAGRUNT_PROVIDER_CACHE: &str = "TERRAGRUNT_PROVIDER_CACHE";
+
 /// The program that Atmos runs. Ignored if empty.
 pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
 

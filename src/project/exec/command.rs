@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use serde::Serialize;
 use tempfile::{NamedTempFile, TempPath};
@@ -54,8 +55,8 @@ pub fn create_shims(dir: &Path, environment: &Environment) -> Result<ShimFiles, 
 pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infallible, Diagnostic> {
     Invocation::record_call(context.environment);
 
-    let mut command = user_command(request.program);
-    command.args(request.args).envs(absolute_variables(context));
+    let mut command = command_without_provider_cache(request);
+    command.envs(absolute_variables(context));
     if context.dir != context.settings.working_dir {
         command.current_dir(&context.dir).env_remove(environment::PWD);
     }
@@ -81,6 +82,28 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
         }
         None
     }))
+}
+
+/// The user's command, with Terragrunt's provider cache turned off. That cache refuses the first
+/// request for a package, and locks every release that a shim asks about, whatever its age.
+fn command_without_provider_cache(request: &ExecRequest<'_>) -> Command {
+    let mut command = user_command(request.program);
+    command.env_remove(environment::TG_PROVIDER_CACHE);
+    command.env_remove(environment::TERRAGRUNT_PROVIDER_CACHE);
+
+    let mut is_for_terragrunt =
+        Path::new(request.program).file_stem() == Some("terragrunt".as_ref());
+    for arg in request.args {
+        // Terragrunt passes the arguments after `--` on to another program.
+        is_for_terragrunt &= arg != "--";
+
+        let name = arg.to_str().and_then(|arg| arg.strip_prefix('-')?.split('=').next());
+        let name = name.unwrap_or_default().trim_start_matches('-');
+        if !(is_for_terragrunt && matches!(name, "provider-cache" | "terragrunt-provider-cache")) {
+            command.arg(arg);
+        }
+    }
+    command
 }
 
 /// Warns if `program` is known to bypass the shims. If only running it can tell, returns a file

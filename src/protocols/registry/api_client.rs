@@ -294,5 +294,10 @@ fn unexpected_status(
     }
 
     let error = ErrorKind::Remote.error(message).with_permanence(is_permanent_status(status));
+    if status == 423 {
+        // Terragrunt's provider cache sends this status. If the word "locked" follows it in our
+        // output, Terragrunt hides the error and goes on.
+        return error.hint("if Terragrunt runs with `--provider-cache` or `TG_PROVIDER_CACHE`, leave that out; `provender` has its own cache");
+    }
     error.with_hints(response.details.hints(resource))
 }

@@ -7,7 +7,8 @@ use provender_test_support::fixtures::basic::{Fixture, required_providers, write
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::module::call;
-use provender_test_support::{Outcome, ProviderSpec, exit_code};
+use provender_test_support::registry::paths;
+use provender_test_support::{Outcome, ProviderSpec, Reply, exit_code};
 
 const PRINT_ARGS: &str = "echo \"$@\"";
 
@@ -485,4 +486,41 @@ fn versioned_program_gets_a_shim() {
 
     assert_eq!(outcome.stdout, "old tofu\n");
     assert!(fixture.lock_file().unwrap().contains("tofu init"));
+}
+
+#[test]
+fn provider_cache_of_terragrunt_is_turned_off() {
+    let mut fixture = fixture();
+    fixture.cx.env("TG_PROVIDER_CACHE", "1");
+    fixture.cx.env("TERRAGRUNT_PROVIDER_CACHE", "1");
+    for program in ["bin/terragrunt", "bin/deploy"] {
+        write_program(
+            &fixture,
+            program,
+            "echo $TG_PROVIDER_CACHE $TERRAGRUNT_PROVIDER_CACHE \"$@\"",
+        );
+    }
+
+    for (line, expected) in [
+        ("terragrunt run --provider-cache --all plan", "run --all plan"),
+        ("terragrunt init -provider-cache=true --terragrunt-provider-cache", "init"),
+        ("terragrunt --provider-cache-dir provider-cache", "--provider-cache-dir provider-cache"),
+        ("terragrunt exec -- deploy --provider-cache", "exec -- deploy --provider-cache"),
+        ("deploy --provider-cache", "--provider-cache"),
+    ] {
+        assert_eq!(exec(&fixture, &format!("-- {line}")).expect_code(0).stdout.trim(), expected);
+    }
+}
+
+#[test]
+fn response_of_a_provider_cache_gets_an_error_that_terragrunt_shows() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "1.0.0")]);
+    let platform = provender_foundation::address::Platform::current().to_string();
+    fixture.registry.route(&paths::download("acme/net", "1.0.0", &platform), Reply::status(423));
+
+    for line in ["terraform init", "--min-age 7d terraform init"] {
+        let outcome = exec(&fixture, line).expect_failure(exit_code::TOOL_ERROR, "leave that out");
+        assert!(!outcome.stderr.to_lowercase().contains("locked"), "{outcome}");
+    }
 }
