@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
 use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, split_subdir};
 use provender_foundation::fs;
@@ -97,7 +96,7 @@ impl RootModule {
     }
 
     /// The root module that has the installed packages: this one, or for a unit, the working copy
-    /// that Terragrunt has used last, which may be the unit's own directory. `None` if `init` has
+    /// that Terragrunt has used last, or else the unit's own directory. `None` if `init` has
     /// not run in any, and for a stack. Blocks the thread.
     pub fn working_copy(&self) -> Option<Self> {
         if self.kind == RootModuleKind::Plain {
@@ -113,9 +112,8 @@ impl RootModule {
         let has_run_in_place = may_run_in_place && self.data_dir.unchecked().is_dir();
         let own = has_run_in_place.then(|| ConfinedPath::new(&self.dir));
 
-        let candidates = own.into_iter().chain(copy);
-        let dir = candidates.max_by_key(|dir| last_init(&dir.unchecked().join(data_dir)))?;
-        self.moved_to(&dir, data_dir)
+        // A copy comes first, because a linter may also have run `init` in the unit's directory.
+        self.moved_to(&copy.or(own)?, data_dir)
     }
 
     /// The download that Terragrunt has used last for this unit, even if `init` had nothing to
@@ -235,13 +233,6 @@ pub fn has_configuration(dir: &Path) -> bool {
 /// Whether `dir` has the file of a Terragrunt unit, as a unit and its working copies do.
 pub fn has_unit_file(dir: &Path) -> bool {
     unit_file(dir).is_some()
-}
-
-/// When `init` has last written to `data_dir`. The time of a unit's own directory would not show
-/// that, because editors and `lock` change it, too.
-fn last_init(data_dir: &Path) -> Option<SystemTime> {
-    let manifest = data_dir.join("modules").join("modules.json");
-    fs::modified_time(data_dir).max(fs::modified_time(&manifest))
 }
 
 /// The entries of `dir`; none if it cannot be listed.

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
+use provender_configuration::RootModule;
 use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
@@ -98,10 +99,10 @@ pub(crate) async fn verify_installed(
             " locks them"
         ));
     }
-    if request.roots.iter().any(|root| root.module.working_copy().is_none()) {
-        downloader
-            .reporter
-            .note("skipped the packages of units and stacks in which `init` has not run");
+    let notes: BTreeSet<_> =
+        request.roots.iter().filter_map(|root| skipped_packages_note(&root.module)).collect();
+    for note in notes {
+        downloader.reporter.note(note);
     }
 
     let checked: Vec<_> = checks.iter().map(DirToVerify::to_checked_package).collect();
@@ -450,4 +451,14 @@ async fn lookup_or_hash(
 
     let meta = hasher.cached_fetcher.source.package_meta(&check.id).await?;
     hash_package(hasher, &meta, slot).await
+}
+
+/// The note for a unit or a stack with packages that are not verified. Blocks the thread.
+fn skipped_packages_note(root: &RootModule) -> Option<&'static str> {
+    let Some(copy) = root.working_copy() else {
+        return Some("skipped the packages of units and stacks in which `init` has not run");
+    };
+
+    let has_both = copy.dir != root.dir && root.data_dir.unchecked().is_dir();
+    has_both.then_some("note: skipped `.terraform` in units that have a working copy of Terragrunt")
 }

@@ -491,17 +491,18 @@ fn unit_that_ran_in_place_is_verified_and_repaired() {
 }
 
 #[test]
-fn old_run_in_place_does_not_hide_a_newer_working_copy() {
+fn later_init_in_the_unit_does_not_hide_its_working_copy() {
     let fixture = unit_installed_in_place();
     let copy = "unit/.terragrunt-cache/a/b";
     fixture.cx.write(&format!("{copy}/main.tf"), remote_module_call());
     fixture.install_in(copy, ["--no-cache"]).expect_code(0);
     fixture.cx.write(&format!("{copy}/.terraform/modules/far/added.tf"), "");
 
-    // This makes the unit's directory newer than that of the working copy.
-    fixture.cx.write("unit/README.md", "");
+    // A linter's `init` writes this file again.
+    let manifest = "unit/.terraform/modules/modules.json";
+    fixture.cx.write(manifest, fixture.cx.read(manifest));
 
-    run(&fixture, &["verify"]).expect_code(exit_code::VERIFICATION);
+    run(&fixture, &["verify"]).expect_failure(exit_code::VERIFICATION, "skipped `.terraform`");
 }
 
 /// The units `unit` and `other`, which cannot be read completely. Both have locked `acme/net` 1.0.0,
