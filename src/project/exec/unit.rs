@@ -116,14 +116,15 @@ impl LockFileSync {
     }
 }
 
-/// Whether the unit has no source, or names its own directory, which must be canonical.
+/// Whether the unit has no source, or names its own directory, which must be canonical. A source
+/// that cannot be evaluated counts, too, because it may be either.
 fn is_own_source(unit: &RootModule) -> bool {
     match unit.read_unit().ok().flatten().map(|unit| unit.source) {
-        Some(UnitSource::None) => true,
+        Some(UnitSource::None | UnitSource::Unknown) => true,
         Some(UnitSource::Local { package, subdir }) => {
             fs::normalize_path(&package.join(subdir)) == unit.dir
         }
-        Some(UnitSource::Package { .. } | UnitSource::Unknown) | None => false,
+        Some(UnitSource::Package { .. }) | None => false,
     }
 }
 

@@ -434,11 +434,13 @@ fn package_that_exec_has_refused_stays_refused_without_it() {
 fn initialized_unit(registry: &TestRegistry, unit_file: &str) -> Option<Live> {
     let live = Live::new(registry)?;
     let net = format!("{HOST}/acme/net");
-    live.base.context.write("unit/terragrunt.hcl", unit_file);
     live.base.root("unit", &[(&net, "1.0.0")]);
     live.base.provender(&["lock", "-C", "unit"]);
 
     live.base.root("unit", &[(&net, "~> 1.0")]);
+    live.base.provender(&["lock", "-C", "unit"]);
+
+    live.base.context.write("unit/terragrunt.hcl", unit_file);
     assert_eq!(live.running_versions("unit"), ["1.0.0"]);
     Some(live)
 }
@@ -451,9 +453,10 @@ fn registry_with_two_versions() -> TestRegistry {
 fn new_lock_file_reaches_the_working_copy_of_a_unit_that_is_its_own_source() {
     let registry = registry_with_two_versions();
 
-    for unit_file in [String::new(), unit(".", "")] {
+    let unknown = unit(r#"${run_cmd("--terragrunt-quiet", "sh", "-c", "echo .")}"#, "");
+    for unit_file in [String::new(), unit(".", ""), unknown] {
         let Some(live) = initialized_unit(&registry, &unit_file) else { return };
-        live.base.provender(&["lock", "--upgrade", "-C", "unit"]);
+        live.base.provender(&["lock", "--upgrade", &format!("{HOST}/acme/net"), "-C", "unit"]);
         let upgraded = live.base.lock("unit");
 
         // The plan itself fails, because the package has no real plugin.
