@@ -8,7 +8,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
 use provender_packages::report::format_names;
 
-use crate::candidates::choice::{HeldBackRelease, UpgradeChoice};
+use crate::candidates::choice::{HeldBackRelease, UpgradeBlocker, UpgradeChoice};
 use crate::candidates::dependency::{
     Constraint, Dependency, DependencyId, Requirement, UpgradeGoal,
 };
@@ -46,7 +46,9 @@ pub struct UpgradeCandidates {
     /// Whether the dependency can move to another version within its constraints.
     pub is_behind: bool,
     /// Whether the provider keeps its version, because some of its constraints are unknown.
-    pub has_unknown_constraints: bool,
+    has_unknown_constraints: bool,
+    /// Whether the known constraints allow a newer release than `current`.
+    allows_newer: bool,
     /// How far the run may upgrade the dependency.
     pub goal: UpgradeGoal,
 }
@@ -55,6 +57,13 @@ impl UpgradeCandidates {
     /// Whether `upgrade` changes its version.
     pub fn can_upgrade(&self) -> bool {
         self.compatible.is_some() && self.compatible != self.current
+    }
+
+    /// Whether only unknown constraints hold back a release.
+    pub fn is_held_by_unknown_constraints(&self) -> bool {
+        self.held_back
+            .as_ref()
+            .is_some_and(|held| held.blocker == UpgradeBlocker::UnknownConstraints)
     }
 
     /// Whether to advise `--major`. That option does not help against unknown constraints.
@@ -71,15 +80,14 @@ impl UpgradeCandidates {
     }
 }
 
-/// Warns once for each provider that has a newer release, but keeps its version because its
-/// constraints are unknown.
+/// Warns once for each provider that keeps its version because some constraints are unknown, if the
+/// known ones allow a newer release. The remedies edit no constraint, so they reach no other.
 pub(crate) fn warn_about_unknown_constraints(rows: &[UpgradeCandidates]) {
     let mut held = BTreeMap::<_, Vec<_>>::new();
     for row in rows {
         // A version that the user has named gets an error instead.
         let is_named = matches!(row.goal, UpgradeGoal::Exactly(_));
-        let has_newer = row.held_back.is_some() || row.has_new_major();
-        if row.has_unknown_constraints && has_newer && !is_named {
+        if row.has_unknown_constraints && row.allows_newer && !is_named {
             held.entry(row.package.to_string()).or_default().extend(&row.root);
         }
     }
@@ -172,6 +180,8 @@ impl UpgradePlan<'_> {
             .iter()
             .find(|release| Some(*release) == dependency.current.as_ref());
 
+        let allows_newer = newest.allowed > dependency.current;
+
         // `allowed` is what `lock --upgrade` selects, which does not guess at unknown constraints.
         let has_unknown_constraints = dependency.has_unknown_constraints();
         let allowed = match dependency.keepable(&dependency.constraints) {
@@ -195,6 +205,7 @@ impl UpgradePlan<'_> {
             unchecked: dependency.unchecked,
             is_behind,
             has_unknown_constraints,
+            allows_newer,
             goal: dependency.goal.clone(),
         }
     }

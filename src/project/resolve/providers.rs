@@ -55,6 +55,10 @@ pub(crate) async fn select_providers(
     }
 
     let queries = roots.iter().enumerate().flat_map(|(index, root)| root.queries(index));
+    let queries: Vec<_> = queries.collect();
+    let held = queries.iter().filter(|query| query.is_held);
+    stream::iter(held).for_each_concurrent(jobs, warn_about_held_version).await;
+
     let selected: Vec<_> = (select_versions(queries, jobs).await.into_iter())
         .map(|((index, addr), version)| (index, addr.clone(), version))
         .collect();
@@ -81,7 +85,9 @@ impl ProviderSelection<'_> {
         for (addr, constraints) in &self.constraints {
             let previous = self.resolved.locks.provider_version(addr);
 
-            let may_move = self.may_upgrade(addr);
+            // A missing module may have constraints of its own, so locked versions stay then.
+            let is_unpinned = self.overrides.unpins_provider(addr) && !required.lacks_constraints();
+            let may_move = is_unpinned && self.may_upgrade(addr);
             let kept = if may_move { None } else { previous };
             let pinned = self.overrides.providers.get(addr).or(kept);
 
@@ -101,6 +107,7 @@ impl ProviderSelection<'_> {
                 pinned => (pinned, None),
             };
 
+            let still_fits = |version| constraints.allows(version, Prereleases::ExactOnly);
             queries.push(VersionQuery {
                 root_index,
                 root: self.root,
@@ -113,6 +120,7 @@ impl ProviderSelection<'_> {
                 rejected,
                 policy,
                 inherited,
+                is_held: is_unpinned && !may_move && previous.is_some_and(still_fits),
                 lacks_constraints: required.lacks_constraints(),
                 unresolved: &required.unresolved,
             });
@@ -121,30 +129,19 @@ impl ProviderSelection<'_> {
         queries
     }
 
-    /// Whether `addr` gets its newest allowed version. If some of its constraints are unknown, the
-    /// user has to name it, and gets a warning either way.
+    /// Whether an upgrade may move `addr`. If some of its constraints are unknown, the user has to
+    /// name it, and gets a warning.
     fn may_upgrade(&self, addr: &ProviderAddr) -> bool {
-        let required = &self.resolved.required;
-
-        // A missing module may have constraints of its own, so locked versions stay then.
-        if !self.overrides.unpins_provider(addr) || required.lacks_constraints() {
-            return false;
-        }
-        if !required.unresolved.may_constrain(addr) {
+        if !self.resolved.required.unresolved.may_constrain(addr) {
             return true;
         }
 
         let name = addr.for_display(self.resolved.tool());
         let is_named = self.overrides.names_provider(addr);
-        let still_fits = |locked| self.constraints[addr].allows(locked, Prereleases::ExactOnly);
         if is_named {
             tracing::warn!(
                 "upgrading `{name}` also where its constraints are unknown; check that `init` accepts the version"
             );
-        } else if self.resolved.locks.provider_version(addr).is_some_and(still_fits) {
-            hint!("`{name}` keeps its version where its constraints are unknown")
-                .and(unknown_constraints_hint(name))
-                .warn();
         }
         is_named
     }
@@ -169,6 +166,8 @@ struct VersionQuery<'r> {
     policy: RejectedVersions,
     /// The version that the source of a unit locks, if that is the one to select.
     inherited: Option<&'r Version>,
+    /// Whether an upgrade keeps the locked version, because some constraints are unknown.
+    is_held: bool,
     /// Whether a module that could not be read may have further constraints.
     lacks_constraints: bool,
     unresolved: &'r UnresolvedConfig,
@@ -272,10 +271,7 @@ fn can_replace(
 }
 
 /// Selects a version for each query, with up to `jobs` requests at once.
-async fn select_versions<'r>(
-    queries: impl Iterator<Item = VersionQuery<'r>>,
-    jobs: usize,
-) -> SelectedVersions<'r> {
+async fn select_versions<'r>(queries: Vec<VersionQuery<'r>>, jobs: usize) -> SelectedVersions<'r> {
     let mut selected = SelectedVersions::new();
     let mut unresolved: BTreeMap<(SourceId, &ProviderAddr), Vec<VersionQuery<'r>>> =
         BTreeMap::new();
@@ -341,6 +337,20 @@ async fn select_for_provider<'r>(
             queries.iter().map(|query| ((query.root_index, addr), Err(failure(query)))).collect()
         }
     }
+}
+
+/// Warns that an upgrade keeps a version, unless the known constraints allow no newer release.
+async fn warn_about_held_version(query: &VersionQuery<'_>) {
+    if let Ok(available) = query.root.source.available_versions(query.addr).await
+        && query.select(&available).await.is_ok_and(|newest| Some(&newest) <= query.previous)
+    {
+        return;
+    }
+
+    let name = query.addr.for_display(query.root.module.tool);
+    hint!("`{name}` keeps its version where its constraints are unknown")
+        .and(unknown_constraints_hint(name))
+        .warn();
 }
 
 /// Warns if a root module goes back to an older release, because the registry withdrew or hid the

@@ -62,7 +62,7 @@ impl Report for UpgradeReport {
 /// Reports the dependencies that are held back, are not checked, or need `--major`.
 fn print_blockers(report: &UpgradeReport, printer: &Printer) {
     // A provider with unknown constraints already has a warning, with a hint.
-    let rows = report.candidates.iter().filter(|row| !row.has_unknown_constraints);
+    let rows = report.candidates.iter().filter(|row| !row.is_held_by_unknown_constraints());
     for line in held_back_lines(rows) {
         tracing::warn!("{line}");
     }

@@ -224,7 +224,11 @@ impl UpgradeChoice {
             return None;
         }
 
+        let is_allowed = || self.dependency.requirement().allows(best);
         let blocker = match self.rejection(best) {
+            Some(UpgradeBlocker::UnknownConstraints) if !is_allowed() => UpgradeBlocker::Other(
+                "an unresolved part may exclude it, so edit its constraint by hand".to_owned(),
+            ),
             Some(blocker) => blocker.clone(),
             None => UpgradeBlocker::Other(self.explain_exclusion(best)?),
         };
@@ -274,7 +278,7 @@ impl UpgradeChoice {
             if let Some(held_back) = self.held_back() {
                 let error = ErrorKind::NotFound.error(held_back.blocker.reason());
                 let error = error.context(format!("cannot select `{package}` {version}"));
-                let hint = if dependency.has_unknown_constraints() {
+                let hint = if held_back.blocker == UpgradeBlocker::UnknownConstraints {
                     unknown_constraints_hint(package.to_string())
                 } else {
                     hint!("name another version, or edit the constraints by hand")

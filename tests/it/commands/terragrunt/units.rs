@@ -563,3 +563,19 @@ fn held_provider_gets_a_hint_that_upgrades_it() {
     fixture.cx.run(command.split(' ')).expect_code(0);
     assert_eq!(locked(&fixture)[0], "2.0.0");
 }
+
+#[test]
+fn unknown_constraints_get_no_warning_if_the_known_ones_allow_nothing_newer() {
+    for constraint in ["1.0.0", "~> 1.0"] {
+        let fixture = two_unreadable_units(constraint);
+        run(&fixture, &["lock", "--upgrade", &format!("{HOST}/acme/net")]).expect_code(0);
+
+        for line in ["upgrade", "outdated --check", "lock --upgrade", "install --upgrade"] {
+            let outcome = run(&fixture, &line.split(' ').collect::<Vec<_>>()).expect_code(0);
+
+            assert!(!outcome.stderr.contains("keeps its version"), "{line}: {outcome}");
+            let needs_edit = line == "upgrade" && constraint == "1.0.0";
+            assert_eq!(outcome.stderr.contains("by hand"), needs_edit, "{line}: {outcome}");
+        }
+    }
+}
