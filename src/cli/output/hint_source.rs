@@ -75,5 +75,10 @@ impl RunSource {
 
 /// Whether the command names its own mirror or needs the registries, and so drops the run's mirror.
 fn chooses_source(suggestion: &Suggestion) -> bool {
-    matches!(suggestion, Suggestion::LockFromMirror { .. } | Suggestion::VerifyWithoutMirror)
+    matches!(
+        suggestion,
+        Suggestion::LockFromMirror { .. }
+            | Suggestion::VerifyWithoutMirror
+            | Suggestion::MirrorAllPlatforms
+    )
 }

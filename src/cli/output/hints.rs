@@ -67,10 +67,11 @@ impl RunArguments {
 
     fn command(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> String {
         let (subcommand, arguments) = spell(suggestion);
-        if !matches!(
+        let takes_roots = matches!(
             subcommand,
             "install" | "lock" | "providers lock" | "tree" | "upgrade" | "verify"
-        ) {
+        );
+        if !takes_roots && *suggestion != Suggestion::MirrorAllPlatforms {
             return format!("`provender {subcommand} {}`", arguments.join(" "));
         }
 
@@ -117,6 +118,11 @@ impl RunArguments {
         let upgrades = matches!(suggestion, Suggestion::Lock(lock) if !lock.upgrades.is_empty());
         if upgrades && roots.is_empty() && self.root_count > 1 {
             return vec![option("root", "DIR")];
+        }
+
+        // Without a selection, `mirror` would take the packages of the project file instead.
+        if *suggestion == Suggestion::MirrorAllPlatforms && self.selection.is_empty() {
+            return vec![flag("recursive")];
         }
 
         let changes_others = changes_valid_locks(suggestion) && roots.len() != self.root_count;
@@ -213,6 +219,9 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
             let is_served = parse_http_url(mirror).is_some();
             words.push(option("to", if is_served { "MIRROR" } else { mirror }));
             ("mirror", words)
+        }
+        Suggestion::MirrorAllPlatforms => {
+            ("mirror", vec![option("platform", "all"), option("to", "MIRROR")])
         }
         Suggestion::StoreRules { file, mirror } => {
             ("mirror", vec![option("config", file), option("to", mirror)])

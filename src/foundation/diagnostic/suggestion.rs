@@ -46,6 +46,8 @@ pub enum Suggestion {
         platform: Option<String>,
         mirror: String,
     },
+    /// Mirror what the root modules of the run need, for every platform.
+    MirrorAllPlatforms,
     /// Store the rules of a project file in a mirror.
     StoreRules {
         file: String,

@@ -201,13 +201,13 @@ fn changed_key_hint(subject: &FindingSubject) -> Hint {
         .text(" and the same `--mirror` and `--keys`")
 }
 
-fn missing_platform_hint(subject: &FindingSubject) -> Hint {
-    hint!("add a missing platform to the mirror with ")
-        .item(format!(
-            "`provender mirror {} --platform OS_ARCH --to MIRROR`",
-            subject.to_argument()
-        ))
-        .or("run the check against the origin registry")
+/// The same hint for every subject, so that a run prints it once.
+fn missing_platform_hint(_: &FindingSubject) -> Hint {
+    hint!(
+        "where the registry is reachable, add the missing platforms with ",
+        Suggestion::MirrorAllPlatforms
+    )
+    .and("the platforms that are locked are enough in place of `all`")
 }
 
 fn not_published_hint(subject: &FindingSubject) -> Hint {
@@ -391,9 +391,7 @@ mod tests {
         for hint in FindingKind::ALL.map(text) {
             assert!(!hint.contains("ADDRESS") && !hint.contains("VERSION"), "{hint}");
         }
-        for hint in [FindingKind::ChangedKey, FindingKind::UncheckedHash].map(text) {
-            assert!(hint.contains("mirror example.com/acme/net@1.2.3 --"), "{hint}");
-        }
+        assert!(text(FindingKind::ChangedKey).contains("mirror example.com/acme/net@1.2.3 --"));
         assert!(text(FindingKind::NotPublished).contains("example.com/acme/net"));
     }
 

@@ -509,3 +509,33 @@ fn package_without_a_hash_to_compare_is_skipped() {
         assert_eq!(outcome.stdout, summary, "{outcome}");
     }
 }
+
+#[test]
+fn one_hint_adds_the_locked_platforms_that_a_mirror_lacks() {
+    let provider = |address| ProviderSpec::new(address).platforms([LINUX, "darwin_arm64"]);
+
+    for selection in ["--recursive", "--root app", "--chdir app"] {
+        let fixture = Fixture::with_providers(
+            ["acme/dns", "acme/net"].map(|name| provider(name).version("1.0.0")),
+        );
+        let mirror = fixture.cx.path("mirror");
+        let run = |line: &str| {
+            fixture
+                .cx
+                .run(line.split(' ').map(|word| word.replace("MIRROR", mirror.to_str().unwrap())))
+        };
+        fixture.root_in("app", [("acme/dns", ""), ("acme/net", "")]);
+        run("lock --root app --platform linux_amd64,darwin_arm64").expect_code(0);
+        run("mirror --root app --platform linux_amd64 --to MIRROR").expect_code(0);
+        let check =
+            format!("verify {selection} --registry --mirror MIRROR --platform {LINUX} --no-cache");
+
+        let stderr = run(&check).expect_code(exit_code::VERIFICATION).stderr;
+
+        let commands: Vec<_> =
+            stderr.split('`').filter_map(|text| text.strip_prefix("provender ")).collect();
+        assert_eq!(commands.len(), 1, "{stderr}");
+        run(commands[0]).expect_code(0);
+        run(&check).expect_code(0);
+    }
+}
