@@ -13,7 +13,7 @@ const GAP: usize = 2;
 /// A cell up to this width always widens its column.
 const SHORT_CELL_WIDTH: usize = 40;
 
-/// A wider cell never widens its column.
+/// A wider cell widens its column only in a terminal that has room for it.
 const MAX_COLUMN_WIDTH: usize = 72;
 
 /// Longer cells are cut, except with `-v`; the JSON report has the full text.
@@ -44,14 +44,24 @@ impl Table {
         self.rows.push(cells.into_iter().map(shorten).collect());
     }
 
-    /// One line for the header and one for each row, without trailing spaces. In a terminal, a row
-    /// loses padding only where that saves a line.
+    /// One line for the header and one for each row, without trailing spaces. In a terminal, the
+    /// table is fully aligned if it fits. Otherwise, a row loses padding only where that saves a line.
     pub(crate) fn render(&self) -> Lines {
         self.render_within(stdout_width().unwrap_or(usize::MAX))
     }
 
     /// Like [`Self::render`], for a terminal of `max_width` columns.
     pub(crate) fn render_within(&self, max_width: usize) -> Lines {
+        // A pipe has no width, and one long cell would pad all of its rows.
+        if max_width != usize::MAX {
+            let widest = |index| self.cell_widths(index).max().unwrap_or(0);
+            let widths: Vec<_> = (0..self.rows[0].len()).map(widest).collect();
+            let aligned = self.rows.iter().map(|row| pad_cells(row, &widths, usize::MAX));
+            if aligned.clone().all(|line| length(&line) <= max_width) {
+                return aligned.collect();
+            }
+        }
+
         let mut columns: Vec<_> =
             (0..self.rows[0].len()).map(|index| self.column_widths(index)).collect();
         let widest = |columns: &[Vec<usize>]| -> Vec<usize> {
@@ -71,11 +81,14 @@ impl Table {
         self.rows.iter().map(|row| pad_cells(row, &widths, max_width)).collect()
     }
 
+    fn cell_widths(&self, index: usize) -> impl Iterator<Item = usize> {
+        self.rows.iter().filter_map(move |row| row.get(index)).map(|cell| length(cell))
+    }
+
     /// The widths that a column may get, in ascending order: those of its cells from the median up.
     /// Long cells with more than twice the median are left out.
     fn column_widths(&self, index: usize) -> Vec<usize> {
-        let cells = self.rows.iter().filter_map(|row| row.get(index));
-        let mut widths: Vec<_> = cells.map(String::as_str).map(length).collect();
+        let mut widths: Vec<_> = self.cell_widths(index).collect();
         widths.sort_unstable();
 
         let median = widths[widths.len() / 2];
@@ -212,5 +225,18 @@ mod tests {
             table.render_within(usize::MAX).to_string(),
             "directory  role\n本番       root\n"
         );
+    }
+
+    #[test]
+    fn table_is_fully_aligned_if_it_fits_the_terminal() {
+        let mut table = Table::new(&["a", "b"]);
+        for width in [5, 5, 90] {
+            table.add_row(vec!["x".repeat(width), "b".to_owned()]);
+        }
+
+        for (max_width, expected) in [(93, [90; 4]), (92, [5, 5, 5, 90])] {
+            let lines = table.render_within(max_width).into_iter();
+            assert!(lines.map(|line| line.find("  b").unwrap()).eq(expected), "{max_width}");
+        }
     }
 }
