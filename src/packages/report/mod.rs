@@ -29,7 +29,9 @@ pub use outcome::{
 };
 pub use policy_outcome::{PolicyDecision, PolicyOutcome};
 pub(crate) use reasons::{attribute_to_host, attribute_to_registry};
-pub use reasons::{module_fact, outdated_lock_error, replacement_fact, update_locks_hint};
+pub use reasons::{
+    call_fact, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
+};
 pub use reporter::{PackageStage, Reporter, SilentReporter, WarningMode};
 pub use revision::{compared_revisions, git_ref, git_revision};
 pub(crate) use spans::module_span;

@@ -31,6 +31,14 @@ pub fn module_fact(source: &str, version: Option<&ModuleVersion>, predicate: &st
     ReasonDetail { version, ..ReasonDetail::new(format!("module `{address}`"), predicate) }
 }
 
+/// Narrows a [`module_fact`] to the call `key`, for a module that has other calls, too. The version
+/// joins the subject, so that the calls of many root modules share one line.
+pub fn call_fact(fact: ReasonDetail, key: &str) -> ReasonDetail {
+    let predicate = format!("{} as", fact.predicate);
+    let module = ReasonDetail { predicate: String::new(), ..fact };
+    ReasonDetail::new(module.to_string(), predicate).object(format!("`{key}`"))
+}
+
 /// An error detail of the form "old -> new", for a module whose package differs from its lock
 /// entry.
 pub fn replacement_fact(old: ReasonDetail, new: ReasonDetail) -> ReasonDetail {

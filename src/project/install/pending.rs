@@ -324,7 +324,7 @@ fn ensure_locks_current(
 /// One error for `diff`, and for the calls among `modules` that are not locked.
 fn mismatch_error(diff: &LockDiff, resolved: &ResolvedRoot, modules: &Summary) -> Diagnostic {
     let mut changes = [diff.describe_providers(), diff.describe_modules()].concat();
-    let mut facts = [diff.provider_facts(resolved), diff.module_facts()].concat();
+    let mut facts = [diff.provider_facts(resolved), diff.module_facts(resolved)].concat();
     let mut hints = vec![repair_hint(diff)];
 
     for module in &modules.modules {

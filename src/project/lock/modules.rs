@@ -100,7 +100,7 @@ async fn write_module_lock(
     }
 
     let mut changes = diff.describe_modules();
-    let mut facts = diff.module_facts();
+    let mut facts = diff.module_facts(&state.resolved);
     if changes.is_empty() {
         let exists = file.own.unchecked().exists();
         let problem = if exists { "differs in its formatting" } else { "does not exist" };

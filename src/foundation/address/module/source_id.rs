@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::address::module::source::ModuleSource;
+use crate::address::module::split_subdir;
 use crate::secret::without_credentials;
 
 /// Identifies a module source in files that are committed or shared, where a secret would leak
@@ -15,6 +16,11 @@ use crate::secret::without_credentials;
 pub struct ModuleSourceId(String);
 
 impl ModuleSourceId {
+    /// Whether both sources name the same package, in any of its directories.
+    pub fn has_same_package(&self, other: &Self) -> bool {
+        split_subdir(self.as_str()).package == split_subdir(other.as_str()).package
+    }
+
     /// The id that a module lock has as the `source` of an entry.
     pub fn from_locked(text: impl Into<String>) -> Self {
         Self(text.into())

@@ -19,7 +19,7 @@ use provender_settings::ReleaseRules;
 use crate::module::error::ModuleInstallError;
 use crate::provider::LockMode;
 use crate::report::{
-    Reporter, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
+    Reporter, call_fact, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
 };
 
 /// Why a module lock does not cover a call.
@@ -35,7 +35,7 @@ pub enum UnlockedReason {
 
 impl UnlockedReason {
     /// The error under `--locked`.
-    fn error(&self, call: &UnresolvedCall) -> Diagnostic {
+    fn error(&self, call: &UnresolvedCall, lock: Option<&ModuleLock>) -> Diagnostic {
         let problem = match self {
             Self::Absent => "has no entry for it, and `--locked` requires one".to_owned(),
             Self::Other(locked) => {
@@ -56,13 +56,17 @@ impl UnlockedReason {
             }
         };
 
-        outdated_lock_error(format!("`{MODULE_LOCK_NAME}` {problem}"), vec![self.fact(call)])
+        outdated_lock_error(format!("`{MODULE_LOCK_NAME}` {problem}"), vec![self.fact(call, lock)])
             .hint(update_locks_hint(LockSuggestion::repair()))
     }
 
-    fn fact(&self, call: &UnresolvedCall) -> ReasonDetail {
+    fn fact(&self, call: &UnresolvedCall, lock: Option<&ModuleLock>) -> ReasonDetail {
         let called = |predicate| module_fact(call.source.id().as_str(), None, predicate);
+        let mut entries = lock.iter().flat_map(|lock| lock.calls.values());
+        let has_other_call = entries.any(|entry| entry.source.has_same_package(&call.source.id()));
+
         let locked = match self {
+            Self::Absent if has_other_call => return call_fact(called("is not locked"), &call.key),
             Self::Absent => return called("is not locked"),
             Self::Incomplete => return called("is locked without its `commit` or `archive`"),
             Self::Other(locked) => locked,
@@ -232,7 +236,7 @@ impl<'l> ModuleLockCheck<'l> {
 
             match unlocked_reason {
                 Some(unlocked_reason) if self.mode == LockMode::Locked => {
-                    let error = ModuleInstallError::Call(unlocked_reason.error(&call));
+                    let error = ModuleInstallError::Call(unlocked_reason.error(&call, self.lock));
                     rejected.push((call, error));
                 }
                 Some(_) | None => allowed.push(call),

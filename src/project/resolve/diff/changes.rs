@@ -7,8 +7,10 @@ use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::{Version, VersionConstraints};
 use provender_packages::module::describe_identity;
 use provender_packages::report::{
-    Action, ModuleOutcome, compared_revisions, module_fact, replacement_fact,
+    Action, ModuleOutcome, call_fact, compared_revisions, module_fact, replacement_fact,
 };
+
+use crate::resolve::resolved::ResolvedRoot;
 
 /// How the entry of a provider has to change.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -99,18 +101,31 @@ impl ModuleChange {
         }
     }
 
-    /// The change for a summary of all calls and root modules.
-    pub(super) fn fact(&self) -> ReasonDetail {
+    /// The change for a summary of all calls and root modules. It names the call `key` only where
+    /// it would not be true of the module's other calls in `resolved`.
+    pub(super) fn fact(&self, key: &str, resolved: &ResolvedRoot) -> ReasonDetail {
         let fact = |entry: &LockedModule, predicate| {
             module_fact(entry.source.as_str(), entry.version.as_ref(), predicate)
         };
 
+        let is_locked = |new: &LockedModule| {
+            let mut entries = resolved.locks.modules.iter().flat_map(|lock| lock.calls.values());
+            entries
+                .any(|old| old.source.has_same_package(&new.source) && old.version == new.version)
+        };
+        let is_called = |old: &LockedModule| {
+            let mut calls = resolved.required.graph.calls();
+            calls.any(|(_, _, call)| call.source.id().has_same_package(&old.source))
+        };
+
         match self {
+            Self::Add(new) if is_locked(new) => call_fact(fact(new, "is not locked"), key),
             Self::Add(new) => fact(new, "is not locked"),
             Self::Replace { old, new } if old.label() == new.label() => {
                 changed_package_fact(old, new)
             }
             Self::Replace { old, new } => replacement_fact(fact(old, ""), fact(new, "")),
+            Self::Remove(old) if is_called(old) => call_fact(fact(old, "is no longer called"), key),
             Self::Remove(old) => fact(old, "is locked but no longer called"),
         }
     }

@@ -138,8 +138,8 @@ impl LockDiff {
     }
 
     /// One fact for each change of the module lock.
-    pub(crate) fn module_facts(&self) -> Vec<ReasonDetail> {
-        self.modules.iter().map(|(_, change)| change.fact()).collect()
+    pub(crate) fn module_facts(&self, resolved: &ResolvedRoot) -> Vec<ReasonDetail> {
+        self.modules.iter().map(|(key, change)| change.fact(key, resolved)).collect()
     }
 
     fn compare_required_providers(&mut self, resolved: &ResolvedRoot) {

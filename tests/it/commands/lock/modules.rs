@@ -765,3 +765,26 @@ fn version_change_in_one_of_several_root_modules_names_it() {
 
     assert_eq!(outcome.stderr.matches("1.0.0 -> 2.0.0 (in legacy)").count(), 2, "{outcome}");
 }
+
+#[test]
+fn checks_name_the_calls_of_a_module_that_is_locked_for_another_one() {
+    let fixture = registry_with_remote_module();
+    let write_call = |dir: &str, name| {
+        let call = versioned_call(name, &format!("{HOST}/acme/far/any"), "1.0.0");
+        fixture.cx.write(&format!("{dir}/main.tf"), call);
+    };
+    let run = |line: &str| {
+        fixture.cx.run(line.split(' ').chain(["--root=a", "--root=b", "--platform", LINUX]))
+    };
+    write_call("a", "old");
+    write_call("b", "old");
+    run("lock").expect_code(0);
+    write_call("a", "east");
+    write_call("b", "west");
+
+    for line in ["lock --check", "install --locked"] {
+        run(line)
+            .expect_failure(exit_code::DIFFERENCE, "is not locked as `east`, `west`\n")
+            .expect_failure(exit_code::DIFFERENCE, "1.0.0 is no longer called as `old`\n");
+    }
+}
