@@ -36,8 +36,9 @@ pub use hostname::{Hostname, HostnameError};
 pub(crate) use module::identifier_length;
 pub use module::{
     CallKey, Getter, ModuleAddr, ModulePattern, ModuleRequest, ModuleSource, ModuleSourceError,
-    ModuleSourceId, OutsidePackageError, PackageSubdir, RegistryModule, RemoteModule, SourceAuthor,
-    clean_path, is_identifier, join_subdir, short_repository, short_source, split_subdir,
+    ModuleSourceId, OutsidePackageError, PackageSubdir, RefusedLocation, RegistryModule,
+    RemoteModule, SourceAuthor, clean_path, is_identifier, join_subdir, short_repository,
+    short_source, split_subdir,
 };
 pub use oci_repository::{
     OciNameError, OciRepository, RepositoryTemplate, tag_to_version, version_to_tag,

@@ -27,7 +27,7 @@ pub use getter::Getter;
 pub use package_subdir::{OutsidePackageError, PackageSubdir};
 pub use pattern::ModulePattern;
 pub use registry::ModuleAddr;
-pub use remote::RemoteModule;
+pub use remote::{RefusedLocation, RemoteModule};
 pub use repository::{short_repository, short_source};
 pub use request::ModuleRequest;
 pub(crate) use request::{invalid_constraint, parse_constraint};

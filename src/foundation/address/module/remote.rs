@@ -24,6 +24,16 @@ pub struct RemoteModule {
     subdir: String,
 }
 
+/// Why a server may not refer to a location.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum RefusedLocation {
+    /// The protocol allows the location, but anyone on the network could replace its package.
+    #[error("it leads from https to an unencrypted connection")]
+    Unencrypted,
+    #[error("{0}")]
+    Invalid(&'static str),
+}
+
 impl RemoteModule {
     /// Parses a source that is neither a local path nor a registry address.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
@@ -129,12 +139,13 @@ impl RemoteModule {
     pub fn redirect_refusal_reason(
         &self,
         allows_unencrypted: impl FnOnce(&Url) -> bool,
-    ) -> Option<&'static str> {
+    ) -> Option<RefusedLocation> {
         if self.is_local_path() {
-            return Some("it is a path on this machine");
+            return Some(RefusedLocation::Invalid("it is a path on this machine"));
         }
         if self.subdir.parse::<PackageSubdir>().is_err() {
-            return Some("its subdirectory is outside the package or in `.git`");
+            let reason = "its subdirectory is outside the package or in `.git`";
+            return Some(RefusedLocation::Invalid(reason));
         }
 
         let scheme = go_url::scheme(self.url()).unwrap_or_default();
@@ -149,7 +160,7 @@ impl RemoteModule {
             return None;
         }
 
-        Some("it leads from https to an unencrypted connection")
+        Some(RefusedLocation::Unencrypted)
     }
 
     /// Whether the source includes a hash that its getter checks: a full commit id or a checksum.

@@ -368,7 +368,8 @@ fn validate_redirect(
     let request_url = Url::parse(url).map_err(|_| ModuleDownloadError::bad_url())?;
     match next.module.redirect_refusal_reason(|to| is_safe_reference(&request_url, to)) {
         Some(reason) => {
-            Err(source_errors::refused_redirect(&next.module.redacted().to_string(), reason).into())
+            let target = next.module.redacted().to_string();
+            Err(source_errors::refused_redirect(&target, &reason.to_string()).into())
         }
         None => Ok(next),
     }

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use url::Url;
 
+use provender_foundation::address::RefusedLocation::{self, Invalid, Unencrypted};
 use provender_foundation::address::{ModuleAddr, ModuleSource, RemoteModule, Tool};
 use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
@@ -39,6 +40,9 @@ const MAX_VERSIONS_SIZE: u64 = 16 << 20;
 const MAX_DOWNLOAD_RESPONSE_SIZE: u64 = 1 << 20;
 /// The header with the location, in lower case.
 const LOCATION_HEADER: &str = "x-terraform-get";
+
+/// The ways around a location that is refused because its connection is not encrypted.
+const HTTP_HINT: &str = "use that URL as the module's `source`, or ask the registry's operator for a location with https, with `?checksum=sha256:DIGEST`, or for git with a full commit id";
 
 /// The location of a module package, from the registry's `download` response.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -265,9 +269,15 @@ impl ModuleRegistryClient {
 
         let location_error = |reason| {
             let got = excerpt(&redact_url(&download.location).to_string(), 200);
-            protocol_violation(format!(
+            let message = format!(
                 "the registry returned an unusable location `{got}` for module `{addr}` {version}: {reason}"
-            ))
+            );
+            match reason {
+                Unencrypted => {
+                    ErrorKind::Remote.error(message).hint(HTTP_HINT).with_permanence(true)
+                }
+                Invalid(_) => protocol_violation(message),
+            }
         };
 
         let specified_by = SpecifiedBy::ThirdParty;
@@ -375,17 +385,18 @@ fn resolve_location(
     final_url: &Url,
     location: &str,
     tool: Tool,
-) -> Result<RemoteModule, &'static str> {
+) -> Result<RemoteModule, RefusedLocation> {
     let is_relative = ["/", "./", "../"].iter().any(|start| location.starts_with(start));
     let text = if is_relative {
-        request_url.join(location).map_err(|_| "it is not a URL")?.to_string()
+        request_url.join(location).map_err(|_| Invalid("it is not a URL"))?.to_string()
     } else {
         location.to_owned()
     };
 
-    let source = ModuleSource::parse(&text, tool).map_err(|_| "it is not a module source")?;
+    let source =
+        ModuleSource::parse(&text, tool).map_err(|_| Invalid("it is not a module source"))?;
     let ModuleSource::Remote(module) = source else {
-        return Err("it is not the address of a package");
+        return Err(Invalid("it is not the address of a package"));
     };
 
     match module.redirect_refusal_reason(|to| is_safe_reference(final_url, to)) {
@@ -398,15 +409,13 @@ fn resolve_direct_url(
     request_url: &Url,
     final_url: &Url,
     location: &str,
-) -> Result<Url, &'static str> {
-    let url = request_url.join(location).map_err(|_| "it is not a URL")?;
+) -> Result<Url, RefusedLocation> {
+    let url = request_url.join(location).map_err(|_| Invalid("it is not a URL"))?;
     match (url.scheme(), url.fragment()) {
-        ("http", None) if !is_safe_reference(final_url, &url) => {
-            Err("it leads from https to an unencrypted connection")
-        }
+        ("http", None) if !is_safe_reference(final_url, &url) => Err(Unencrypted),
         ("http" | "https", None) => Ok(url),
-        ("http" | "https", Some(_)) => Err("it has a fragment"),
-        _ => Err("it is neither http nor https"),
+        ("http" | "https", Some(_)) => Err(Invalid("it has a fragment")),
+        _ => Err(Invalid("it is neither http nor https")),
     }
 }
 
@@ -414,7 +423,7 @@ fn resolve_direct_url(
 mod tests {
     use super::*;
 
-    fn resolve(location: &str) -> Result<String, &'static str> {
+    fn resolve(location: &str) -> Result<String, RefusedLocation> {
         let request_url = Url::parse("https://example.com/m/x/y/z/1.0.0/download").unwrap();
         resolve_location(&request_url, &request_url, location, Tool::Terraform)
             .map(|module| module.to_string())
@@ -455,8 +464,8 @@ mod tests {
 
         for (location, expected) in [
             ("?format=raw", Ok("https://example.com/m/download?format=raw")),
-            ("/blobs/41#", Err("it has a fragment")),
-            ("oci://example.com/ops/queue", Err("it is neither http nor https")),
+            ("/blobs/41#", Err(Invalid("it has a fragment"))),
+            ("oci://example.com/ops/queue", Err(Invalid("it is neither http nor https"))),
         ] {
             let resolved = resolve_direct_url(&url, &url, location).map(String::from);
             assert_eq!(resolved, expected.map(str::to_owned), "{location}");
@@ -486,7 +495,11 @@ mod tests {
             "FILE:///x",
             "git::FILE:///x",
         ] {
-            assert_eq!(resolve(location), Err("it is a path on this machine"), "{location}");
+            assert_eq!(
+                resolve(location),
+                Err(Invalid("it is a path on this machine")),
+                "{location}"
+            );
         }
     }
 

@@ -788,3 +788,20 @@ fn checks_name_the_calls_of_a_module_that_is_locked_for_another_one() {
             .expect_failure(exit_code::DIFFERENCE, "1.0.0 is no longer called as `old`\n");
     }
 }
+
+#[test]
+fn plain_http_location_is_refused_with_the_ways_around() {
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", versioned_call("far", &format!("{HOST}/acme/far/any"), "1.0.0"));
+
+    for (location, is_bug) in [("http://files.example.test/a.zip", false), ("file:///a.zip", true)]
+    {
+        let reply = Reply::status(204).header("X-Terraform-Get", location);
+        fixture.registry.route(&format!("{REMOTE_MODULE_PATH}/1.0.0/download"), reply);
+
+        let stderr = run_lock(&fixture, &[]).expect_code(exit_code::REMOTE).stderr;
+
+        assert_eq!(stderr.contains("a bug in the registry"), is_bug, "{stderr}");
+        assert_eq!(stderr.contains("as the module's `source`"), !is_bug, "{stderr}");
+    }
+}
