@@ -83,8 +83,17 @@ impl ResponseDetails {
         self.sent != SentAuthentication::Nothing
     }
 
-    /// The hints for the response's error status, with the most likely cause first.
+    /// The hints for an error response about a package, with the most likely cause first.
     pub fn hints(&self, resource: RequestedResource) -> Vec<Hint> {
+        let mut hints = self.host_hints(resource);
+        if self.status == 403 {
+            hints.push("the server may also block this package; ask its operator".into());
+        }
+        hints
+    }
+
+    /// Like [`Self::hints`], for a request that is not about one package.
+    pub(crate) fn host_hints(&self, resource: RequestedResource) -> Vec<Hint> {
         let host = &self.host;
 
         let hint = match (self.status, resource) {
@@ -272,6 +281,17 @@ mod tests {
         ] {
             let hint = details.hints(resource)[0].plain_text().unwrap();
             assert!(hint.contains(expected), "{details:?}: {hint}");
+        }
+    }
+
+    #[test]
+    fn only_status_403_may_mean_a_blocked_package() {
+        for status in [401, 403, 404] {
+            for resource in [RequestedResource::Package, RequestedResource::Api("token".into())] {
+                let hints =
+                    ResponseDetails { status, ..ResponseDetails::default() }.hints(resource);
+                assert_eq!(format!("{hints:?}").contains("block this package"), status == 403);
+            }
         }
     }
 }

@@ -238,7 +238,7 @@ fn parse_response(
                 credentials.refusal_hint(host)
             };
 
-            let hints = response.details.hints(RequestedResource::Api(token));
+            let hints = response.details.host_hints(RequestedResource::Api(token));
             return Err(match status {
                 401 | 403 | 407 => ErrorKind::Authentication.error(message).with_hints(hints),
                 408 | 429 | 451 | 500.. => ErrorKind::Remote.error(message).with_hints(hints),
