@@ -118,10 +118,9 @@ fn verification_line(verification: &VerifyReport) -> String {
     if modules > 0 {
         parts.push(pluralize(modules, "module"));
     }
-    for (skipped, noun) in [
-        (package_ids(&[summary], Action::Skipped).len(), "provider package"),
-        (module_count(&[summary], Action::Skipped), "module"),
-    ] {
+    let skipped_packages = package_ids(&[summary], Action::Skipped).len();
+    let skipped_modules = module_count(&[summary], Action::Skipped);
+    for (skipped, noun) in [(skipped_packages, "provider package"), (skipped_modules, "module")] {
         if skipped > 0 {
             parts.push(format!("skipped {}", pluralize(skipped, noun)));
         }
@@ -142,6 +141,10 @@ fn verification_line(verification: &VerifyReport) -> String {
         parts.push(pluralize(failures, "failure"));
     }
     if remaining + failures == 0 {
+        // `mirror verify` skips the providers for which it has no hash.
+        if skipped_packages > 0 && verified == 0 {
+            return parts.join(", ") + "; pass `--lock FILE` to compare with its hashes";
+        }
         parts.push(if fixed > 0 { "none left" } else { "no problems" }.to_owned());
     }
 

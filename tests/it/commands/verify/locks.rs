@@ -505,7 +505,7 @@ fn package_without_a_hash_to_compare_is_skipped() {
     for scope in [&[][..], &["--root", ".", "--platform", LINUX]] {
         let outcome =
             fixture.cx.run([&["mirror", "verify", "plain"], scope].concat()).expect_code(0);
-        let summary = "verified 0 provider packages, skipped 1 provider package, no problems\n";
+        let summary = "verified 0 provider packages, skipped 1 provider package; pass `--lock FILE` to compare with its hashes\n";
         assert_eq!(outcome.stdout, summary, "{outcome}");
     }
 }
