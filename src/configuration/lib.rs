@@ -1,7 +1,7 @@
 //! Reads Terraform configurations to find the providers and modules that they require.
 //!
-//! Start reading at [`RootModule`], which describes the directory to read. [`scan_module`] reads
-//! one module, and [`ModuleWalk`] follows the calls from module to module.
+//! Start reading at [`RootModule`], which describes the directory to read. [`ModuleWalk`] reads
+//! it, and follows the calls from module to module.
 //!
 //! - `discovery` finds the root modules below a directory (`--recursive`).
 //! - `root_module` describes one of them: its repository, data directory and workspace. `tfvars`

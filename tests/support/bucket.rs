@@ -60,8 +60,6 @@ struct Objects {
     /// Unfinished uploads: the key and headers, and the parts by number.
     uploads: BTreeMap<String, (String, Object, BTreeMap<usize, Bytes>)>,
     rejection: Option<Rejection>,
-    /// Whether a module's `download` response has the `X-Terraform-Get` header.
-    sends_location_header: bool,
     ignores_conditions: bool,
 }
 
@@ -120,12 +118,6 @@ impl TestBucket {
     /// Serves all requests again.
     pub fn stop_rejecting(&self) {
         lock_objects(&self.objects).rejection = None;
-    }
-
-    /// From now on, sends the header that `terraform` needs for modules of registries, as a CDN
-    /// can.
-    pub fn enable_location_header(&self) {
-        lock_objects(&self.objects).sends_location_header = true;
     }
 
     /// From now on, writes objects whatever the conditions of a request say, as Garage does.
@@ -191,11 +183,7 @@ impl Objects {
         let reply = Reply::file(&object.content_type, object.body.clone());
         let reply = reply.header("ETag", &object.etag).header("Last-Modified", DATE);
         let reply = reply.header("Cache-Control", &object.cache_control);
-        let reply = reply.header("x-goog-generation", &object.generation());
-        if self.sends_location_header && key.ends_with("/download") {
-            return reply.header("X-Terraform-Get", "./module.zip");
-        }
-        reply
+        reply.header("x-goog-generation", &object.generation())
     }
 
     fn write(&mut self, key: &str, request: &Request) -> Reply {

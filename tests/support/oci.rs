@@ -116,11 +116,6 @@ impl TestOciRegistry {
         lock_oci_state(&self.state).forbids_delete = true;
     }
 
-    /// Undoes [`Self::forbid_deleting`].
-    pub fn allow_deleting(&self) {
-        lock_oci_state(&self.state).forbids_delete = false;
-    }
-
     /// Deletes a blob, like a garbage collection at the wrong time.
     pub fn remove_blob(&self, repository: &str, digest: &str) {
         let mut state = lock_oci_state(&self.state);

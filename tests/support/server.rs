@@ -211,11 +211,6 @@ impl TestServer {
         self.state.lock().connections.total
     }
 
-    /// The most connections that were open at once.
-    pub fn peak_connections(&self) -> usize {
-        self.state.lock().connections.peak
-    }
-
     /// The most requests that were in flight at once.
     pub fn peak_requests(&self) -> usize {
         self.state.lock().in_flight.peak

@@ -51,12 +51,6 @@ pub fn substitute_host(text: &str, server: &TestServer) -> String {
     text.replace("HOST:PORT", "HOST").replace("HOST", &server.host())
 }
 
-/// The recorded `requests` of a case, as `METHOD TARGET`.
-pub fn recorded_requests(case: &Value) -> Vec<String> {
-    let lines = case["requests"].as_array().map(Vec::as_slice).unwrap_or_default();
-    lines.iter().map(|line| line.as_str().expect("a request is text").to_owned()).collect()
-}
-
 /// The environment variables that a case sets.
 pub fn environment(case: &Value) -> Vec<(String, String)> {
     let variables = case["env"].as_object().into_iter().flatten();

@@ -113,7 +113,7 @@ impl Pool {
         };
 
         let mut builder = reqwest::Client::builder()
-            .user_agent(options.user_agent())
+            .user_agent(concat!("provender/", env!("CARGO_PKG_VERSION")))
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(options.connect_timeout);
         builder = match &key.proxy {
@@ -345,17 +345,5 @@ impl Client {
             response_head: self.inner.options.connect_timeout.saturating_add(stall),
             stall,
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn refuses_user_agent_with_line_break() {
-        let user_agent_suffix = Some("a\nb".to_owned());
-        let options = ClientOptions { user_agent_suffix, ..ClientOptions::default() };
-        assert!(matches!(Client::new(options), Err(HttpError::Setup { .. })));
     }
 }

@@ -52,8 +52,6 @@ pub struct ClientOptions {
     /// The timeout for one attempt to get a document, from connecting to the last byte. Packages
     /// have no such limit. Set by `TF_REGISTRY_CLIENT_TIMEOUT`.
     pub request_timeout: Option<Duration>,
-    /// Appended to `provender/VERSION` in the `User-Agent` header, after a space.
-    pub user_agent_suffix: Option<String>,
     /// Which requests go through which proxy.
     pub proxies: Proxies,
     /// The rules for the credentials and networks that requests may use.
@@ -75,7 +73,6 @@ impl Default for ClientOptions {
             stall_timeout: Duration::from_secs(30),
             parallel_threshold: Duration::from_secs(2),
             request_timeout: Some(Duration::from_secs(10)),
-            user_agent_suffix: None,
             proxies: Proxies::default(),
             access: Arc::default(),
             is_offline: false,
@@ -84,38 +81,9 @@ impl Default for ClientOptions {
 }
 
 impl ClientOptions {
-    /// Whether the user has set a CA file, a client certificate or a user agent suffix. Any of them
-    /// can make building the client fail.
+    /// Whether the user has set a CA file or a client certificate. Either can make building the
+    /// client fail.
     pub(crate) fn has_custom_settings(&self) -> bool {
-        !self.ca_files.is_empty()
-            || self.client_identity.is_some()
-            || self.user_agent_suffix.is_some()
-    }
-
-    pub(crate) fn user_agent(&self) -> String {
-        let name = concat!("provender/", env!("CARGO_PKG_VERSION"));
-        match self.user_agent_suffix.as_deref().map(str::trim) {
-            Some(suffix) if !suffix.is_empty() => format!("{name} {suffix}"),
-            _ => name.to_owned(),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn user_agent_suffix_follows_one_space() {
-        let name = concat!("provender/", env!("CARGO_PKG_VERSION"));
-        for (suffix, expected) in [
-            (None, name.to_owned()),
-            (Some("  "), name.to_owned()),
-            (Some(" ci/1 "), format!("{name} ci/1")),
-        ] {
-            let user_agent_suffix = suffix.map(str::to_owned);
-            let options = ClientOptions { user_agent_suffix, ..ClientOptions::default() };
-            assert_eq!(options.user_agent(), expected);
-        }
+        !self.ca_files.is_empty() || self.client_identity.is_some()
     }
 }

@@ -58,8 +58,6 @@ fn check(fixture: &InterruptionFixture, root: &str) -> Verdict {
         files.retain(|name| !format!("{root}/{name}").starts_with(&format!("{directory}/")));
     }
 
-    // Without a lock file, each package has a hidden record beside it, which may be written first.
-    files.retain(|name| !name.contains("/.linux_") && !name.contains("/.darwin_"));
     ensure(files.is_empty(), &format!("{files:?} are of no package"))
 }
 

@@ -6,13 +6,6 @@ use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::tree;
 
-/// The files of packages, without the hidden records that `install` writes beside them.
-fn packages(names: &[String]) -> Vec<String> {
-    let names =
-        names.iter().filter(|name| !name.contains("/.linux_") && !name.contains("/.darwin_"));
-    names.cloned().collect()
-}
-
 #[test]
 fn packages_are_unpacked_into_the_directory() {
     let fixture = Fixture::standard();
@@ -26,7 +19,7 @@ fn packages_are_unpacked_into_the_directory() {
     ");
 
     assert_eq!(
-        packages(&fixture.names("plugins")),
+        fixture.names("plugins"),
         ["LICENSE.txt", "PLATFORM", "terraform-provider-net_v1.1.0_x5"]
             .map(|name| format!("{HOST}/acme/net/1.1.0/linux_amd64/{name}"))
     );
@@ -54,7 +47,7 @@ fn several_platforms_and_addresses_are_one_run() {
     + registry.example.test/acme/net 2.0.0 (darwin_arm64, linux_amd64)
     ");
 
-    assert_eq!(packages(&fixture.names("plugins")).len(), 12);
+    assert_eq!(fixture.names("plugins").len(), 12);
 }
 
 #[test]
@@ -116,7 +109,7 @@ fn package_for_an_unpublished_platform_fails_and_the_rest_is_installed() {
     hint: 1.0.0 is published for: darwin_arm64, linux_amd64
     ");
 
-    assert_eq!(packages(&fixture.names("plugins")).len(), 3);
+    assert_eq!(fixture.names("plugins").len(), 3);
 }
 
 #[test]
@@ -129,7 +122,7 @@ fn files_that_differ_from_the_package_are_replaced() {
     // Another program created the directory, so it lacks the record that `install` writes.
     fixture.cx.write(&format!("{dir}/stray"), "stray");
     install().expect_code(0);
-    assert_eq!(packages(&fixture.names("plugins")).len(), 3);
+    assert_eq!(fixture.names("plugins").len(), 3);
     let good = std::fs::read(fixture.cx.work_dir().join(&plugin)).unwrap();
 
     fixture.cx.write(&plugin, "corrupted");
