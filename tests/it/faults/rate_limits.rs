@@ -51,6 +51,10 @@ fn mirror_succeeds_with_a_host_that_allows_one_request_at_a_time() {
         (request.concurrent > 0).then(|| Reply::status(429).header("Retry-After", "1"))
     });
 
+    // On a slow machine no requests may overlap, so one of them is limited in any case.
+    let limited = paths::download(&addresses[0], NET_VERSION, LINUX);
+    fixture.registry.fault_when(&limited, When::First(1), Fault::retry_after(429, "1"));
+
     // Make the downloads slow enough to overlap.
     let slow = Fault::Slow { chunk: 200, pause: Duration::from_millis(20) };
     for address in &addresses {
@@ -62,4 +66,6 @@ fn mirror_succeeds_with_a_host_that_allows_one_request_at_a_time() {
     let targets = addresses.iter().map(|address| format!("{HOST}/{address}"));
     let arguments: Vec<String> = arguments.into_iter().chain(targets).collect();
     fixture.measure(&arguments).outcome.expect_code(0);
+
+    assert!(fixture.registry.requests_for(&limited).len() > 1);
 }

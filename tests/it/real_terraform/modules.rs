@@ -150,7 +150,7 @@ fn sixty_calls_of_one_repository_are_one_fetch() {
 
 #[test]
 fn sources_may_have_variables_where_the_tool_allows_them() {
-    for tool in terraform::all_without_tls() {
+    for tool in terraform::all() {
         let registry = registry();
         let fixture = RealToolFixture::with_tool(&tool, &registry);
         let provider = configuration(&[(&format!("{HOST}/acme/deep"), "~> 1.0")]);

@@ -34,9 +34,16 @@ fn share_lock_file(fixture: &RealToolFixture) {
     fixture.context.write("b/.terraform.lock.hcl", fixture.lock("a"));
 }
 
-/// What is installed in a root module; links with their targets.
-fn installed(fixture: &RealToolFixture, dir: &str) -> Vec<String> {
-    tree::tree(&fixture.context.work_dir().join(dir).join(".terraform/providers"))
+/// The links that are installed in a root module, each with the place that it leads to. The texts of
+/// the targets can differ, since only `provender` resolves the links in them.
+fn installed(fixture: &RealToolFixture, dir: &str) -> Vec<(String, PathBuf)> {
+    let providers = fixture.context.work_dir().join(dir).join(".terraform/providers");
+    let with_target = |name: String| {
+        let link = providers.join(&name);
+        assert!(link.is_symlink(), "{name}");
+        (name, fs::canonicalize(link).unwrap())
+    };
+    tree::names(&providers).into_iter().map(with_target).collect()
 }
 
 fn entry(fixture: &RealToolFixture) -> PathBuf {
@@ -65,7 +72,6 @@ fn init_takes_what_install_put_into_the_plugin_cache() {
 
     assert_eq!(package_requests(&registry), [""; 0]);
     assert_eq!(installed(&fixture, "a"), installed(&fixture, "b"));
-    assert!(installed(&fixture, "a").iter().all(|line| line.contains(" -> ")));
     assert_eq!(fixture.lock("a"), fixture.lock("b"));
 }
 

@@ -202,8 +202,8 @@ fn min_age_option_overrides_the_default_but_not_provider_blocks() {
 
 #[test]
 fn not_after_holds_back_later_releases() {
-    let fixture = fixture("not_after = \"2026-12-01\"\n");
-    fixture.registry.publish(&net([9000, 8, 1]));
+    let date = (jiff::Timestamp::now() - days(20)).strftime("%F");
+    let fixture = fixture(&format!("not_after = \"{date}\"\n"));
 
     let outcome = redact_times(&fixture.install([]));
     assert_eq!(outcome.code, 0, "{outcome}");
