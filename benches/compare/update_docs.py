@@ -52,7 +52,7 @@ def main():
         "README.md",
         [image("docs/images")],
         [f"Speedup over the faster tool: {', '.join(list_gains(results, build))}."],
-        [*losses, "[How this was measured](docs/reference/benchmarks.md)."],
+        [*losses, "The network was simulated. [How this was measured](docs/reference/benchmarks.md)."],
     )
     replace_results(
         "docs/reference/benchmarks.md",
