@@ -64,6 +64,10 @@ impl WorkingCopyLockFile {
     /// Keeps Terragrunt from copying the file. It is deleted if it cannot be renamed, as when the
     /// download has a directory of that name. Blocks the thread.
     pub(super) fn hide(&self) -> Result<(), DiskError> {
+        tracing::warn!(
+            "the lock file of the unit's source is set aside; until `init` succeeds through `exec`, a plain `init` here ignores its versions and hashes"
+        );
+
         std::fs::rename(&self.path, self.path.with_file_name(HIDDEN_NAME))
             .or_else(|_| std::fs::remove_file(&self.path))
             .map_err(DiskError::wrap("remove", &self.path))

@@ -130,6 +130,7 @@ fn terragrunt_copies_only_allowed_versions_from_a_source_and_all_their_hashes() 
     for _ in 0..2 {
         let outcome = context.run(init).expect_code(exit_code::TOOL_ERROR);
         assert!(outcome.stderr.contains("the unit's source locks"), "{outcome}");
+        assert!(outcome.stderr.contains("is set aside"), "{outcome}");
         assert_eq!(fixture.lock("unit"), "");
     }
 
