@@ -212,7 +212,11 @@ fn missing_platform_hint(_: &FindingSubject) -> Hint {
 
 fn not_published_hint(subject: &FindingSubject) -> Hint {
     let lock = subject.address().map_or_else(Suggestion::lock_newest, Suggestion::relock);
-    hint!("run ", lock, " to select another version").and("a mirror may still have this one")
+    hint!("if only your mirror lacks the version, add it there").and(hint!(
+        "otherwise run ",
+        lock,
+        " to select another version"
+    ))
 }
 
 struct FindingKindSpec {
