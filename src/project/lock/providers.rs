@@ -3,10 +3,9 @@
 //!
 //! [`HashRules`](crate::roots::HashRules) decides what each package adds to an entry.
 //!
-//! Unlike with the tools, an unpublished platform is a warning
-//! if the version has another requested one. If a package is missing, the rest is written. After
-//! any other failure, the lock file does not change. All root modules share one limit on parallel
-//! work, and each package is hashed once.
+//! Unlike with the tools, an unpublished platform is a warning if the version has another requested
+//! one. If a package fails or is missing, neither lock file of its root module changes. All root
+//! modules share one limit on parallel work, and each package is hashed once.
 //!
 //! A package that matches no locked hash of its version is either for a new platform, or has
 //! replaced a locked one (promise 3). That is decided last, when most hashes are known.
@@ -545,18 +544,16 @@ impl<'a> LockRun<'a, '_> {
     }
 }
 
-/// Records that a package could not be hashed. If it is only missing, the other hashes are still
-/// written.
+/// Records that a package could not be hashed. That is a failure unless the run can do without the
+/// package's platform.
 fn record_error(state: &LockingState<'_>, id: &PackageId, error: &Diagnostic) {
     if state.options.command == LockingCommand::Install && error.kind() != ErrorKind::Verification {
         // `install` does not need this platform itself.
         tracing::info!("{}", with_causes(error));
         state.mark_needs_lock();
         record_skipped(state, id);
-    } else if error.kind() != ErrorKind::NotFound {
+    } else if error.kind() != ErrorKind::NotFound || state.root.platforms.contains(&id.platform) {
         state.record_failure(id, error.clone());
-    } else if state.root.platforms.contains(&id.platform) {
-        state.record_missing(id, error.clone());
     } else {
         // The platform was not requested in this run. If it is the old version's, the warning
         // about lost platforms follows.

@@ -56,9 +56,9 @@ impl LockingSettings<'_> {
 /// Collects the new provider locks and the results of one root module during `install` or `lock`.
 ///
 /// `PendingInstall` and `LockPlan` each create one, which their concurrent package tasks share.
-/// Register each package with `add_pending_package`, and report it exactly once with `record`,
-/// `record_failure` or `record_missing`. `take_locks` returns the new locks once, when no package
-/// is pending and no failure forbids writing them.
+/// Register each package with `add_pending_package`, and report it exactly once with `record` or
+/// `record_failure`. `take_locks` returns the new locks once, when no package is pending and no
+/// failure forbids writing them.
 pub(crate) struct LockingState<'r> {
     pub(crate) root: &'r ConfiguredRoot<'r>,
     pub(crate) options: LockingSettings<'r>,
@@ -270,11 +270,6 @@ impl<'r> LockingState<'r> {
         }
 
         self.results.borrow_mut().has_failed = true;
-        self.record_missing(id, error);
-    }
-
-    /// Records that an expected package is not published. The others are still locked.
-    pub(crate) fn record_missing(&self, id: &PackageId, error: Diagnostic) {
         self.record(PackageOutcome::from_error(id.clone(), self.with_context(error)), None);
     }
 
