@@ -90,8 +90,14 @@ impl<'a> PendingInstall<'a> {
         }
 
         let overridden = exclude_dev_overrides(&mut constraints, root);
-        let dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
+        let mut dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
         constraints.retain(|addr, _| !dropped.contains(addr));
+
+        // The other tool's entry stays if this run leaves out its successor.
+        let is_left_out = |addr: ProviderAddr| {
+            resolved.required().is_known_to_require(&addr) && !constraints.contains_key(&addr)
+        };
+        dropped.retain(|addr| !resolved.successor(addr).is_some_and(is_left_out));
 
         results.failures.extend(resolved.required().failures.iter().cloned());
         if options.lock_mode == LockMode::Locked {
@@ -105,9 +111,14 @@ impl<'a> PendingInstall<'a> {
         };
         let state = LockingState::new(root, settings, resolved, results);
 
-        // This run writes the entries of the providers that it installs anew.
         state.retain_locks(|addr| {
-            overridden.contains(addr) || !(dropped.contains(addr) || constraints.contains_key(addr))
+            if overridden.contains(addr) {
+                // An entry that OpenTofu has only adopted would be written without hashes.
+                return state.resolved.locks().on_disk.providers.contains_key(addr);
+            }
+
+            // This run writes the entries of the providers that it installs anew.
+            !(dropped.contains(addr) || constraints.contains_key(addr))
         });
 
         Ok(Self {

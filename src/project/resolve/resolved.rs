@@ -209,6 +209,20 @@ impl ResolvedRoot {
         self.selection.as_ref()?.versions.get(addr)?.as_ref().ok()
     }
 
+    /// The address that replaces the lock entry `addr` in a change of tool: the same provider in this
+    /// tool's default registry.
+    ///
+    /// `None` if `addr` is not in the other tool's registry, if it is required as it is, or if the
+    /// lock file has both addresses.
+    pub(crate) fn successor(&self, addr: &ProviderAddr) -> Option<ProviderAddr> {
+        if self.required.is_known_to_require(addr) {
+            return None;
+        }
+
+        let own = addr.with_default_registry(self.tool);
+        own.filter(|own| !self.locks.on_disk.providers.contains_key(own))
+    }
+
     /// The calls whose packages have failed, with their errors.
     pub(crate) fn failed_calls(&self) -> impl Iterator<Item = (&UnresolvedCall, &Diagnostic)> {
         self.calls.values().filter_map(|called| Some((&called.call, called.package.error()?)))

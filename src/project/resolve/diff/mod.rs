@@ -171,12 +171,14 @@ impl LockDiff {
         }
 
         for addr in locked.keys().filter(|addr| !required.is_known_to_require(addr)) {
-            // After a switch from the other tool, this tool's own `init` would reject the entry.
-            if let Some(own) = addr.with_default_registry(resolved.tool)
-                && required.is_known_to_require(&own)
-                && !locked.contains_key(&own)
+            if let Some(successor) = resolved.successor(addr)
+                && required.is_known_to_require(&successor)
             {
-                self.providers.push((addr.clone(), ProviderChange::RemoveForOtherTool));
+                // The other tool's entry holds the provider's version until a run locks its
+                // successor. After that, this tool's own `init` would reject the entry.
+                if resolved.constraints().contains_key(&successor) {
+                    self.providers.push((addr.clone(), ProviderChange::RemoveForOtherTool));
+                }
                 continue;
             }
 

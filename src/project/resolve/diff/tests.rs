@@ -156,6 +156,18 @@ fn entry_of_the_other_tool_is_replaced() {
 }
 
 #[test]
+fn entry_of_the_other_tool_stays_unless_its_successor_is_selected() {
+    let mut root = empty_root();
+    lock_provider(&mut root, "registry.opentofu.org/acme/net", "1.0.0");
+    root.required.requirements.insert(addr("acme/net"), "1.0.0".parse().unwrap());
+    root.selection = Some(SelectedProviders::default());
+
+    for policy in [UnusedEntries::Ignore, UnusedEntries::RemoveIfSafe, UnusedEntries::Remove] {
+        assert_eq!(LockDiff::new(&root, policy).providers, [], "{policy:?}");
+    }
+}
+
+#[test]
 fn module_changes_keep_unread_calls_and_converge() {
     let mut root = empty_root();
     for key in ["same", "moved", "gone", "unread", "unread.inner", "unread_too"] {
