@@ -212,15 +212,21 @@ impl ResolvedRoot {
     /// The address that replaces the lock entry `addr` in a change of tool: the same provider in this
     /// tool's default registry.
     ///
-    /// `None` if `addr` is not in the other tool's registry, if it is required as it is, or if the
-    /// lock file has both addresses.
+    /// `None` if `addr` is not in the other tool's registry, if the configuration requires it as it
+    /// is, or if the lock file has both addresses.
     pub(crate) fn successor(&self, addr: &ProviderAddr) -> Option<ProviderAddr> {
-        if self.required.is_known_to_require(addr) {
+        // A local state has the old tool's addresses until the new tool has applied.
+        if self.required.is_known_to_require(addr) && !self.required.state_only.contains(addr) {
             return None;
         }
 
         let own = addr.with_default_registry(self.tool);
         own.filter(|own| !self.locks.on_disk.providers.contains_key(own))
+    }
+
+    /// Whether the dependency lock file is still the other tool's, at least in part.
+    pub(crate) fn changes_tool(&self) -> bool {
+        self.locks.on_disk.providers.keys().any(|addr| self.successor(addr).is_some())
     }
 
     /// The calls whose packages have failed, with their errors.

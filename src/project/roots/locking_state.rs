@@ -223,8 +223,11 @@ impl<'r> LockingState<'r> {
     }
 
     /// Whether a failure keeps the lock files from being written.
+    ///
+    /// A failed module usually does not stop the providers. In a change of tool, every error does,
+    /// because neither tool could use a lock file that is half converted.
     pub(crate) fn has_failed(&self) -> bool {
-        self.results.borrow().has_failed
+        self.results.borrow().has_failed || (self.has_errors() && self.resolved.changes_tool())
     }
 
     /// Whether there are unfinished packages.
@@ -304,7 +307,7 @@ impl<'r> LockingState<'r> {
     pub(crate) fn lost_entry_error(&self) -> Option<Diagnostic> {
         let results = self.results.borrow();
         let new = &results.locks.as_ref()?.providers;
-        if results.has_failed || new.is_empty() {
+        if self.has_failed() || new.is_empty() {
             return None;
         }
 
@@ -319,12 +322,11 @@ impl<'r> LockingState<'r> {
     /// Removes and returns the new locks, unless something failed or is unfinished, or they have
     /// been taken already.
     pub(crate) fn take_locks(&self) -> Option<ProviderLocks> {
-        let mut results = self.results.borrow_mut();
-        if results.pending > 0 || results.has_failed {
+        if self.has_pending_packages() || self.has_failed() {
             return None;
         }
 
-        results.locks.take()
+        self.results.borrow_mut().locks.take()
     }
 
     /// Adds to the `new` locks what another process has locked for the same versions during this

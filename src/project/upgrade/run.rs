@@ -214,5 +214,31 @@ async fn prepare_locks<'r>(
         }
     }
 
-    (!has_failed).then_some(locks)
+    // A change of tool is checked last, so that the run names every package that it lacks.
+    if has_failed || fail_partial_tool_changes(planner, &locks) {
+        return None;
+    }
+    Some(locks)
+}
+
+/// Gives up each root module that would change its tool despite an error, because neither tool could
+/// use its lock files then. Returns whether there was any.
+fn fail_partial_tool_changes(
+    planner: &mut UpgradePlanner<'_>,
+    locks: &BTreeMap<usize, LockPlan<'_>>,
+) -> bool {
+    let mut has_failed = false;
+    for (&index, lock) in locks {
+        let plan = &planner.roots[index];
+        let has_errors = !plan.errors().is_empty() || plan.downgrade_errors().next().is_some();
+
+        if has_errors && lock.state.resolved.changes_tool() {
+            // A failed plan drops its choices, but keeps all other errors.
+            let mut errors = plan.choice_errors();
+            errors.extend(plan.downgrade_errors());
+            planner.fail_root(index, errors);
+            has_failed = true;
+        }
+    }
+    has_failed
 }

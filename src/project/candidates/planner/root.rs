@@ -103,21 +103,29 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// All errors of this root module. If only single dependencies have failed, the others are
-    /// still upgraded.
+    /// still upgraded, except in a change of tool.
     pub(crate) fn errors(&self) -> Vec<Diagnostic> {
-        let mut errors = self.latest.errors.clone();
+        let mut errors = self.failures.clone();
+        errors.extend(self.latest.errors.iter().map(|error| self.in_root(error.clone())));
         if self.is_active() {
-            for (id, choice) in &self.choices {
-                // Skip a call whose package has failed: that error already gives the cause.
-                let unresolved = id.key().and_then(|key| self.latest.unresolved.get(key.as_str()));
-                if unresolved.is_none_or(Option::is_none) {
-                    errors.extend(choice.error().filter(|error| !errors.contains(error)));
-                }
+            errors.extend(self.choice_errors());
+        }
+        errors
+    }
+
+    /// The errors of the current choices, except those that the resolution has already.
+    pub(crate) fn choice_errors(&self) -> Vec<Diagnostic> {
+        let mut errors = Vec::new();
+        for (id, choice) in &self.choices {
+            // Skip a call whose package has failed: that error already gives the cause.
+            let unresolved = id.key().and_then(|key| self.latest.unresolved.get(key.as_str()));
+            if unresolved.is_none_or(Option::is_none) {
+                errors.extend(choice.error().filter(|error| !errors.contains(error)));
             }
         }
 
-        let errors = errors.into_iter().map(|error| self.in_root(error));
-        self.failures.iter().cloned().chain(errors).collect()
+        errors.retain(|error| !self.latest.errors.contains(error));
+        errors.into_iter().map(|error| self.in_root(error)).collect()
     }
 
     /// The errors for the providers that keep their entries because they would be downgraded.
