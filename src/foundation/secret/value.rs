@@ -68,6 +68,8 @@ impl Secret {
 
     /// The byte ranges of the secret in `text`, which can overlap. A short secret only matches as a
     /// whole word. A range includes the line breaks and indentation of a wrapped secret.
+    ///
+    /// For a given secret, the time is linear in the length of `text`.
     pub fn find_ranges(&self, text: &str) -> Vec<Range<usize>> {
         let Some(first) = self.0.chars().next() else { return Vec::new() };
 
@@ -76,9 +78,11 @@ impl Secret {
                 || text[range.end..].starts_with(char::is_alphanumeric)
         };
 
+        let mut matchers: Vec<_> = self.0.chars().map(CharMatcher::new).collect();
         let ranges = text.match_indices(first).filter_map(|(start, _)| {
-            let rest = self.0.chars().try_fold(&text[start..], strip_wrapped_char)?;
-            Some(start..text.len() - rest.len())
+            let end =
+                matchers.iter_mut().try_fold(start, |at, matcher| matcher.match_at(text, at))?;
+            Some(start..end)
         });
         ranges.filter(|range| !(self.is_short() && is_in_word(range))).collect()
     }
@@ -89,14 +93,38 @@ impl Secret {
     }
 }
 
-/// The text after the character `expected`. `None` unless only white space and control characters
-/// come before that, which may be JSON-escaped.
-fn strip_wrapped_char(mut text: &str, expected: char) -> Option<&str> {
-    while !text.starts_with(expected) {
-        let plain = text.strip_prefix(|c: char| c.is_whitespace() || c.is_control());
-        text = plain.or_else(|| text.strip_prefix('\\')?.strip_prefix(['n', 'r', 't']))?;
+/// Matches one character of a secret, with any separators before it, at several places in one text.
+struct CharMatcher {
+    expected: char,
+    /// The byte range of the separators that were skipped last. Many matches can pass through one
+    /// such run: if a secret starts with `n`, each escaped line break starts a match. Reading the run
+    /// again for each would take quadratic time.
+    skipped: Range<usize>,
+}
+
+impl CharMatcher {
+    fn new(expected: char) -> Self {
+        Self { expected, skipped: 0..0 }
     }
-    text.strip_prefix(expected)
+
+    /// The byte offset after the character. `None` unless only separators lie between `start` and it.
+    fn match_at(&mut self, text: &str, start: usize) -> Option<usize> {
+        let mut at = start;
+        while !text[at..].starts_with(self.expected) {
+            let rest = strip_separator(&text[at..])?;
+            if !self.skipped.contains(&at) {
+                self.skipped = start..text.len() - rest.len();
+            }
+            at = self.skipped.end;
+        }
+        Some(at + self.expected.len_utf8())
+    }
+}
+
+/// The text after a leading white space or control character, which may be JSON-escaped.
+fn strip_separator(text: &str) -> Option<&str> {
+    let plain = text.strip_prefix(|c: char| c.is_whitespace() || c.is_control());
+    plain.or_else(|| text.strip_prefix('\\')?.strip_prefix(['n', 'r', 't']))
 }
 
 /// Masks all `ranges` at once, since one mask could keep another secret from being recognised.
@@ -182,6 +210,29 @@ mod tests {
         for separator in ["\n", "\r\n", "\n    ", " ", "\0", r"\r\n\t"] {
             let body = format!("bad\ns3cr{separator}et-t{separator}0ken\nfound");
             assert_eq!(secret.redact_bytes(body.into()), b"bad\n***\nfound", "{separator:?}");
+        }
+    }
+
+    #[test]
+    fn secret_is_redacted_if_its_start_looks_like_an_escape() {
+        let secret = Secret::new("n0t-for-logs");
+
+        assert_eq!(secret.redact_bytes(r"CORP\n0t-for-logs".into()), br"CORP\***");
+        assert_eq!(secret.redact_bytes(r"a\n\nn0t-\n\nfor-logs".into()), br"a\n\n***");
+    }
+
+    /// With a quadratic search, this test runs for hours.
+    #[test]
+    fn secret_is_found_after_long_runs_of_separators() {
+        for (secret, separator) in
+            [("n0t-for-logs", r"\n"), ("t0p-secret", r"\r\t"), ("n 0 passphrase", r"\n ")]
+        {
+            // Each match that starts in the first run goes on through the second.
+            let run = separator.repeat(200_000);
+            let text = format!("{run}0{run}: {secret}");
+
+            let expected = text.len() - secret.len()..text.len();
+            assert_eq!(Secret::new(secret).find_ranges(&text), [expected], "{secret}");
         }
     }
 }
