@@ -157,6 +157,11 @@ const ENVIRONMENT: &[(&str, &str)] = &[
          Azure (`AZURE_*`) work as well.",
     ),
     (
+        "AWS_CONTAINER_CREDENTIALS_FULL_URI, AWS_CONTAINER_AUTHORIZATION_TOKEN, AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+        "The URL and the token with which a container gets credentials for S3. A key, a web identity and a profile \
+         take precedence.",
+    ),
+    (
         "AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_S3, GOOGLE_BASE_URL, AWS_ALLOW_HTTP",
         "Other servers for buckets than Amazon's and Google's, and whether they may be used over plain http (`true`).",
     ),

@@ -219,6 +219,15 @@ pub const AWS_SESSION_TOKEN: &str = "AWS_SESSION_TOKEN";
 /// A file with a token, for which machines in a cluster get credentials. Ignored if empty.
 pub const AWS_WEB_IDENTITY_TOKEN_FILE: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
+/// The URL at which a container gets the credentials of its role.
+pub const AWS_CONTAINER_CREDENTIALS_FULL_URI: &str = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
+
+/// The token for requests to [`AWS_CONTAINER_CREDENTIALS_FULL_URI`].
+pub const AWS_CONTAINER_AUTHORIZATION_TOKEN: &str = "AWS_CONTAINER_AUTHORIZATION_TOKEN";
+
+/// A file with a token that replaces [`AWS_CONTAINER_AUTHORIZATION_TOKEN`].
+pub const AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: &str = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
+
 /// The region of buckets. Ignored if empty.
 pub const AWS_REGION: &str = "AWS_REGION";
 

@@ -1,5 +1,5 @@
-//! Gets the credentials of an AWS profile from the AWS SDK: a key, `credential_process`, a role or
-//! SSO. The SDK's requests go through our client.
+//! Gets credentials from the AWS SDK: those of a profile (a key, `credential_process`, a role or
+//! SSO), or those of a container. The SDK's requests go through our client.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -8,11 +8,12 @@ use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use aws_config::Region;
+use aws_config::ecs::EcsCredentialsProvider;
 use aws_config::profile::ProfileFileCredentialsProvider;
 use aws_config::provider_config::ProviderConfig;
 use aws_credential_types::Credentials;
-use aws_credential_types::provider::ProvideCredentials;
 use aws_credential_types::provider::error::CredentialsError;
+use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider};
 use aws_smithy_runtime_api::box_error::BoxError;
 use aws_smithy_runtime_api::client::http::{
     HttpConnector, HttpConnectorFuture, SharedHttpConnector, http_client_fn,
@@ -23,7 +24,11 @@ use object_store::CredentialProvider;
 use object_store::aws::AwsCredential;
 use tokio::sync::Mutex;
 
-use crate::bucket::aws_profile::{DEFAULT_REGION, ProfileLogin};
+use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::secret::{Secret, redact_ranges};
+use provender_settings::{Environment, environment};
+
+use crate::bucket::aws_profile::{DEFAULT_REGION, ProfileLogin, has_aws_credential_variables};
 use crate::bucket::connector::send_login_request;
 use crate::http::{Client, HttpError, SpecifiedBy};
 
@@ -34,20 +39,90 @@ const LOGIN_TIMEOUT: Duration = Duration::from_secs(300);
 /// Credentials are renewed this long before they expire.
 const EXPIRY_MARGIN: Duration = Duration::from_secs(120);
 
-/// The credentials by profile, and by whether they may come from a metadata endpoint. All buckets
-/// share them, so that a `credential_process` does not ask the user once for each module.
-static CACHE: Mutex<BTreeMap<(String, bool), Credentials>> = Mutex::const_new(BTreeMap::new());
+/// The credentials by profile, or `None` for the container, and by whether they may come from a
+/// metadata endpoint. All buckets share them, so that a `credential_process` does not ask the user
+/// once for each module.
+static CACHE: Mutex<BTreeMap<(Option<String>, bool), Credentials>> =
+    Mutex::const_new(BTreeMap::new());
 
-/// Supplies the S3 store of `object_store` with a profile's credentials. Logs in at the first
+/// A source of credentials that `object_store` does not support. If it fails, no other source is
+/// tried, since that would be another identity.
+#[derive(Debug, Clone)]
+pub(super) enum AwsLogin {
+    Profile(ProfileLogin),
+    /// The endpoint in `AWS_CONTAINER_CREDENTIALS_FULL_URI`. The SDK reads the variables itself, so
+    /// `token` only serves to mask errors. It is empty if the endpoint needs none.
+    Container {
+        token: Secret,
+    },
+}
+
+impl AwsLogin {
+    /// The login of a container that has no token file. `object_store` would ignore its endpoint,
+    /// and sign with the role of the instance.
+    ///
+    /// `None` if the environment has a key or a web identity, which take precedence.
+    pub(super) fn for_container(environment: &Environment) -> Option<Self> {
+        environment.non_empty(environment::AWS_CONTAINER_CREDENTIALS_FULL_URI)?;
+
+        let token_file = environment.non_empty(environment::AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE);
+        if token_file.is_some() || has_aws_credential_variables(environment) {
+            return None;
+        }
+
+        // A message has spaces in place of control characters, and masking skips both.
+        let token = environment.get(environment::AWS_CONTAINER_AUTHORIZATION_TOKEN);
+        let token = token.unwrap_or_default().trim().replace(char::is_control, "");
+        Some(Self::Container { token: Secret::new(token) })
+    }
+
+    fn provider(&self, config: ProviderConfig) -> SharedCredentialsProvider {
+        match self.clone() {
+            Self::Profile(ProfileLogin { name, files, region }) => {
+                tracing::info!("getting credentials for the AWS profile `{name}`");
+                let region = region.map_or(Region::from_static(DEFAULT_REGION), Region::new);
+                let builder = ProfileFileCredentialsProvider::builder()
+                    .configure(&config.with_region(Some(region)))
+                    .profile_files(files)
+                    .profile_name(name);
+                SharedCredentialsProvider::new(builder.build())
+            }
+            Self::Container { .. } => {
+                tracing::info!("getting the container's AWS credentials");
+                let builder = EcsCredentialsProvider::builder().configure(&config);
+                SharedCredentialsProvider::new(builder.build())
+            }
+        }
+    }
+
+    /// The error for a login that has failed because of `source`.
+    fn error(&self, source: BoxError) -> BoxError {
+        match self {
+            Self::Profile(login) => {
+                ProfileLoginError { profile: login.name.clone(), source }.into()
+            }
+            Self::Container { token } => {
+                // The SDK quotes a token that it cannot send, and the endpoint's message (promise 5).
+                let cause = describe_sdk_error(&*source);
+                let cause = redact_ranges(&cause, token.find_ranges(&cause));
+                ErrorKind::Authentication
+                    .error(format!("cannot get the container's AWS credentials: {cause}"))
+                    .hint("check `AWS_CONTAINER_CREDENTIALS_FULL_URI` and `AWS_CONTAINER_AUTHORIZATION_TOKEN`, or unset them to use the machine's role")
+                    .into()
+            }
+        }
+    }
+}
+
+/// Supplies the S3 store of `object_store` with the credentials of a login. Logs in at the first
 /// request.
 #[derive(Debug)]
-pub(super) struct ProfileCredentials {
-    pub(super) login: ProfileLogin,
+pub(super) struct SdkCredentials {
+    pub(super) login: AwsLogin,
     pub(super) http: Client,
 }
 
-/// A profile's source of credentials has failed. No other source is tried, since that would be
-/// another identity.
+/// A profile's source of credentials has failed.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot get credentials for the AWS profile `{profile}`")]
 pub(super) struct ProfileLoginError {
@@ -55,26 +130,23 @@ pub(super) struct ProfileLoginError {
     source: BoxError,
 }
 
-impl ProfileLoginError {
-    /// The message with its causes, without the SDK's generic ones.
-    pub(super) fn describe(&self) -> String {
-        let causes = std::iter::successors(self.source(), |cause| (*cause).source());
-        let specific = causes.filter(|cause| !cause.is::<CredentialsError>());
+/// An error and its causes in one line, without the SDK's generic ones.
+pub(super) fn describe_sdk_error(error: &(dyn Error + 'static)) -> String {
+    let causes = std::iter::successors(Some(error), |cause| (*cause).source());
+    let specific = causes.filter(|cause| !cause.is::<CredentialsError>());
 
-        let mut parts = vec![self.to_string()];
-        parts.extend(specific.map(|cause| cause.to_string().trim().replace(char::is_control, " ")));
-        parts.join(": ")
-    }
+    let parts = specific.map(|cause| cause.to_string().trim().replace(char::is_control, " "));
+    parts.collect::<Vec<_>>().join(": ")
 }
 
 #[async_trait]
-impl CredentialProvider for ProfileCredentials {
+impl CredentialProvider for SdkCredentials {
     type Credential = AwsCredential;
 
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
-        let credentials = self.current().await.map_err(|source| {
-            let error = ProfileLoginError { profile: self.login.name.clone(), source };
-            object_store::Error::Generic { store: "S3", source: error.into() }
+        let credentials = self.current().await.map_err(|source| object_store::Error::Generic {
+            store: "S3",
+            source: self.login.error(source),
         })?;
 
         Ok(Arc::new(AwsCredential {
@@ -85,9 +157,13 @@ impl CredentialProvider for ProfileCredentials {
     }
 }
 
-impl ProfileCredentials {
+impl SdkCredentials {
     async fn current(&self) -> Result<Credentials, BoxError> {
-        let key = (self.login.name.clone(), self.http.specified_by() == SpecifiedBy::User);
+        let profile = match &self.login {
+            AwsLogin::Profile(login) => Some(login.name.clone()),
+            AwsLogin::Container { .. } => None,
+        };
+        let key = (profile, self.http.specified_by() == SpecifiedBy::User);
 
         let mut cache = CACHE.lock().await;
         if let Some(cached) = cache.get(&key)
@@ -102,18 +178,10 @@ impl ProfileCredentials {
     }
 
     async fn log_in(&self) -> Result<Credentials, BoxError> {
-        let ProfileLogin { name, files, region } = self.login.clone();
-        tracing::info!("getting credentials for the AWS profile `{name}`");
-
         let connector = SharedHttpConnector::new(SdkConnector(self.http.clone()));
         let config = ProviderConfig::without_region()
-            .with_region(Some(region.map_or(Region::from_static(DEFAULT_REGION), Region::new)))
             .with_http_client(http_client_fn(move |_, _| connector.clone()));
-        let provider = ProfileFileCredentialsProvider::builder()
-            .configure(&config)
-            .profile_files(files)
-            .profile_name(name)
-            .build();
+        let provider = self.login.provider(config);
         let credentials =
             tokio::time::timeout(LOGIN_TIMEOUT, provider.provide_credentials()).await??;
 

@@ -16,8 +16,8 @@ use url::Url;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
-use crate::bucket::aws_credentials::ProfileCredentials;
-use crate::bucket::aws_profile::{AwsProfile, ProfileLogin};
+use crate::bucket::aws_credentials::{AwsLogin, SdkCredentials};
+use crate::bucket::aws_profile::AwsProfile;
 use crate::bucket::connector::BucketConnector;
 use crate::bucket::google_credentials::GoogleCredentials;
 use crate::bucket::google_login::GoogleLogin;
@@ -58,7 +58,7 @@ pub enum BucketLocationError {
 pub struct BucketSettings {
     /// Variables such as `AWS_REGION`, with upper-case names. Later ones take precedence.
     variables: Vec<(String, String)>,
-    aws_login: Option<ProfileLogin>,
+    aws_login: Option<AwsLogin>,
     google_login: Option<Arc<GoogleLogin>>,
 }
 
@@ -71,7 +71,11 @@ impl BucketSettings {
         let settings = Self::default().with_variables(environment.iter());
 
         Ok(match kind {
-            BucketKind::S3 => settings.with_profile(AwsProfile::selected(environment).await?),
+            BucketKind::S3 => {
+                let settings = settings.with_profile(AwsProfile::selected(environment).await?);
+                let aws_login = settings.aws_login.or_else(|| AwsLogin::for_container(environment));
+                Self { aws_login, ..settings }
+            }
             BucketKind::Google => {
                 Self { google_login: GoogleLogin::load(environment)?.map(Arc::new), ..settings }
             }
@@ -99,7 +103,7 @@ impl BucketSettings {
     #[must_use]
     pub fn with_profile(self, profile: AwsProfile) -> Self {
         let settings = self.with_variables(profile.variables());
-        Self { aws_login: profile.login, ..settings }
+        Self { aws_login: profile.login.map(AwsLogin::Profile), ..settings }
     }
 
     /// The client for a store of this kind, and for its logins.
@@ -217,7 +221,7 @@ impl BucketLocation {
                     builder = builder.with_config(key, value);
                 }
                 if let Some(login) = settings.aws_login.clone() {
-                    let credentials = ProfileCredentials { login, http };
+                    let credentials = SdkCredentials { login, http };
                     builder = builder.with_credentials(Arc::new(credentials));
                 }
 

@@ -1,6 +1,7 @@
 //! Where `install`, `lock` and `mirror` get packages from.
 
 mod agreement;
+mod aws_container;
 mod aws_profiles;
 mod buckets;
 mod expired_urls;
