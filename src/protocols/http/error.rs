@@ -266,7 +266,7 @@ fn direct_hint(kind: TransportErrorKind) -> Option<&'static str> {
             "use one with `--client-cert PEM` and `--client-key PEM`; a server that you did not name also needs `--allow-host HOST`",
         ),
         TransportErrorKind::UnsupportedCertificate => Some(
-            "the server needs an X.509 version 3 certificate with a `subjectAltName` and without unknown critical extensions",
+            "if `terraform` or `tofu` accept this server, pass `--ca-file PEM` with the intermediate CA's certificate, or else with the server's own; the server's certificate needs X.509 version 3, a `subjectAltName` and no unknown critical extensions",
         ),
         TransportErrorKind::Certificate => {
             Some("check the clock of this machine, and the host name in the certificate")

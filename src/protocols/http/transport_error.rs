@@ -27,7 +27,8 @@ pub(crate) enum TransportErrorKind {
     BadSignature,
     /// The server's certificate has another problem: expired, wrong host name, ...
     Certificate,
-    /// The server's certificate has an unsupported form, such as X.509 version 1.
+    /// The server's certificate or an intermediate one has a form that the verifier refuses, such as
+    /// X.509 version 1 or critical certificate policies. The tools accept some of these.
     UnsupportedCertificate,
     /// The server requires a client certificate.
     ClientCertificateRequired,
@@ -77,7 +78,9 @@ impl TransportErrorKind {
                 "the server's certificate has `CA:TRUE`, and is not trusted itself"
             }
             Self::Certificate | Self::BadSignature => "the server's certificate is not valid",
-            Self::UnsupportedCertificate => "the server's certificate has an unsupported form",
+            Self::UnsupportedCertificate => {
+                "the server's certificate chain has an unsupported form"
+            }
             Self::ClientCertificateRequired => "the server requires a client certificate",
             Self::NotTls => "the server did not respond with TLS",
             Self::Tls => "the TLS handshake failed",
@@ -279,6 +282,9 @@ fn classify_tls(error: &rustls::Error) -> TransportErrorKind {
         TransportErrorKind::UnknownIssuer
     } else if *reason == rustls::CertificateError::BadSignature {
         TransportErrorKind::BadSignature
+    } else if matches!(reason, rustls::CertificateError::InvalidPurposeContext { .. }) {
+        // Unlike the tools, the verifier does not take `anyExtendedKeyUsage` to include servers.
+        TransportErrorKind::UnsupportedCertificate
     } else {
         TransportErrorKind::Certificate
     }

@@ -3,10 +3,14 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use rcgen::{
+    BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DnType,
+    ExtendedKeyUsagePurpose, IsCa, KeyPair,
+};
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{RootCertStore, ServerConfig};
-use rustls_pki_types::PrivateKeyDer;
+use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use tempfile::TempDir;
 use tokio_rustls::TlsAcceptor;
 
@@ -20,22 +24,27 @@ use crate::http::options::{ClientIdentity, ClientOptions};
 use crate::http::tests::server::{ScriptedResponse, Server, fast_retries, options};
 use crate::http::transport_error::TransportErrorKind;
 
-/// A self-signed certificate for `name`: the server's side, and the file to trust it with.
-fn self_signed_acceptor(name: &str) -> (TlsAcceptor, TempDir, PathBuf) {
-    let generated = rcgen::generate_simple_self_signed(vec![name.to_owned()]).unwrap();
-    let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
+/// A server that presents `chain`. `key` belongs to its first certificate.
+fn acceptor(chain: Vec<CertificateDer<'static>>, key: &KeyPair) -> TlsAcceptor {
+    let key = PrivateKeyDer::try_from(key.serialize_der()).unwrap();
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()
-        .with_single_cert(vec![generated.cert.der().clone()], key)
+        .with_single_cert(chain, key)
         .unwrap();
+    TlsAcceptor::from(Arc::new(config))
+}
+
+/// A self-signed certificate for `name`: the server's side, and the file to trust it with.
+fn self_signed_acceptor(name: &str) -> (TlsAcceptor, TempDir, PathBuf) {
+    let generated = rcgen::generate_simple_self_signed(vec![name.to_owned()]).unwrap();
 
     let root = tempfile::tempdir().unwrap();
     let path = root.path().join("ca.pem");
     std::fs::write(&path, generated.cert.pem()).unwrap();
-    (TlsAcceptor::from(Arc::new(config)), root, path)
+    (acceptor(vec![generated.cert.der().clone()], &generated.signing_key), root, path)
 }
 
 fn client_trusting(path: PathBuf) -> Client {
@@ -76,6 +85,60 @@ async fn certificate_for_another_name_is_refused() {
     let error =
         client_trusting(ca).get(&DocumentRequest::new(server.url("/"), 10)).await.unwrap_err();
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::Certificate));
+}
+
+/// A server whose intermediate CA has the `unusual` parameters. The directory has the certificates
+/// `root.pem`, `intermediate.pem` and `server.pem`.
+fn chain_acceptor(unusual: CertificateParams) -> (TlsAcceptor, TempDir) {
+    let authority = |name: &str, mut params: CertificateParams| {
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        params.distinguished_name.push(DnType::CommonName, name);
+        params
+    };
+    let new_key = || KeyPair::generate().unwrap();
+
+    let root = authority("root", CertificateParams::default());
+    let root = CertifiedIssuer::self_signed(root, new_key()).unwrap();
+    let intermediate = authority("intermediate", unusual);
+    let intermediate = CertifiedIssuer::signed_by(intermediate, new_key(), &root).unwrap();
+    let key = new_key();
+    let server = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+    let server = server.signed_by(&key, &intermediate).unwrap();
+
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("root.pem"), root.pem()).unwrap();
+    std::fs::write(dir.path().join("intermediate.pem"), intermediate.pem()).unwrap();
+    std::fs::write(dir.path().join("server.pem"), server.pem()).unwrap();
+
+    (acceptor(vec![server.der().clone(), intermediate.der().clone()], &key), dir)
+}
+
+#[tokio::test]
+async fn unsupported_intermediate_has_a_hint_that_works() {
+    // The extension `certificatePolicies`, with `anyPolicy` (RFC 5280, 4.2.1.4).
+    let any_policy = vec![0x30, 8, 0x30, 6, 6, 4, 0x55, 0x1d, 0x20, 0];
+    let mut policies = CustomExtension::from_oid_content(&[2, 5, 29, 32], any_policy);
+    policies.set_criticality(true);
+    let mut critical_policies = CertificateParams::default();
+    critical_policies.custom_extensions.push(policies);
+
+    let mut any_usage = CertificateParams::default();
+    any_usage.extended_key_usages.push(ExtendedKeyUsagePurpose::Any);
+
+    for unusual in [critical_policies, any_usage] {
+        let (acceptor, dir) = chain_acceptor(unusual);
+        let server =
+            Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
+        let request = DocumentRequest::new(server.url("/"), 10);
+        let get = async |trusted| client_trusting(dir.path().join(trusted)).get(&request).await;
+
+        let error = get("root.pem").await.unwrap_err();
+        let hints = error.hints();
+        assert!(hints[0].plain_text().unwrap().contains("`--ca-file PEM` with the intermediate"));
+
+        get("intermediate.pem").await.unwrap();
+        get("server.pem").await.unwrap();
+    }
 }
 
 #[tokio::test]
