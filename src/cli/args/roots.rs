@@ -30,7 +30,8 @@ pub(crate) struct RootModuleArgs {
     ///
     /// A name such as `examples` matches at any depth. A pattern with a slash, such as `modules/*`,
     /// is relative to `--chdir`. Modules in a skipped directory are still read if a root module
-    /// calls them. The patterns add to `exclude` in the project file.
+    /// calls them. The patterns add to `exclude` in the project file. `verify --registry` still
+    /// checks the lock files that only the checkout's project file excludes.
     #[arg(
         long,
         value_name = "GLOB",

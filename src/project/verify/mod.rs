@@ -3,9 +3,11 @@
 //! `run` has the steps, `targets` and `unit_locks` find the lock files, and `repair` is `--fix`.
 //! `installed` and `modules` compare lock files with the installed providers and modules.
 //! `registry`, `registry_hashes` and `registry_modules` compare them with the published packages.
+//! `excluded` explains their failures in directories that the project file excludes.
 //! `lock_file`, `lock_file_set` and `results` also serve the checks against a mirror, which are in
 //! `mirror::verify`.
 
+mod excluded;
 mod hints;
 mod installed;
 mod lock_file;

@@ -18,6 +18,7 @@ use provender_protocols::registry::ModuleRegistryClient;
 use crate::exec::verify_unit_source;
 use crate::resolve::NamedRoot;
 use crate::roots::SourcePool;
+use crate::verify::excluded::note_excluded_failures;
 use crate::verify::hints::{add_repair_hints, merge_missing_lock_files};
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
@@ -134,7 +135,7 @@ async fn check_published(
     context: &RunContext<'_>,
     lock_files: &[PathBuf],
 ) -> Result<VerifyReport, Diagnostic> {
-    let PublishedTargets { locks, roots, unlocked_roots, failures } =
+    let PublishedTargets { locks, roots, unlocked_roots, failures, hidden_roots } =
         PublishedTargets::find(context, lock_files).await?;
     if !unlocked_roots.is_empty() {
         let names = format_names(unlocked_roots);
@@ -195,6 +196,7 @@ async fn check_published(
         verify_published(&providers, &modules, context.settings.jobs, &context.temp_dir()).await;
     report.summary.failures.extend(failures);
     merge_missing_lock_files(&mut report);
+    note_excluded_failures(context, &report, &hidden_roots);
 
     if has_saved_host && !report.errors().is_empty() {
         context.note(

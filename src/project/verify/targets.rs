@@ -18,6 +18,7 @@ use crate::roots::{
     SearchMode, discover_root_modules, has_entry, locate_lock_files, requires_providers,
     select_root_modules,
 };
+use crate::verify::excluded::explain_search_error;
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::unit_locks::{UnitLocks, may_use_any_lock_file, missing_unit_error};
 
@@ -31,6 +32,8 @@ pub(super) struct PublishedTargets {
     pub(crate) unlocked_roots: Vec<String>,
     /// The errors for lock files that cannot be compared.
     pub(crate) failures: Vec<Diagnostic>,
+    /// The names of the directories that are verified although the search has skipped them.
+    pub(crate) hidden_roots: Vec<String>,
 }
 
 impl PublishedTargets {
@@ -43,8 +46,13 @@ impl PublishedTargets {
         } else {
             roots_of_lock_files(context, lock_files)
         };
+
+        let mut hidden_roots = Vec::new();
         if context.settings.is_recursive {
-            roots.extend(find_hidden_roots(context, &roots).await?);
+            let hidden = find_hidden_roots(context, &roots).await;
+            let hidden = hidden.map_err(|error| explain_search_error(context, error))?;
+            hidden_roots.extend(hidden.iter().filter_map(|root| root.name.clone()));
+            roots.extend(hidden);
         }
 
         // The configuration comes from an unreviewed pull request, and could put the job's secrets
@@ -71,7 +79,7 @@ impl PublishedTargets {
             failures.push(missing_unit_error(root.name.as_deref().unwrap_or(".")));
         }
 
-        Ok(Self { locks, roots, unlocked_roots, failures })
+        Ok(Self { locks, roots, unlocked_roots, failures, hidden_roots })
     }
 }
 

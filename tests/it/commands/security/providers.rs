@@ -964,6 +964,30 @@ fn pull_request_cannot_hide_a_lock_file() {
 }
 
 #[test]
+fn failure_in_an_excluded_directory_is_explained() {
+    let fixture = Fixture::standard();
+    for (dir, version) in [("live", "2.0.0"), ("retired/app", "1.0.0"), ("sandbox", "2.0.0")] {
+        fixture.root_in(dir, [("acme/net", version)]);
+        fixture.install_in(dir, []).expect_code(0);
+    }
+    fixture.cx.write("provender.hcl", "exclude = [\"retired\", \"sandbox\"]\n");
+    fixture.run(["mirror", "--recursive", "--platform", LINUX, "--to", "../m"]).expect_code(0);
+
+    verify_with_registry(&fixture, &["--recursive", "--mirror", "../m"])
+        .expect_failure(exit_code::NOT_FOUND, "pass `--exclude retired`");
+
+    let hinted = ["--recursive", "--mirror", "../m", "--exclude", "retired"];
+    verify_with_registry(&fixture, &hinted).expect_code(0);
+
+    // A failure elsewhere does not get the note.
+    fixture
+        .cx
+        .write(&format!("live/{LOCK_FILE}"), fixture.cx.read(&format!("retired/app/{LOCK_FILE}")));
+    let outcome = verify_with_registry(&fixture, &hinted).expect_code(exit_code::NOT_FOUND);
+    assert!(!outcome.stderr.contains("also reads"), "{outcome}");
+}
+
+#[test]
 fn archive_in_a_plugin_directory_of_the_checkout_enters_no_cache() {
     let mut fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
@@ -1005,5 +1029,6 @@ fn verify_registry_fails_for_links_that_it_cannot_follow() {
 
         let outcome = fixture.run(verify).expect_code(exit_code::LOCAL);
         assert!(outcome.stderr.contains(link), "{link}: {outcome}");
+        assert_eq!(outcome.stderr.contains("also reads"), !project_file.is_empty(), "{outcome}");
     }
 }
