@@ -96,7 +96,7 @@ impl Classify for TrustError {
                 "use a source that passes the signature on; if the registry itself no longer has one, ask the publisher why"
             }
             Self::NewKey { .. } | Self::FirstKey { .. } => {
-                "if the publisher changed keys, confirm the new key through a channel other than this registry, then run the command again with `--accept-new-keys`"
+                "if the publisher changed keys, confirm the new key through a channel other than this registry, then add `--accept-new-keys` to the command that fills the mirror"
             }
             Self::Revoked { .. } => {
                 "do not use this release; ask the publisher to sign it again, or choose another version"

@@ -87,11 +87,13 @@ impl Catalog {
         Ok(true)
     }
 
+    /// The error for an entry that would change. `mirror verify --fix` and `serve` report it, too, and
+    /// have no `--replace`.
     fn replaced_error(&self, entry: &Entry, conflict: &str) -> Diagnostic {
         let name = self.entry_name(entry);
         ErrorKind::Verification
             .error(format!("{name} differs from what the mirror has: {conflict}"))
-            .hint("if its publisher has replaced it on purpose, run again with `--replace`")
+            .hint("after finding the cause, add `--replace` to the command that fills the mirror, as in `provender mirror --replace`")
     }
 
     /// The address and version of an entry, or its source, for messages.

@@ -15,6 +15,9 @@ use provender_packages::provider::{
 };
 use provender_project::{HashOwners, LockCoverage, PackageHasher, has_checksums};
 
+/// A mirror keeps a refused package, so later runs fail even after its source has recovered.
+const REPLACE_HINT: &str = "after finding the cause, run `provender mirror --replace` with the same arguments to download the package again";
+
 /// The hashes in lock files, by version. A package has to match each of these lists.
 #[derive(Default)]
 pub(super) struct HashesByVersion<'a> {
@@ -100,11 +103,12 @@ impl<'a> HashesByVersion<'a> {
             let problem = format!("none of the hashes in the lock file matches {id}");
             if is_replaced {
                 let message = format!("{problem}, so it cannot be installed");
-                errors.push(ErrorKind::Verification.error(message).hint(hint!(
+                let check = hint!(
                     "run ",
                     Suggestion::VerifyPublished,
                     " to find out whether the release was replaced"
-                )));
+                );
+                errors.push(ErrorKind::Verification.error(message).hint(check).hint(REPLACE_HINT));
             } else {
                 tracing::warn!(
                     "{problem}; `{} init` with that lock file will reject the package",

@@ -257,7 +257,9 @@ impl ProviderMirrorRun<'_> {
         let is_repair = find_package(&job.provider.catalog, &job.id).is_some();
         let overwrite = if is_repair { Overwrite::Replace } else { options.overwrite };
         mirror.put(&file, content, overwrite).await.map_err(|error| match job.state {
-            FileState::Stray => error.hint_first("`--replace` overwrites it with that package"),
+            FileState::Stray => {
+                error.hint_first("`provender mirror --replace` overwrites it with that package")
+            }
             FileState::Missing | FileState::Cataloged => error,
         })?;
 

@@ -142,7 +142,9 @@ impl GitError {
     pub fn moved_tag(tag: &str) -> Self {
         ErrorKind::Verification
             .error(format!("the tag `{tag}` has moved since it was mirrored"))
-            .hint("ask the publisher why; to accept the moved tag, run again with `--replace`")
+            .hint(
+                "ask the publisher why; to accept the moved tag, run `provender mirror --replace`",
+            )
             .into()
     }
 

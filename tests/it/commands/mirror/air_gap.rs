@@ -292,7 +292,7 @@ fn replaced_release_needs_replace() {
     --- stderr
     error: registry.example.test/acme/net 1.1.0 differs from what the mirror has: the SHA-256 for linux_amd64 is [DIGEST], not [DIGEST]
 
-    hint: if its publisher has replaced it on purpose, run again with `--replace`
+    hint: after finding the cause, add `--replace` to the command that fills the mirror, as in `provender mirror --replace`
     ");
     assert_eq!(mirror_files(&fixture, "far"), before);
 

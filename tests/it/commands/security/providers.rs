@@ -54,7 +54,7 @@ fn key_that_the_mirror_does_not_know_is_refused_until_it_is_accepted() {
     assert_eq!(refused.code, exit_code::VERIFICATION, "{refused}");
     assert!(refused.stderr.contains("is signed by key `"), "{refused}");
     assert!(refused.stderr.contains("but this provider is known to use `"), "{refused}");
-    assert!(refused.stderr.contains("with `--accept-new-keys`"), "{refused}");
+    assert!(refused.stderr.contains("add `--accept-new-keys`"), "{refused}");
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
     assert!(!fixture.names(&format!("mirror/{HOST}")).iter().any(|name| name.contains("2.0.0")));
 

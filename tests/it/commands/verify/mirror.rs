@@ -542,7 +542,7 @@ fn fix_rejects_a_republished_release() {
 
     let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(exit_code::VERIFICATION);
 
-    assert!(outcome.stderr.contains("--replace"), "{outcome}");
+    assert!(outcome.stderr.contains("`provender mirror --replace`"), "{outcome}");
     assert_eq!(package_digests(&fixture), damaged);
 }
 
