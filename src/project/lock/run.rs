@@ -199,7 +199,8 @@ pub(crate) fn unlocked_provider_errors(
         let name = addr.for_display(resolved.tool());
         let hint =
             hint!("if that part has no constraints on it, run ", Suggestion::lock_only(vec![name]));
-        unlocked_provider_error(Some(&addr), cause).hint(hint)
+        let hint = resolved.required().can_lock_by_address().then_some(hint);
+        unlocked_provider_error(Some(&addr), cause).with_hints(hint)
     });
     errors.collect()
 }
@@ -227,7 +228,7 @@ fn check_unit_is_locked(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> O
         return None;
     }
 
-    Some(unlocked_unit_error(&required.unresolved.unit_parts, unlocked))
+    Some(unlocked_unit_error(required, unlocked))
 }
 
 fn calls(resolved: &ResolvedRoot, name: &ModuleSelector) -> bool {

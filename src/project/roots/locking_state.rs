@@ -311,8 +311,7 @@ impl<'r> LockingState<'r> {
             return None;
         }
 
-        let required = self.resolved.required();
-        let mut inherited = required.source_locks.keys().filter(|addr| required.may_require(addr));
+        let mut inherited = self.resolved.required().providers_to_inherit();
         let lost = inherited.find(|addr| !new.contains_key(addr))?;
 
         let message = format!("the unit gets no lock file, because that would lack `{lost}`");

@@ -219,6 +219,17 @@ impl ConfigRequirements {
         self.requirements.contains_key(addr) || self.unresolved.may_need_providers()
     }
 
+    /// The providers that the first lock file of a unit must take over from that of its source.
+    pub(crate) fn providers_to_inherit(&self) -> impl Iterator<Item = &ProviderAddr> {
+        self.source_locks.keys().filter(|addr| self.may_require(addr))
+    }
+
+    /// Whether `lock ADDRESS` can write the lock file. It locks only required providers, so it fails
+    /// for a unit that has to inherit any other.
+    pub(crate) fn can_lock_by_address(&self) -> bool {
+        self.providers_to_inherit().all(|addr| self.requirements.contains_key(addr))
+    }
+
     /// The entry that a unit takes from its remote source, unless its constraints reject the version.
     pub(crate) fn inherited_lock(&self, addr: &ProviderAddr) -> Option<&Arc<ProviderLock>> {
         let lock = self.source_locks.get(addr)?;

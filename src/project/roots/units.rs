@@ -9,6 +9,8 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, UserDi
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
 
+use crate::roots::requirements::ConfigRequirements;
+
 /// The hint for a unit without a lock file, if `--allow-env` would not help.
 const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- providers lock`";
 
@@ -22,13 +24,13 @@ pub(super) fn unreadable_unit_error(parts: &[UnresolvedUnitPart]) -> Diagnostic 
 /// The error of `lock` for a unit that cannot be read completely, and whose lock file is missing or
 /// lacks the providers `unlocked`.
 pub(crate) fn unlocked_unit_error(
-    parts: &[UnresolvedUnitPart],
+    required: &ConfigRequirements,
     unlocked: Vec<String>,
 ) -> Diagnostic {
     let problem = if unlocked.is_empty() { "has no" } else { "requires providers that are not in" };
     let message = format!("the unit cannot be read completely and {problem} `{LOCK_FILE_NAME}`");
-    let error = missing_lock_error(message, parts);
-    if unlocked.is_empty() {
+    let error = missing_lock_error(message, &required.unresolved.unit_parts);
+    if unlocked.is_empty() || !required.can_lock_by_address() {
         return error;
     }
 

@@ -153,7 +153,7 @@ fn derive_required_packages(
 
     let unit_parts = &required.unresolved.unit_parts;
     if !unit_parts.is_empty() && !has_lock_file {
-        unknown.push(unlocked_unit_error(unit_parts, Vec::new()));
+        unknown.push(unlocked_unit_error(required, Vec::new()));
     }
 
     let UnresolvedConfig { is_everything, calls, .. } = &required.unresolved;

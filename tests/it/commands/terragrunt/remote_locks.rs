@@ -228,3 +228,20 @@ fn hint_for_a_denied_version_keeps_the_providers_that_were_named() {
     assert_eq!(outcome.stderr.matches("`provender lock").count(), 1, "{outcome}");
     run_line(&fixture, &hinted).expect_code(0);
 }
+
+#[test]
+fn hint_names_lock_by_address_only_if_that_works() {
+    let stale_entry = format!("provider \"{HOST}/acme/old\" {{\n  version = \"1.0.0\"\n}}\n");
+    let generate = "generate \"x\" {\n  path = \"x.tf\"\n  if_exists = \"overwrite\"\n  contents = run_cmd(\"x\")\n}\n";
+    let by_address = format!("lock {HOST}/acme/dns {NET} --chdir live");
+
+    for (more_entries, works) in [("", true), (stale_entry.as_str(), false)] {
+        let fixture = repository_with(|locks| format!("{locks}{more_entries}"));
+        fixture.cx.write("live/terragrunt.hcl", fixture.cx.read("live/terragrunt.hcl") + generate);
+
+        let outcome = run_line(&fixture, "lock -C live").expect_code(exit_code::DIFFERENCE);
+
+        assert_eq!(outcome.stderr.contains(&by_address), works, "{outcome}");
+        assert_eq!(run_line(&fixture, &by_address).code == 0, works);
+    }
+}
