@@ -1,6 +1,7 @@
 //! `lock`, and the lock files of providers and modules.
 
 mod branches;
+mod failed_runs;
 mod hash_rules;
 mod ignored;
 mod line_endings;

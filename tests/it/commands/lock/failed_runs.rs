@@ -1,0 +1,238 @@
+//! What a failed run leaves in the lock files, also in a change of tool.
+
+use std::fs;
+
+use provender_configuration::lockfile::ProviderLocks;
+use provender_foundation::address::Tool;
+use provender_test_support::fixtures::basic::{Fixture, run_line};
+use provender_test_support::fixtures::names::{
+    LINUX, LOCK_FILE, MACOS, MODULE_LOCK, TERRAFORM_HOST, TOFU_HOST,
+};
+use provender_test_support::fixtures::upgrade::publish_module_releases;
+use provender_test_support::module::call;
+use provender_test_support::registry::paths;
+use provender_test_support::{Fault, Outcome, ProviderSpec, TestRegistry, exit_code};
+use serde_json::json;
+
+const DNS: &str = "hashicorp/dns";
+const NET: &str = "hashicorp/net";
+const MODULE_DOWNLOAD: &str = "/v1/modules/acme/far/any/1.0.0/download";
+
+/// The old tool, the new tool, and the new tool's registry.
+const TOOL_CHANGES: [(&str, &str, &str); 2] =
+    [("terraform", "tofu", TOFU_HOST), ("tofu", "terraform", TERRAFORM_HOST)];
+
+/// Two root modules that are locked for `tool` at 1.0.0, and a registry for both tools that also
+/// has 1.1.0. `app` requires `dns` and `net`, and calls a module. `other` requires only `dns`.
+fn monorepo(tool: &str) -> Fixture {
+    let registry = TestRegistry::builder().service("modules.v1", "/v1/modules/");
+    let mut fixture = Fixture::from_builder(registry);
+    fixture.cx.config(&host_blocks(&fixture));
+
+    let providers = "provider \"dns\" {}\nprovider \"net\" {}\n";
+    fixture.cx.write("app/main.tf", call("far", "acme/far/any") + providers);
+    fixture.cx.write("other/main.tf", "provider \"dns\" {}\n");
+
+    publish(&fixture, &["1.0.0"]);
+    run(&fixture, &format!("lock --recursive --tool {tool}")).expect_code(0);
+    publish(&fixture, &["1.0.0", "1.1.0"]);
+    fixture
+}
+
+fn host_blocks(fixture: &Fixture) -> String {
+    [TERRAFORM_HOST, TOFU_HOST].map(|host| fixture.registry.host_block(host)).concat()
+}
+
+fn publish(fixture: &Fixture, versions: &[&str]) {
+    for address in [DNS, NET] {
+        let provider =
+            versions.iter().copied().fold(ProviderSpec::new(address), ProviderSpec::version);
+        fixture.registry.publish(&provider);
+    }
+
+    let releases: Vec<_> = versions.iter().map(|version| (*version, "")).collect();
+    publish_module_releases(fixture, "far", &releases);
+}
+
+/// Makes the registry respond with 404 for both versions of the file whose 1.0.0 is at `path`.
+fn remove_from_registry(fixture: &Fixture, path: &str) {
+    fixture.registry.fault(path, Fault::status(404));
+    fixture.registry.fault(&path.replace("1.0.0", "1.1.0"), Fault::status(404));
+}
+
+fn run(fixture: &Fixture, line: &str) -> Outcome {
+    run_line(fixture, &format!("{line} --no-cache --platform {LINUX}"))
+}
+
+/// The text of both lock files in `dir`.
+fn lock_files(fixture: &Fixture, dir: &str) -> [Option<String>; 2] {
+    let dir = fixture.cx.work_dir().join(dir);
+    [LOCK_FILE, MODULE_LOCK].map(|name| fs::read_to_string(dir.join(name)).ok())
+}
+
+/// The address and the version of each provider that is locked in `dir`.
+fn entries(fixture: &Fixture, dir: &str) -> Vec<String> {
+    let text = fixture.cx.read(&format!("{dir}/{LOCK_FILE}"));
+    let locks = ProviderLocks::parse(&text, Tool::Terraform).unwrap().providers;
+
+    let mut entries: Vec<_> =
+        locks.iter().map(|(addr, lock)| format!("{addr} {}", lock.version)).collect();
+    entries.sort();
+    entries
+}
+
+#[test]
+fn missing_package_changes_no_lock_file_of_its_root_module() {
+    let fixture = monorepo("terraform");
+    let before = lock_files(&fixture, "app");
+    run(&fixture, &format!("mirror {DNS} --to ../m --platform {MACOS}")).expect_code(0);
+    run(&fixture, &format!("mirror {NET} acme/far/any --to ../m")).expect_code(0);
+
+    run(&fixture, &format!("lock --recursive --upgrade --mirror ../m --platform {MACOS}"))
+        .expect_failure(exit_code::NOT_FOUND, MACOS);
+
+    assert_eq!(lock_files(&fixture, "app"), before);
+    assert_eq!(entries(&fixture, "other"), [format!("{TERRAFORM_HOST}/{DNS} 1.1.0")]);
+}
+
+#[test]
+fn failed_first_lock_names_every_missing_package_and_writes_nothing() {
+    let mut fixture = monorepo("terraform");
+    fixture.cx.write("new/main.tf", fixture.cx.read("app/main.tf"));
+    fixture.cx.write("new/provender.hcl", format!("platforms = [\"{LINUX}\", \"{MACOS}\"]\n"));
+    run(&fixture, &format!("mirror {DNS} {NET} acme/far/any --to m")).expect_code(0);
+    fixture.cx.env("PROVENDER_MIRROR", fixture.cx.work_dir().join("m"));
+
+    let outcome = run_line(&fixture, "lock -C new -j1 --json").expect_code(exit_code::NOT_FOUND);
+
+    let errors = outcome.errors().to_string();
+    assert!(errors.contains(DNS) && errors.contains(NET), "{outcome}");
+    assert_eq!(lock_files(&fixture, "new"), [None, None]);
+
+    // These runs do not request the missing platform.
+    for command in ["install", "lock"] {
+        run(&fixture, &format!("{command} -C new")).expect_code(0);
+
+        assert_eq!(entries(&fixture, "new").len(), 2, "{command}");
+        fs::remove_file(fixture.cx.work_dir().join("new").join(LOCK_FILE)).unwrap();
+    }
+}
+
+#[test]
+fn entry_of_the_other_tool_stays_until_its_successor_is_locked() {
+    for line in ["lock hashicorp/net", "install"] {
+        let mut fixture = monorepo("terraform");
+        if line == "install" {
+            let overrides = format!(
+                "provider_installation {{\n dev_overrides {{\n \"{DNS}\" = \"dev\"\n }}\n direct {{}}\n}}\n"
+            );
+            fixture.cx.config(&(host_blocks(&fixture) + &overrides));
+        }
+
+        run(&fixture, &format!("{line} -C app --tool tofu")).expect_code(0);
+
+        let net = format!("{TOFU_HOST}/{NET} 1.0.0");
+        assert_eq!(
+            entries(&fixture, "app"),
+            [net.clone(), format!("{TERRAFORM_HOST}/{DNS} 1.0.0")]
+        );
+
+        run(&fixture, "lock -C app --tool tofu").expect_code(0);
+        assert_eq!(entries(&fixture, "app"), [format!("{TOFU_HOST}/{DNS} 1.0.0"), net]);
+    }
+}
+
+/// Runs `command` for the other tool while a provider or the module of `app` is missing.
+fn assert_tool_changes_completely_or_not_at_all(command: &str) {
+    for (old, new, host) in TOOL_CHANGES {
+        for missing in [&paths::download(NET, "1.0.0", LINUX), MODULE_DOWNLOAD] {
+            let fixture = monorepo(old);
+            let line = format!("{command} --recursive --tool {new} --json");
+            let has_moved =
+                |dir| entries(&fixture, dir).iter().all(|entry| entry.starts_with(host));
+
+            // With a module lock, `install` would stop before it reaches the providers.
+            if command == "install" {
+                fs::remove_file(fixture.cx.work_dir().join("app").join(MODULE_LOCK)).unwrap();
+            }
+            let before = lock_files(&fixture, "app");
+            remove_from_registry(&fixture, missing);
+
+            let outcome = run(&fixture, &line).expect_code(exit_code::NOT_FOUND);
+
+            assert_eq!(outcome.errors().as_array().unwrap().len(), 1, "{outcome}");
+            assert_eq!(lock_files(&fixture, "app"), before, "{line}: {missing}");
+            assert!(has_moved("other"), "{line}: {missing}");
+
+            fixture.registry.clear_faults();
+            run(&fixture, &line).expect_code(0);
+            assert!(has_moved("app"), "{line}: {missing}");
+        }
+    }
+}
+
+#[test]
+fn lock_changes_the_tool_completely_or_not_at_all() {
+    assert_tool_changes_completely_or_not_at_all("lock");
+}
+
+#[test]
+fn install_changes_the_tool_completely_or_not_at_all() {
+    assert_tool_changes_completely_or_not_at_all("install");
+}
+
+#[test]
+fn upgrade_changes_the_tool_completely_or_not_at_all() {
+    assert_tool_changes_completely_or_not_at_all("upgrade");
+}
+
+#[test]
+fn upgrade_moves_the_other_providers_only_if_the_tool_stays() {
+    let fixture = monorepo("terraform");
+    let before = lock_files(&fixture, "app");
+    fixture.registry.fault(&paths::versions(NET), Fault::status(404));
+
+    let outcome =
+        run(&fixture, "upgrade -C app --tool tofu --json").expect_code(exit_code::NOT_FOUND);
+    assert_eq!(outcome.errors().as_array().unwrap().len(), 1, "{outcome}");
+    assert_eq!(lock_files(&fixture, "app"), before);
+
+    run(&fixture, "upgrade -C app").expect_code(exit_code::NOT_FOUND);
+    let expected =
+        [format!("{TERRAFORM_HOST}/{DNS} 1.1.0"), format!("{TERRAFORM_HOST}/{NET} 1.0.0")];
+    assert_eq!(entries(&fixture, "app"), expected);
+}
+
+#[test]
+fn local_state_of_the_old_tool_does_not_hide_a_change_of_tool() {
+    let fixture = monorepo("tofu");
+    let resources = [DNS, NET].map(|address| {
+        let provider = format!("provider[\"{TOFU_HOST}/{address}\"]");
+        json!({ "mode": "managed", "type": "a", "name": "b", "provider": provider, "instances": [{}] })
+    });
+    let state = json!({ "version": 4, "resources": resources });
+    fixture.cx.write("app/terraform.tfstate", state.to_string());
+    let before = lock_files(&fixture, "app");
+    remove_from_registry(&fixture, MODULE_DOWNLOAD);
+
+    run(&fixture, "upgrade -C app --tool terraform").expect_code(exit_code::NOT_FOUND);
+
+    assert_eq!(lock_files(&fixture, "app"), before);
+}
+
+#[cfg(unix)]
+#[test]
+fn exec_does_not_change_the_tool_if_a_module_fails() {
+    use provender_test_support::fixtures::basic::write_program;
+
+    let fixture = monorepo("terraform");
+    write_program(&fixture, "bin/tofu", "exit 0");
+    fs::remove_file(fixture.cx.work_dir().join("app").join(MODULE_LOCK)).unwrap();
+    let before = lock_files(&fixture, "app");
+    remove_from_registry(&fixture, MODULE_DOWNLOAD);
+
+    run_line(&fixture, "exec -- tofu -chdir=app init")
+        .expect_failure(1, "cannot install module `far`");
+
+    assert_eq!(lock_files(&fixture, "app"), before);
+}
