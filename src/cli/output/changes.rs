@@ -83,6 +83,19 @@ impl PackageChanges {
         locations.roots.extend(root.clone());
     }
 
+    /// Takes `root` out of the lines for locked providers, and drops those that have no other root
+    /// module.
+    pub(super) fn remove_locked_providers(&mut self, root: Option<&str>) {
+        self.0.retain(|change, locations| {
+            if change.is_module || change.action != Action::Locked {
+                return true;
+            }
+
+            locations.roots.retain(|other| Some(other.as_str()) != root);
+            !locations.roots.is_empty()
+        });
+    }
+
     /// Records the outcome for a module call. With `is_recursive`, the calls of one package share a
     /// line.
     pub(super) fn add_module(&mut self, outcome: &ModuleOutcome, is_recursive: bool) {

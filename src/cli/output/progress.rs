@@ -241,6 +241,10 @@ impl Reporter for ProgressReporter {
         self.printer.detail(&outcome_line(outcome, self.tool), false);
     }
 
+    fn on_locks_discarded(&self, root: Option<&str>) {
+        self.printer.record_change(|changes| changes.remove_locked_providers(root));
+    }
+
     fn on_module_change(&self, outcome: &ModuleOutcome) {
         self.printer.record_change(|changes| changes.add_module(outcome, self.is_recursive));
         self.printer.detail(&module_line(outcome), false);

@@ -65,6 +65,9 @@ pub trait Reporter: Send + Sync {
     fn on_download_end(&self, _id: &PackageId) {}
     /// The package is done: installed, kept or failed.
     fn on_finish(&self, _outcome: &PackageOutcome) {}
+    /// The providers that have finished as locked in a root module are not written after all. `root`
+    /// is its name, if the run has several.
+    fn on_locks_discarded(&self, _root: Option<&str>) {}
     /// A module has been installed, locked, mirrored or removed, or would be.
     fn on_module_change(&self, _outcome: &ModuleOutcome) {}
     /// The only upload of the run begins, with this many bytes.

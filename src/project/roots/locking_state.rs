@@ -428,6 +428,7 @@ impl<'r> LockingState<'r> {
         let reverted = locked.map(|outcome| outcome.action = Action::Skipped).count();
 
         if reverted > 0 {
+            self.options.reporter.on_locks_discarded(self.root.name.as_deref());
             let text = "note: lock files are unchanged where a package could not be locked";
             self.options.reporter.note(text);
         }

@@ -88,11 +88,15 @@ fn missing_package_changes_no_lock_file_of_its_root_module() {
     run(&fixture, &format!("mirror {DNS} --to ../m --platform {MACOS}")).expect_code(0);
     run(&fixture, &format!("mirror {NET} acme/far/any --to ../m")).expect_code(0);
 
-    run(&fixture, &format!("lock --recursive --upgrade --mirror ../m --platform {MACOS}"))
-        .expect_failure(exit_code::NOT_FOUND, MACOS);
+    let outcome =
+        run(&fixture, &format!("lock --recursive --upgrade --mirror ../m --platform {MACOS}"))
+            .expect_failure(exit_code::NOT_FOUND, MACOS);
 
     assert_eq!(lock_files(&fixture, "app"), before);
     assert_eq!(entries(&fixture, "other"), [format!("{TERRAFORM_HOST}/{DNS} 1.1.0")]);
+
+    let changes: Vec<_> = outcome.stderr.lines().filter(|line| line.starts_with('~')).collect();
+    assert_eq!(changes, [format!("~ {DNS} 1.0.0 -> 1.1.0 ({MACOS}, {LINUX}; in other)")]);
 }
 
 #[test]
