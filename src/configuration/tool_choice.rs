@@ -1,9 +1,9 @@
 //! Detects whether a root module is for `terraform` or `tofu`, if the user does not specify it.
 //!
-//! It checks these kinds of hints in order: configuration that only one tool reads, the lock file,
-//! a Terragrunt unit's `terraform_binary`, version files such as `.opentofu-version`, `TG_TF_PATH`,
-//! the CLI configuration, and the installed programs. If hints of one kind disagree, the next kind
-//! decides.
+//! It checks these kinds of hints in order: a `*.tofu` file without a `*.tf` file of its name, the
+//! lock file, other configuration that only one tool reads, a Terragrunt unit's `terraform_binary`,
+//! version files such as `.opentofu-version`, `TG_TF_PATH`, the CLI configuration, and the installed
+//! programs. If hints of one kind disagree, the next kind decides.
 //!
 //! The repository may be untrusted, so only [`ToolChoiceOrigin::User`] lets module sources use
 //! values from the environment (promise 5).
@@ -87,7 +87,13 @@ impl ToolChoice {
 
     /// The choice for the root module in `dir`, if its repository has hints at a tool.
     pub fn detect_in_repository(dir: &Path) -> Option<Self> {
-        let detectors = [configuration_hints, lock_file_hints, unit_hints, version_file_hints];
+        let detectors = [
+            unpaired_file_hints,
+            lock_file_hints,
+            configuration_hints,
+            unit_hints,
+            version_file_hints,
+        ];
         let subject = format!("`{}`", dir.display());
         detectors.iter().find_map(|hints| Self::from_hints(hints(dir), &subject))
     }
@@ -160,6 +166,12 @@ impl FromIterator<(Tool, String)> for ToolIndicators {
     fn from_iter<I: IntoIterator<Item = (Tool, String)>>(hints: I) -> Self {
         Self(hints.into_iter().collect())
     }
+}
+
+/// A `*.tofu` file that replaces no `*.tf` file. It comes before the lock file, because a run for
+/// Terraform would drop the entries of everything that this file requires.
+fn unpaired_file_hints(dir: &Path) -> ToolIndicators {
+    scan::find_unpaired_tofu_file(dir).map(|name| (Tool::Tofu, name)).into_iter().collect()
 }
 
 /// Files, blocks and arguments that only one tool reads. Called modules are ignored, because they
@@ -285,6 +297,15 @@ mod tests {
             (vec![("root/.hidden.tofu", "")], None),
             (vec![("root/tests/a.tofutest.hcl", "")], Some(Tool::Tofu)),
             (vec![("root/main.tofu", ""), (lock, terraform)], Some(Tool::Tofu)),
+            (vec![("root/main.tofu.json", ""), (lock, terraform)], Some(Tool::Tofu)),
+            (vec![("root/a.tofu", ""), ("root/a.tf", "")], Some(Tool::Tofu)),
+            (
+                vec![("root/a.tofu", ""), ("root/a.tf", ""), (lock, terraform)],
+                Some(Tool::Terraform),
+            ),
+            (vec![("root/a.tofutest.hcl", ""), (lock, terraform)], Some(Tool::Terraform)),
+            (vec![("root/a.tf", "language {}"), (lock, terraform)], Some(Tool::Terraform)),
+            (vec![("root/a.tf", "terraform {\n cloud {}\n}"), (lock, tofu)], Some(Tool::Tofu)),
             (vec![(lock, tofu)], Some(Tool::Tofu)),
             (vec![(lock, entry)], Some(Tool::Tofu)),
             (vec![(lock, &by_terraform)], Some(Tool::Terraform)),

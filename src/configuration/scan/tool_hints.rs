@@ -1,16 +1,17 @@
 //! Looks at a root module before it is scanned: for parts that only one of the tools reads, and for
 //! its backend. Unreadable files and invalid parts are ignored.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use provender_foundation::address::Tool;
 use provender_foundation::task::with_large_stack;
 
-use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
+use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax, regular_files};
 use crate::scan::problem::ConfigProblems;
 use crate::scan::source_file::SourceFile;
 use crate::scan::state_location::StateLocation;
-use crate::scan::syntax::{Block, Content};
+use crate::scan::syntax::Content;
 use crate::scan::{json, native, schema};
 
 /// The files and blocks in `directory` that indicate one of the tools, each as that tool and a
@@ -32,6 +33,20 @@ pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
     let stack = files.stack.into_iter().map(|file| (Tool::Terraform, file.name));
 
     tofu_only.chain(stack).chain(shared.unwrap_or_default()).collect()
+}
+
+/// The name of a `*.tofu` file in `directory` that replaces no `*.tf` file. Terraform would miss
+/// that part of the configuration altogether.
+pub(crate) fn find_unpaired_tofu_file(directory: &Path) -> Option<String> {
+    let files = regular_files(directory).unwrap_or_default();
+    let names: BTreeSet<String> = files.into_iter().map(|(name, _)| name).collect();
+
+    let is_unpaired = |name: &&String| {
+        [(".tofu", ".tf"), (".tofu.json", ".tf.json")].into_iter().any(|(own, shared)| {
+            name.strip_suffix(own).is_some_and(|stem| !names.contains(&format!("{stem}{shared}")))
+        })
+    };
+    names.iter().find(is_unpaired).cloned()
 }
 
 /// The backend in the files of `directory`. As in the tools, the last file with one decides.
@@ -63,17 +78,8 @@ fn hints_in_content(content: &Content) -> Vec<(Tool, String)> {
         .filter(|block| block.kind == "encryption")
         .chain(content.blocks("language"))
         .chain(instances);
-    let terraform_blocks = nested_blocks("terraform").filter(|block| is_hcp_cloud_block(block));
 
-    let hint = |tool| move |block: &Block| (tool, block.location.to_string());
-    tofu_blocks.map(hint(Tool::Tofu)).chain(terraform_blocks.map(hint(Tool::Terraform))).collect()
-}
-
-/// Whether a `cloud` block refers to HCP Terraform, which is the default.
-fn is_hcp_cloud_block(block: &Block) -> bool {
-    let host = block.content.attribute("hostname");
-    let host = host.map(|host| host.value.to_text().unwrap_or_default());
-    block.kind == "cloud" && host.is_none_or(|host| host.ends_with(".terraform.io"))
+    tofu_blocks.map(|block| (Tool::Tofu, block.location.to_string())).collect()
 }
 
 #[cfg(test)]
@@ -86,12 +92,8 @@ mod tests {
             ("terraform {\n  encryption {}\n}\n", vec![Tool::Tofu]),
             ("language {}\n", vec![Tool::Tofu]),
             ("provider \"a\" {\n  for_each = var.x\n}\n", vec![Tool::Tofu]),
-            ("terraform {\n  cloud {}\n}\n", vec![Tool::Terraform]),
-            (
-                "terraform {\n  cloud {\n    hostname = \"app.terraform.io\"\n  }\n}\n",
-                vec![Tool::Terraform],
-            ),
-            ("terraform {\n  cloud {\n    hostname = \"x.test\"\n  }\n}\n", vec![]),
+            ("terraform {\n  cloud {}\n}\n", vec![]),
+            ("terraform {\n  cloud {\n    hostname = \"app.terraform.io\"\n  }\n}\n", vec![]),
             ("provider \"a\" {}\nresource \"a\" \"b\" {\n  for_each = {}\n}\n", vec![]),
             ("not HCL", vec![]),
         ] {

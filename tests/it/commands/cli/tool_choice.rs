@@ -91,7 +91,7 @@ const TOOL_HINTS: &[(&[(&str, &str)], Choice)] = &[
     (&[("root/a.tf", "terraform {\n  encryption {}\n}\n")], TOFU),
     (&[("root/a.tf", "language {}\n")], TOFU),
     (&[("root/a.tf", "provider \"net\" {\n  alias    = \"x\"\n  for_each = {}\n}\n")], TOFU),
-    (&[("root/a.tf", "terraform {\n  cloud {}\n}\n")], TERRAFORM),
+    (&[("root/a.tf", "terraform {\n  cloud {}\n}\n")], ASSUMED),
     (&[(ROOT_LOCK_FILE, "# This file is maintained automatically by \"tofu init\".\n")], TOFU),
     (&[(".opentofu-version", "1.9.0\n")], TOFU),
     (&[(".terraform-version", "1.9.0\n")], TERRAFORM),
