@@ -111,7 +111,7 @@ fn chdir_option(options: &RunOptions<'_>, start: &Path) -> Option<String> {
 
 /// `--tool`, if the user has named one that the project file does not.
 fn tool_option(context: &RunContext<'_>) -> Option<String> {
-    let choice = context.settings.default_tool;
+    let choice = &context.settings.default_tool;
     let is_named =
         choice.chosen_by == ToolChoiceOrigin::User && context.settings.second_tool.is_none();
     let is_configured = context.project.tool().is_some_and(|(tool, _)| tool == choice.tool);

@@ -41,7 +41,7 @@ pub struct RootModule {
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
     pub data_dir: ConfinedPath,
     pub tool: Tool,
-    chosen_by: ToolChoiceOrigin,
+    tool_choice: ToolChoice,
     /// How provider addresses in its state are read.
     pub state_addresses: StateAddressMode,
     /// The directory in which this program keeps per-user data, if the home directory is known.
@@ -144,7 +144,7 @@ impl RootModule {
             user_data_dir: user_data_dir(environment),
             dir,
             tool: choice.tool,
-            chosen_by: choice.chosen_by,
+            tool_choice: choice,
             env_workspace,
         };
         root.confine_to_package()
@@ -166,7 +166,7 @@ impl RootModule {
 
     /// The tool whose rules apply to the root module, and how that tool was chosen.
     pub fn tool_choice(&self) -> ToolChoice {
-        ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
+        ToolChoice { tool: self.tool, ..self.tool_choice.clone() }
     }
 
     /// Lets module sources use the environment variables with these names.
@@ -191,7 +191,8 @@ impl RootModule {
 
         match self.purpose {
             ReadPurpose::Use => {
-                let is_allowed = self.is_first_party && self.chosen_by == ToolChoiceOrigin::User;
+                let is_allowed =
+                    self.is_first_party && self.tool_choice.chosen_by == ToolChoiceOrigin::User;
                 (!is_allowed).then_some(ValueRestriction::Environment { variable })
             }
             ReadPurpose::Review => Some(ValueRestriction::NotAllowed { variable }),

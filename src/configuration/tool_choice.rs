@@ -10,8 +10,10 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 
 use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_settings::{
@@ -31,16 +33,18 @@ const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
 /// [`Self::for_root_module`]. The user's choice is never overridden. The origin matters for
 /// security: a tool that an untrusted repository has selected does not unlock environment variables
 /// for module sources.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ToolChoice {
     pub tool: Tool,
     pub chosen_by: ToolChoiceOrigin,
+    /// The option, variable or file that has decided, worded to follow "because of".
+    pub cause: Arc<str>,
 }
 
 /// Where the choice of the tool comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ToolChoiceOrigin {
-    /// The user, with `--tool` or `PROVENDER_TOOL`.
+    /// The user, with `--tool`, `PROVENDER_TOOL` or the program that `exec` runs.
     User,
     /// `tool` in the project file, which may be untrusted.
     ProjectFile,
@@ -50,24 +54,46 @@ pub enum ToolChoiceOrigin {
     Default,
 }
 
+/// Terraform, for a run in which nothing indicates a tool.
+impl Default for ToolChoice {
+    fn default() -> Self {
+        let cause = "the lack of other hints".into();
+        Self { tool: Tool::default(), chosen_by: ToolChoiceOrigin::Default, cause }
+    }
+}
+
 impl ToolChoice {
-    /// The user's choice.
+    /// The user's choice with `--tool`.
     pub fn explicit(tool: Tool) -> Self {
-        Self { tool, chosen_by: ToolChoiceOrigin::User }
+        Self::from_user(tool, "`--tool`")
+    }
+
+    /// The user's choice by other means, which `cause` names.
+    pub fn from_user(tool: Tool, cause: &str) -> Self {
+        Self { tool, chosen_by: ToolChoiceOrigin::User, cause: cause.into() }
     }
 
     /// The choice of the project file at `path`.
     pub fn from_project_file(tool: Tool, path: &Path) -> Self {
         tracing::info!("using `{tool}` because of `{}`", path.display());
-        Self { tool, chosen_by: ToolChoiceOrigin::ProjectFile }
+        let cause = format!("`{}`", path.user_display()).into();
+        Self { tool, chosen_by: ToolChoiceOrigin::ProjectFile, cause }
+    }
+
+    /// Whether the user or a project file has named the tool. Otherwise it is a guess.
+    pub fn is_named(&self) -> bool {
+        match self.chosen_by {
+            ToolChoiceOrigin::User | ToolChoiceOrigin::ProjectFile => true,
+            ToolChoiceOrigin::Hints | ToolChoiceOrigin::Default => false,
+        }
     }
 
     /// The tool that the project files of a directory name, unless the user has chosen one.
     #[must_use]
-    pub fn with_project(self, project: &ProjectSettings) -> Self {
+    pub fn with_project(&self, project: &ProjectSettings) -> Self {
         match (self.chosen_by, project.tool()) {
-            (ToolChoiceOrigin::User, _) | (_, None) => self,
-            (ToolChoiceOrigin::ProjectFile, Some((tool, _))) if tool == self.tool => self,
+            (ToolChoiceOrigin::User, _) | (_, None) => self.clone(),
+            (ToolChoiceOrigin::ProjectFile, Some((tool, _))) if tool == self.tool => self.clone(),
             (_, Some((tool, path))) => Self::from_project_file(tool, path),
         }
     }
@@ -81,8 +107,7 @@ impl ToolChoice {
             .and_then(|(name, path)| ToolIndicators::from_program(path, name));
 
         let hints = program.or(settings).unwrap_or_else(|| installed_program_hints(environment));
-        Self::from_hints(hints, "default")
-            .unwrap_or(Self { tool: Tool::default(), chosen_by: ToolChoiceOrigin::Default })
+        Self::from_hints(hints, "default").unwrap_or_default()
     }
 
     /// The choice for the root module in `dir`, if its repository has hints at a tool.
@@ -102,24 +127,23 @@ impl ToolChoice {
     /// made it, or if the repository has no hints at a tool.
     #[must_use]
     pub fn for_root_module(self, dir: &Path) -> Self {
-        match self.chosen_by {
-            ToolChoiceOrigin::User | ToolChoiceOrigin::ProjectFile => self,
-            ToolChoiceOrigin::Hints | ToolChoiceOrigin::Default => {
-                Self::detect_in_repository(dir).unwrap_or_else(|| self.without_hints_in(dir))
-            }
+        if self.is_named() {
+            return self;
         }
+        Self::detect_in_repository(dir).unwrap_or_else(|| self.without_hints_in(dir))
     }
 
     /// The choice for a root module whose repository has no hints. Terragrunt's default is `tofu`.
-    pub(super) fn without_hints_in(self, dir: &Path) -> Self {
+    pub(super) fn without_hints_in(&self, dir: &Path) -> Self {
         let is_default_unit =
             self.chosen_by == ToolChoiceOrigin::Default && unit_file(dir).is_some();
-        if is_default_unit { Self { tool: Tool::Tofu, ..self } } else { self }
+        let tool = if is_default_unit { Tool::Tofu } else { self.tool };
+        Self { tool, ..self.clone() }
     }
 
     /// A note that the tool is only assumed. `None` if it was chosen or detected, or if `host` is
     /// not the tool's default registry.
-    pub fn default_tool_note(self, host: &Hostname) -> Option<String> {
+    pub fn default_tool_note(&self, host: &Hostname) -> Option<String> {
         let is_default_host = host.for_comparison() == self.tool.default_host();
         if !is_default_host || self.chosen_by != ToolChoiceOrigin::Default {
             return None;
@@ -135,11 +159,11 @@ impl ToolChoice {
     fn from_hints(hints: ToolIndicators, subject: &str) -> Option<Self> {
         let (tool, hint) = hints.unanimous()?;
         tracing::info!("{subject}: using `{tool}` because of `{hint}`");
-        Some(Self { tool, chosen_by: ToolChoiceOrigin::Hints })
+        Some(Self { tool, chosen_by: ToolChoiceOrigin::Hints, cause: format!("`{hint}`").into() })
     }
 }
 
-/// The tools that one kind of evidence points to, each with a file or setting to name in the log.
+/// The tools that one kind of evidence points to, each with the file or setting to name.
 #[derive(Debug, Default)]
 struct ToolIndicators(BTreeMap<Tool, String>);
 
@@ -369,7 +393,7 @@ mod tests {
             let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
 
             let choice = ToolChoice::detect_on_machine(&variables.into_iter().collect(), None);
-            assert_eq!(choice, ToolChoice { tool, chosen_by: ToolChoiceOrigin::Hints });
+            assert_eq!((choice.tool, choice.chosen_by), (tool, ToolChoiceOrigin::Hints));
         }
     }
 }

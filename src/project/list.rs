@@ -86,7 +86,7 @@ pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     };
 
     let mut modules: Vec<_> =
-        roots.iter().map(|root| context.root_module(root.dir.clone(), root.tool)).collect();
+        roots.iter().map(|root| context.root_module(root.dir.clone(), root.tool.clone())).collect();
     locate_lock_files(context, &mut modules).await;
 
     let listings = read_ahead(modules, |root: RootModule| share_large_stack(|| list_root(&root)));

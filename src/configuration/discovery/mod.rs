@@ -403,11 +403,8 @@ impl<'s> DiscoveryWalk<'s> {
         let project = self.search.project_files.for_dir(&dir).unwrap_or_default();
         let choice = self.search.tool.with_project(&project);
 
-        let tool = match choice.chosen_by {
-            ToolChoiceOrigin::User | ToolChoiceOrigin::ProjectFile => choice.tool,
-            // OpenTofu reads all files that Terraform reads.
-            ToolChoiceOrigin::Hints | ToolChoiceOrigin::Default => Tool::Tofu,
-        };
+        // OpenTofu reads all files that Terraform reads.
+        let tool = if choice.is_named() { choice.tool } else { Tool::Tofu };
 
         // Errors in a root module are reported when it is installed.
         let calls = LocalCalls::read(&dir, tool).unwrap_or_else(|_| Some(LocalCalls::default()));
@@ -420,7 +417,7 @@ impl<'s> DiscoveryWalk<'s> {
         let has_data_dir = data_dir.is_relative() && dir.join(data_dir).is_dir();
         let reason = entries.root_reason(&calls, has_data_dir);
         let unit =
-            if reason == RootModuleReason::Unit { self.read_unit(&dir, choice) } else { None };
+            if reason == RootModuleReason::Unit { self.read_unit(&dir, &choice) } else { None };
 
         Some(CandidateDir {
             root: DiscoveredRootModule {
@@ -444,8 +441,8 @@ impl<'s> DiscoveryWalk<'s> {
     }
 
     /// The unit in `dir`, if it is valid. Its errors are reported when a command works on it.
-    fn read_unit(&self, dir: &Path, tool: ToolChoice) -> Option<Unit> {
-        let repository = self.repository_of(dir, tool);
+    fn read_unit(&self, dir: &Path, tool: &ToolChoice) -> Option<Unit> {
+        let repository = self.repository_of(dir, tool.clone());
         Unit::read(dir, &repository, tool.tool, &self.search.unit_environment).ok()
     }
 
@@ -557,9 +554,10 @@ fn terragrunt_role(
 /// Chooses the tool of each root module. If all root modules with tool hints agree on a tool, the
 /// root modules without hints use it too.
 fn choose_tools(roots: &mut [DiscoveredRootModule]) {
-    let detect = |root: &DiscoveredRootModule| match root.tool.chosen_by {
-        ToolChoiceOrigin::User | ToolChoiceOrigin::ProjectFile => Some(root.tool),
-        ToolChoiceOrigin::Hints | ToolChoiceOrigin::Default => {
+    let detect = |root: &DiscoveredRootModule| {
+        if root.tool.is_named() {
+            Some(root.tool.clone())
+        } else {
             ToolChoice::detect_in_repository(&root.dir)
         }
     };
@@ -569,11 +567,13 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     // directories.
     let mut known =
         detected.iter().flatten().filter(|tool| tool.chosen_by == ToolChoiceOrigin::Hints);
-    let common = known.next().copied();
-    let common = common.filter(|first| known.all(|other| other == first));
+    let common = known.next().filter(|first| known.all(|other| other.tool == first.tool));
+    let cause = "the other root modules".into();
+    let common = common.map(|first| ToolChoice { cause, ..first.clone() });
 
     for (root, detected) in roots.iter_mut().zip(detected) {
-        root.tool = detected.or(common).unwrap_or_else(|| root.tool.without_hints_in(&root.dir));
+        let detected = detected.or_else(|| common.clone());
+        root.tool = detected.unwrap_or_else(|| root.tool.without_hints_in(&root.dir));
     }
 }
 

@@ -152,7 +152,7 @@ impl DiscoveryWalk<'_> {
         // A template may be anywhere. Read only the searched repository, or a stack could expose
         // other files of this machine (promise 5).
         let owner = if dir.starts_with(&self.real_top) { dir } else { &self.real_top };
-        let repository = self.repository_of(owner, self.search.tool);
+        let repository = self.repository_of(owner, self.search.tool.clone());
         Stack::read(dir, run_dir, repository, &self.search.unit_environment)
     }
 }

@@ -2,9 +2,6 @@
 
 use crate::discovery::*;
 
-const DEFAULT_CHOICE: ToolChoice =
-    ToolChoice { tool: Tool::Terraform, chosen_by: ToolChoiceOrigin::Default };
-
 struct Tree {
     top: tempfile::TempDir,
 }
@@ -43,7 +40,8 @@ impl Tree {
     }
 
     fn names(&self) -> Vec<String> {
-        let discovered = find_root_modules(&self.search(DEFAULT_CHOICE, ".terraform")).unwrap();
+        let discovered =
+            find_root_modules(&self.search(ToolChoice::default(), ".terraform")).unwrap();
         assert!(discovered.skipped.is_empty(), "{:?}", discovered.skipped);
         discovered.roots.into_iter().map(|root| root.name).collect()
     }
@@ -106,7 +104,7 @@ fn directory_named_like_the_data_directory_hides_no_configuration() {
     let tree = Tree::new(&[("a/main.tf", &[]), ("a/data/main.tf", &[]), ("b/data/main.tf", &[])]);
     tree.write("a/data/modules/x/main.tf", &[]);
 
-    let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, "data")).unwrap();
+    let discovered = find_root_modules(&tree.search(ToolChoice::default(), "data")).unwrap();
     let names: Vec<_> = discovered.roots.into_iter().map(|root| root.name).collect();
     assert_eq!(names, ["a", "a/data", "a/data/modules/x", "b/data"]);
 }
@@ -147,7 +145,8 @@ fn excluded_directories_count_only_where_others_call_them() {
     ]);
     let names = |patterns: &[&str]| {
         let excluded = patterns.iter().map(|text| DirPattern::parse(text).unwrap()).collect();
-        let search = RootModuleSearch { excluded, ..tree.search(DEFAULT_CHOICE, ".terraform") };
+        let search =
+            RootModuleSearch { excluded, ..tree.search(ToolChoice::default(), ".terraform") };
         let discovered = find_root_modules(&search).unwrap();
         discovered.roots.into_iter().map(|root| root.name).collect::<Vec<_>>()
     };
@@ -179,7 +178,7 @@ fn hidden_and_data_directories_are_skipped() {
         ("data/main.tf", &[]),
     ]);
 
-    let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, "./data/tf")).unwrap();
+    let discovered = find_root_modules(&tree.search(ToolChoice::default(), "./data/tf")).unwrap();
     let names: Vec<_> = discovered.roots.iter().map(|root| root.name.as_str()).collect();
     assert_eq!(names, ["a", "data"]);
 }
@@ -215,8 +214,9 @@ fn directory_behind_a_symlink_is_reported_unless_it_is_called() {
     link("../.hidden/net", "a/net");
     assert_eq!(tree.names(), ["a"]);
 
-    let linked =
-        || find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap().skipped.len();
+    let linked = || {
+        find_root_modules(&tree.search(ToolChoice::default(), ".terraform")).unwrap().skipped.len()
+    };
     assert_eq!(linked(), 0);
 
     // The caller does not check the lock file of a root module.
@@ -225,7 +225,7 @@ fn directory_behind_a_symlink_is_reported_unless_it_is_called() {
 
     fs::remove_file(tree.top.path().join(".hidden/net/.terraform.lock.hcl")).unwrap();
     link(".envs", "envs");
-    let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap();
+    let discovered = find_root_modules(&tree.search(ToolChoice::default(), ".terraform")).unwrap();
     assert_eq!(discovered.roots.len(), 1);
     let [SkippedDirectory::Linked { link, .. }] = &discovered.skipped[..] else {
         panic!("{:?}", discovered.skipped);
@@ -280,7 +280,7 @@ fn root_modules_without_tool_hints_use_the_common_tool() {
 
     let [a, b, c] = ["a", "b", "c"].map(str::to_owned);
     let tofu = [(a.clone(), Tool::Tofu), (b.clone(), Tool::Tofu)];
-    assert_eq!(tools(DEFAULT_CHOICE), tofu);
+    assert_eq!(tools(ToolChoice::default()), tofu);
     assert_eq!(tools(ToolChoice::explicit(Tool::Tofu)), tofu);
 
     let terraform = [(a.clone(), Tool::Terraform)];
@@ -295,7 +295,7 @@ fn root_modules_without_tool_hints_use_the_common_tool() {
     }
 
     let each = [(a, Tool::Terraform), (b, Tool::Tofu), (c, Tool::Terraform)];
-    assert_eq!(tools(DEFAULT_CHOICE), each);
+    assert_eq!(tools(ToolChoice::default()), each);
 }
 
 #[test]
@@ -304,14 +304,14 @@ fn refuses_a_tree_too_deep() {
     assert_eq!(tree.names().len(), 1);
 
     tree.write(&format!("{}main.tf", "d/".repeat(MAX_DEPTH + 1)), &[]);
-    let error = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap_err();
+    let error = find_root_modules(&tree.search(ToolChoice::default(), ".terraform")).unwrap_err();
     assert!(error.to_string().contains("levels deep"), "{error}");
 }
 
 #[test]
 fn refuses_a_tree_too_wide() {
     let tree = Tree::new(&[("a/main.tf", &[]), ("b/c/main.tf", &[])]);
-    let search = tree.search(DEFAULT_CHOICE, ".terraform");
+    let search = tree.search(ToolChoice::default(), ".terraform");
     assert_eq!(find_with_limit(&search, 4).unwrap().roots.len(), 2);
 
     let error = find_with_limit(&search, 3).unwrap_err();
@@ -321,7 +321,7 @@ fn refuses_a_tree_too_wide() {
 #[test]
 fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
     let tree = Tree::new(&[("a/main.tf", &[])]);
-    let search = tree.search(DEFAULT_CHOICE, ".terraform");
+    let search = tree.search(ToolChoice::default(), ".terraform");
     let mut walk = DiscoveryWalk::new(&search, MAX_DIRECTORIES);
 
     let gone =
@@ -337,6 +337,6 @@ fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
 #[test]
 fn tree_without_root_modules_is_an_error() {
     let tree = Tree::new(&[("a/readme.md", &[])]);
-    let error = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap_err();
+    let error = find_root_modules(&tree.search(ToolChoice::default(), ".terraform")).unwrap_err();
     assert!(matches!(error, RootModuleSearchError::NotFound { .. }), "{error}");
 }

@@ -247,7 +247,7 @@ impl<'a> TargetGroups<'a> {
 
             for tool in tools(&context) {
                 let name = has_names.then(|| name.clone());
-                let module = context.root_module(dir.clone(), tool);
+                let module = context.root_module(dir.clone(), tool.clone());
                 self.group(context.with_tool(tool)).roots.push(NamedRoot { name, module });
             }
         }
@@ -282,7 +282,7 @@ impl<'a> TargetGroups<'a> {
             self.add_projects(&nested, nested.project.files().last());
         }
         for root in &found.roots {
-            let nested = context.for_root(&root.dir, root.tool)?;
+            let nested = context.for_root(&root.dir, root.tool.clone())?;
             self.add_projects(&nested, nested.project.files());
         }
 

@@ -6,9 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use provender_configuration::{
-    DiscoveredRootModule, RootModule, ToolChoice, ToolChoiceOrigin, UnitEnvironment,
-};
+use provender_configuration::{DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment};
 use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay};
 use provender_foundation::fs::TempDir;
@@ -41,7 +39,7 @@ pub struct RunContext<'e> {
     /// Base of the relative paths in arguments, and the directory of the root module.
     pub dir: PathBuf,
     pub tool: Tool,
-    chosen_by: ToolChoiceOrigin,
+    tool_choice: ToolChoice,
     pub project: ProjectSettings,
     /// The project files whose rules decide the status of versions in a mirror.
     mirror_rule_files: ProjectSettings,
@@ -99,7 +97,7 @@ impl<'e> RunContext<'e> {
             environment,
             console,
             tool: choice.tool,
-            chosen_by: choice.chosen_by,
+            tool_choice: choice,
             project: settings.project_files.for_run().clone(),
             mirror_rule_files: settings.project_files.for_run().clone(),
             backend_host: None,
@@ -110,7 +108,7 @@ impl<'e> RunContext<'e> {
             settings: Arc::new(settings),
         };
 
-        context.announce_tools([choice.tool]);
+        context.announce_tools([context.tool]);
         Ok(context)
     }
 
@@ -151,13 +149,13 @@ impl<'e> RunContext<'e> {
 
     /// The tool of the command's root module, and what decided on it.
     pub fn tool_choice(&self) -> ToolChoice {
-        ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
+        ToolChoice { tool: self.tool, ..self.tool_choice.clone() }
     }
 
     /// A copy of the context for another tool.
     #[must_use]
     pub fn with_tool(&self, choice: ToolChoice) -> Self {
-        Self { tool: choice.tool, chosen_by: choice.chosen_by, ..self.clone() }
+        Self { tool: choice.tool, tool_choice: choice, ..self.clone() }
     }
 
     /// A copy of the context with the tool and the project files of the root module in `dir`.

@@ -197,7 +197,7 @@ impl Settings {
 
         Self {
             default_tool: if is_named {
-                self.default_tool
+                self.default_tool.clone()
             } else {
                 unnamed_tool(environment, project)
             },
@@ -277,8 +277,9 @@ fn default_tool(
     }
 
     if let Some(text) = environment.non_empty(environment::PROVENDER_TOOL) {
-        let tool = text.parse::<Tool>().map(ToolChoice::explicit);
-        return tool.context("invalid value in the environment variable `PROVENDER_TOOL`");
+        let tool = text.parse::<Tool>();
+        let tool = tool.context("invalid value in the environment variable `PROVENDER_TOOL`")?;
+        return Ok(ToolChoice::from_user(tool, "`PROVENDER_TOOL`"));
     }
 
     Ok(unnamed_tool(environment, project))

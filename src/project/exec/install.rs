@@ -5,7 +5,8 @@ use std::ffi::OsString;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
 use provender_configuration::{
-    ModuleWalk, RootModule, RootModuleKind, UnresolvedPartKind, data_dir, find_backend_host,
+    ModuleWalk, RootModule, RootModuleKind, ToolChoice, UnresolvedPartKind, data_dir,
+    find_backend_host,
 };
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, hint, with_causes,
@@ -190,7 +191,8 @@ impl<'a> CallInstaller<'a> {
         let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
         let context = context.with_dir(&dir.path).with_backend_host(backend_host);
 
-        let mut root = context.root_module(dir.path.clone(), context.tool_choice());
+        let tool = ToolChoice::from_user(context.tool, "the program under `exec`");
+        let mut root = context.root_module(dir.path.clone(), tool);
         // Terragrunt has already copied all files here, so its own files do not make this a unit.
         root.kind = RootModuleKind::Plain;
         if let Some(unit) = unit {

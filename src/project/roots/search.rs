@@ -26,7 +26,7 @@ pub(super) fn new_search(
 ) -> RootModuleSearch {
     RootModuleSearch {
         top: search_dir.to_owned(),
-        tool: context.settings.default_tool,
+        tool: context.settings.default_tool.clone(),
         data_dir: data_dir(context.environment),
         excluded: excluded.to_vec(),
         environment: context.environment.clone(),

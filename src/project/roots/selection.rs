@@ -55,7 +55,8 @@ impl SelectedRoots {
     /// run would classify the rest as library modules (promise 10).
     pub(crate) fn mark_assumed_roots(&self, context: &RunContext<'_>) -> DataDirMarkers {
         let assumed = self.roots.iter().filter(|root| root.is_assumed && self.roots.len() > 1);
-        let dirs = assumed.map(|root| context.root_module(root.dir.clone(), root.tool).data_dir);
+        let dirs =
+            assumed.map(|root| context.root_module(root.dir.clone(), root.tool.clone()).data_dir);
         let dirs: Vec<_> = dirs.collect();
 
         for error in dirs.iter().filter_map(|dir| fs::create_dir_all(dir).err()) {
@@ -66,7 +67,7 @@ impl SelectedRoots {
 
     /// The tool that all root modules use, if they agree. It decides the default host of addresses.
     pub(crate) fn tool(&self) -> Option<ToolChoice> {
-        let first = self.roots.first()?.tool;
+        let first = self.roots.first()?.tool.clone();
         self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
     }
 
@@ -83,7 +84,7 @@ impl SelectedRoots {
     pub(crate) async fn with_sources(&self, context: &RunContext<'_>) -> Vec<ConfiguredRoot<'_>> {
         let modules = self.roots.iter().map(|root| {
             let name = context.settings.has_many_roots().then(|| root.name.clone());
-            NamedRoot { name, module: context.root_module(root.dir.clone(), root.tool) }
+            NamedRoot { name, module: context.root_module(root.dir.clone(), root.tool.clone()) }
         });
 
         let mut configured = self.sources.attach(modules);
