@@ -63,14 +63,14 @@ pub(crate) fn run_arguments(
     let mut common = Vec::new();
     if own.subcommand == "exec" {
         // A shim runs wherever its caller starts the tool, so make `--chdir` relative to the user's
-        // directory. `--tool` is not needed, because the lock file identifies the tool.
+        // directory.
         let invocation = Invocation::from_environment(context.environment);
         let start = invocation.as_ref().map_or(None, Invocation::user_dir);
         common.extend(chdir_option(options, start.unwrap_or(options.working_dir)));
     } else {
         common.extend(chdir_option(options, options.working_dir));
-        common.extend(tool_option(context));
     }
+    common.extend(tool_option(context));
     common.extend(config_option(options, context));
     common.extend(variable_options(options, context));
 

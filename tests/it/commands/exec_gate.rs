@@ -42,12 +42,18 @@ fn newer_lock_stops_every_command_that_may_evaluate_the_configuration() {
 
     for command in ["plan", "apply saved", "console", "graph", "query", "not-invented-yet"] {
         let outcome = tool(&modules, command).expect_code(exit_code::TOOL_ERROR);
-        assert!(outcome.stderr.contains("run `provender install --chdir a`"), "{outcome}");
+        assert!(
+            outcome.stderr.contains("run `provender install --chdir a --tool terraform`"),
+            "{outcome}"
+        );
         assert_eq!(outcome.stdout, "");
     }
 
     let outcome = modules.base.run(["exec", "--no-cache", "-C", "a", "--", "terraform", "plan"]);
-    assert!(outcome.stderr.contains("run `provender install --chdir a`"), "{outcome}");
+    assert!(
+        outcome.stderr.contains("run `provender install --chdir a --tool terraform`"),
+        "{outcome}"
+    );
 
     for command in ["force-unlock 1", "state list", "output", "fmt"] {
         tool(&modules, command).expect_code(0);
