@@ -3,7 +3,8 @@
 //! Each has a module and a function of that name, which returns its report.
 //! `resolve` finds out what a root module depends on, for all of
 //! them. `candidates` finds newer versions, for `upgrade` and `outdated`.
-//! `hash_owners` finds the platforms of locked hashes. `roots` has their other shared parts.
+//! `hash_owners` finds the platforms of locked hashes. `tool_change` decides whether lock files move
+//! to the other tool. `roots` has their other shared parts.
 //!
 //! Start reading at `lock/run.rs`, which shows the steps of a whole command. Then read
 //! `ConfiguredRoot` in `roots`, and `Resolver` and `ResolvedRoot` in `resolve`. For the shims,
@@ -20,6 +21,7 @@ mod lock;
 mod outdated;
 mod resolve;
 mod roots;
+mod tool_change;
 mod tree;
 mod upgrade;
 mod verify;

@@ -7,7 +7,9 @@ use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};
 
 use provender_foundation::version::{Prereleases, Version};
-use provender_packages::provider::{ProviderRequirement, ReleasePolicy, VersionChoice};
+use provender_packages::provider::{
+    ProviderRequirement, ReleasePolicy, VersionChoice, nearest_versions,
+};
 
 use crate::policy::{is_old_enough, is_too_new};
 use crate::prune::needed::PackagesToKeep;
@@ -130,6 +132,9 @@ fn choose<'v>(
     match choice {
         VersionChoice::Exactly(version) => vec![version.clone()],
         VersionChoice::Newest => newest_first.take(1).cloned().collect(),
+        VersionChoice::Nearest(previous) => {
+            nearest_versions(newest_first, previous).into_iter().take(1).cloned().collect()
+        }
         VersionChoice::Latest(latest) => {
             let mut quota = latest.quota();
             newest_first.filter(|version| quota.try_take(*version)).cloned().collect()

@@ -85,8 +85,7 @@ impl<'g> MirrorRequirements<'g> {
         let mut locks = ProviderLocks::default();
 
         for provider in &required_packages.providers {
-            let locked = provider.lock.as_ref().map(|lock| &lock.version);
-            if is_direct(&policy.rules, &provider.addr, locked) {
+            if is_direct(&policy.rules, &provider.addr, provider.previous.as_ref()) {
                 self.direct.insert(provider.addr.to_string());
                 continue;
             }

@@ -112,7 +112,9 @@ impl StoredProviderSelector<'_> {
 
         let exact = match choice {
             VersionChoice::Exactly(version) => Some(version.clone()),
-            VersionChoice::Newest | VersionChoice::Latest(_) => constraints.exact_version(),
+            VersionChoice::Newest | VersionChoice::Latest(_) | VersionChoice::Nearest(_) => {
+                constraints.exact_version()
+            }
         };
         if exact.is_some() {
             return Ok(exact);
@@ -120,6 +122,9 @@ impl StoredProviderSelector<'_> {
 
         let stored = self.source.available_versions(addr).await?;
         let candidates = VersionCandidates::new(self.source, addr, &stored, previous.as_ref());
+        if matches!(choice, VersionChoice::Nearest(_)) {
+            return candidates.select_one(constraints, choice).await.map(Some);
+        }
         candidates.select_newest(constraints).await.map(Some)
     }
 

@@ -27,7 +27,7 @@ pub struct ModuleJob {
     pub previous: Option<Box<LockedModule>>,
     /// The version to select instead of the newest one, if it is available and the rules allow it.
     pub preferred: Option<ModuleVersion>,
-    /// The locked version that the call no longer allows. Its major version is preferred.
+    /// A locked version that may not be usable. Its major version is preferred.
     pub rejected: Option<ModuleVersion>,
 }
 
@@ -46,6 +46,26 @@ impl ModuleJob {
             preferred: None,
             rejected: None,
         }
+    }
+
+    /// Creates a job for `call` that starts from `old`, its entry in the other tool's registry. It
+    /// keeps that version if the source has it, whatever its age, or else its major version.
+    pub fn from_counterpart(call: UnresolvedCall, old: &LockedModule) -> Self {
+        let constraints = call.constraints.as_ref();
+        let is_allowed =
+            |version: &ModuleVersion| constraints.is_none_or(|allowed| allowed.allows(version));
+
+        Self {
+            previous: Some(Box::new(old.clone())),
+            preferred: old.version.clone().filter(is_allowed),
+            rejected: old.version.clone(),
+            ..Self::new(call, None)
+        }
+    }
+
+    /// The version of the [`Self::previous`] entry.
+    pub(crate) fn previous_version(&self) -> Option<&ModuleVersion> {
+        self.previous.as_ref()?.version.as_ref()
     }
 
     /// The lock entry, if it identifies a package.

@@ -40,7 +40,8 @@ pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipR
 pub use select::version_selection::check_provider_release;
 pub(crate) use select::version_selection::with_min_age_hint;
 pub use select::version_selection::{
-    Eligibility, VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
+    Eligibility, VersionCandidates, VersionChoice, VersionSelection, nearest_versions,
+    select_latest, versions_error,
 };
 pub use select::versions::{list_versions, report_registry_warnings};
 pub(crate) use source::AliasSource;

@@ -8,6 +8,7 @@ use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::parse_pinned_commit;
 
+use crate::module::ModuleJob;
 use crate::report::action::Action;
 use crate::report::finding::{FindingSubject, ModuleSubject};
 use crate::report::revision::{compared_revisions, git_revision};
@@ -70,6 +71,17 @@ impl ModuleOutcome {
         Self { is_pinned, ..Self::new(&*call.key, call.source.redacted(), version, action) }
     }
 
+    /// The outcome of the call of `job`. Names the previous version if the job has selected another.
+    pub(crate) fn for_job(job: &ModuleJob, action: Action) -> Self {
+        let version = job.version.as_ref();
+        let previous = job.previous_version().filter(|previous| Some(*previous) != version);
+
+        Self {
+            previous: previous.map(ToString::to_string),
+            ..Self::for_call(&job.call, version, action)
+        }
+    }
+
     /// The outcome of an entry in the module lock.
     pub fn for_entry(key: &str, entry: &LockedModule, action: Action) -> Self {
         Self::new(key, entry.source.as_str(), entry.version.as_ref(), action)
@@ -85,7 +97,10 @@ impl ModuleOutcome {
     /// Names the `old` lock entry that `new` replaces, if it is another package of the same module.
     #[must_use]
     pub fn replacing(self, old: &LockedModule, new: &LockedModule) -> Self {
-        if split_query(old.source.as_str()).0 != split_query(new.source.as_str()).0 {
+        let is_same_module = split_query(old.source.as_str()).0
+            == split_query(new.source.as_str()).0
+            || old.source.is_counterpart_of(&new.source);
+        if !is_same_module {
             return self;
         }
 

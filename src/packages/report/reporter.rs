@@ -70,6 +70,10 @@ pub trait Reporter: Send + Sync {
     fn on_locks_discarded(&self, _root: Option<&str>) {}
     /// A module has been installed, locked, mirrored or removed, or would be.
     fn on_module_change(&self, _outcome: &ModuleOutcome) {}
+    /// Lock files move to the other tool, or would. `line` names both tools and the cause.
+    fn on_tool_change(&self, line: &str) {
+        self.note(line);
+    }
     /// The only upload of the run begins, with this many bytes.
     fn on_upload_start(&self, _size: u64) {}
     /// This many bytes of the upload have been sent so far.

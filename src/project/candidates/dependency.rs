@@ -106,6 +106,8 @@ pub(crate) struct Dependency {
     pub(super) constraints: Vec<Constraint>,
     /// The version in a lock file, even if the constraints no longer allow it.
     pub(super) locked: Option<Release>,
+    /// Whether `locked` is from the other tool's registry, so that this one may lack it.
+    pub(super) is_from_other_tool: bool,
     /// The locked version, or else the installed one, or else the one that `lock` would select.
     pub(super) current: Option<Release>,
     /// The version that an upgrade starts from; see [`Self::find_base`].
@@ -170,6 +172,7 @@ impl Dependency {
             selection: UpgradeRule::Selected,
             constraints: Vec::new(),
             locked: None,
+            is_from_other_tool: false,
             current: None,
             base: None,
             releases: Rc::new([]),
@@ -223,8 +226,18 @@ impl Dependency {
 
     /// The current release, if it can stay under `constraints` without an edit.
     pub(super) fn keepable(&self, constraints: &[Constraint]) -> Option<&Release> {
+        if self.is_missing_after_move() {
+            return None;
+        }
+
         let requirement = self.parse(constraints.iter().map(|constraint| &constraint.text));
         self.current.as_ref().filter(|current| !current.is_denied && requirement.allows(current))
+    }
+
+    /// Whether the version that is locked for the other tool is not among the known releases.
+    pub(super) fn is_missing_after_move(&self) -> bool {
+        self.is_from_other_tool
+            && self.locked.as_ref().is_some_and(|locked| !self.releases.contains(locked))
     }
 
     /// The version that an upgrade starts from, which fixes the major version.

@@ -15,7 +15,7 @@ use provender_foundation::fs::ConfinedPath;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::module::{ModulesDir, locked_versions_note, read_module_lock};
 use provender_packages::provider::{LockMode, ProvidersDir};
-use provender_packages::report::{Action, Reporter, SilentReporter, Summary, WarningMode};
+use provender_packages::report::{Action, Reporter, Summary, WarningMode};
 use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
 use crate::exec::audit::{DependencySnapshot, StateUse};
@@ -25,6 +25,7 @@ use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
 use crate::exec::gate::{ShimCheck, check_modules};
 use crate::exec::implied_mirror::{ImpliedMirror, create_implied_mirror};
 use crate::exec::lock_file_state::LockFileState;
+use crate::exec::reporter::LockChangeReporter;
 use crate::exec::restrictions::DownloadRestriction;
 use crate::exec::source_lock::{WorkingCopyLockFile, apply_release_policy};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
@@ -546,7 +547,7 @@ impl<'a> CallInstaller<'a> {
         let cache = context.writable_cache();
         let reporter: Box<dyn Reporter> = match self.progress {
             ShimProgress::Shown => context.reporter(),
-            ShimProgress::Hidden => Box::new(SilentReporter),
+            ShimProgress::Hidden => Box::new(LockChangeReporter(context.reporter())),
         };
 
         let roots = [ConfiguredRoot::new(&clients, self.root.clone())];

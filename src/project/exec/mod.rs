@@ -29,6 +29,7 @@ mod invocation;
 mod lock_file_state;
 mod program;
 mod real_tool;
+mod reporter;
 mod restrictions;
 mod source_lock;
 mod tool_call;

@@ -22,7 +22,7 @@ use crate::exec::unit_source::has_local_source;
 use crate::exec::working_dir::WorkingDir;
 use crate::resolve::source_version_error;
 use crate::roots::{
-    adopt_terraform_locks, has_entry, read_locks_leniently, root_requirements, write_if_changed,
+    ConfigRequirements, has_entry, read_locks_leniently, root_requirements, write_if_changed,
 };
 
 /// The name of the file while it is hidden from Terragrunt.
@@ -88,7 +88,11 @@ pub(super) async fn apply_release_policy(
 
     let source = &*context.clients(FetchRules::INSTALL)?.source;
     let mut locks = read_locks_leniently(root)?;
-    let usable = adopt_terraform_locks(locks.clone(), root.tool, WarningMode::Hide);
+
+    // An invalid configuration is an error only if the policy rules out one of the versions.
+    let required = root_requirements(root, WarningMode::Hide);
+    let unknown = ConfigRequirements::default();
+    let usable = required.as_ref().unwrap_or(&unknown).usable_locks(&locks, root.tool);
 
     for (addr, lock) in &usable.providers {
         let checked = check_provider_release(source, source.policy(), addr, &lock.version).await;
@@ -97,7 +101,7 @@ pub(super) async fn apply_release_policy(
             Ok(Some(blocked)) => blocked.into(),
             Err(error) => error,
         };
-        if root_requirements(root, WarningMode::Hide)?.may_require(addr) {
+        if required.as_ref().map_err(Clone::clone)?.may_require(addr) {
             return Err(source_version_error(addr, &lock.version, cause));
         }
 
@@ -105,6 +109,8 @@ pub(super) async fn apply_release_policy(
         locks.providers.remove(addr);
     }
 
-    write_if_changed(&root.lock_files.providers.own, &locks.render(root.tool), WriteMode::Write)?;
+    // After a failed move, the entries are still the other tool's, and so is the header.
+    let text = locks.render(locks.header.unwrap_or(root.tool));
+    write_if_changed(&root.lock_files.providers.own, &text, WriteMode::Write)?;
     Ok(())
 }

@@ -14,7 +14,7 @@ use provender_packages::provider::LockMode;
 use provender_packages::report::{Summary, WriteMode};
 
 use crate::install::options::LockUpdate;
-use crate::install::pending::{PendingInstall, difference};
+use crate::install::pending::{PendingInstall, difference, postpones_move};
 use crate::lock::{apply_module_changes, change_action};
 use crate::resolve::LockDiff;
 use crate::roots::{DependencyScope, LockingState, write_if_changed};
@@ -23,6 +23,9 @@ use crate::roots::{DependencyScope, LockingState, write_if_changed};
 pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
     let state = &install.state;
     let Some(mut new) = state.take_locks() else { return };
+    if postpones_move(&state.resolved) {
+        return state.mark_needs_lock();
+    }
 
     let is_read_only = install.options.lock_mode == LockMode::Locked
         || state.resolved.scope() == DependencyScope::Modules
@@ -34,7 +37,9 @@ pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
     let mut diff = install.lock_diff();
     diff.keep_overridden_calls(&state.resolved, |text| tracing::info!("{text}"));
 
-    let is_outdated = !is_read_only && state.resolved.locks().on_disk.is_outdated_by(&new);
+    let on_disk = &state.resolved.locks().on_disk;
+    let has_old_header = on_disk.header.is_some_and(|tool| tool != state.resolved.header_tool());
+    let is_outdated = !is_read_only && (has_old_header || on_disk.is_outdated_by(&new));
     let changed = is_outdated.then_some(&new);
     if install.writes_data_dir() {
         write_provider_locks(install, changed).await;

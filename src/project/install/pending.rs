@@ -67,8 +67,11 @@ impl<'a> PendingInstall<'a> {
             }
         };
 
-        root.register(&required, &locks.usable);
         let mut resolved = ResolvedRoot::new(module, options.scope, locks, required, relocked);
+        if !module.is_cache_only() {
+            resolved.tool_change().ensure_requested()?;
+        }
+        root.register(resolved.required(), &resolved.locks().usable);
         resolved.find_private_overrides(root).await;
         if options.lock_mode == LockMode::Locked {
             ensure_locks_current(root, &resolved, &results, options.unused_entries, reporter)?;
@@ -89,20 +92,19 @@ impl<'a> PendingInstall<'a> {
             exclude_unused_denied(&mut constraints, &resolved, root);
         }
 
-        let overridden = exclude_dev_overrides(&mut constraints, root);
-        let mut dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
+        exclude_dev_overrides(&mut constraints, &resolved, root);
+        let dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
         constraints.retain(|addr, _| !dropped.contains(addr));
-
-        // The other tool's entry stays if this run leaves out its successor.
-        let is_left_out = |addr: ProviderAddr| {
-            resolved.required().is_known_to_require(&addr) && !constraints.contains_key(&addr)
-        };
-        dropped.retain(|addr| !resolved.successor(addr).is_some_and(is_left_out));
 
         results.failures.extend(resolved.required().failures.iter().cloned());
         if options.lock_mode == LockMode::Locked {
             results.failures.extend(resolved.unlocked_downloads());
             results.failures.extend(resolved.unlocked_providers());
+        } else if !module.is_cache_only()
+            && !postpones_move(&resolved)
+            && results.error_kind().is_none()
+        {
+            results.failures.extend(resolved.blocked_move_error());
         }
         let settings = LockingSettings {
             command: LockingCommand::Install,
@@ -111,15 +113,8 @@ impl<'a> PendingInstall<'a> {
         };
         let state = LockingState::new(root, settings, resolved, results);
 
-        state.retain_locks(|addr| {
-            if overridden.contains(addr) {
-                // An entry that OpenTofu has only adopted would be written without hashes.
-                return state.resolved.locks().on_disk.providers.contains_key(addr);
-            }
-
-            // This run writes the entries of the providers that it installs anew.
-            !(dropped.contains(addr) || constraints.contains_key(addr))
-        });
+        // This run writes the entries of the providers that it installs anew.
+        state.retain_locks(|addr| !dropped.contains(addr) && !constraints.contains_key(addr));
 
         Ok(Self {
             state,
@@ -199,24 +194,26 @@ pub(super) fn difference(path: impl Display) -> Diagnostic {
     ErrorKind::Difference.error(fact.to_string()).with_reason(ReasonKind::NotInstalled.with([fact]))
 }
 
+/// Whether a move has to wait for modules that `--providers-only` does not install. The providers
+/// are then installed, but not locked.
+pub(super) fn postpones_move(resolved: &ResolvedRoot) -> bool {
+    resolved.tool_change().blocker().is_some() && !resolved.required().not_installed.is_empty()
+}
+
 /// The providers that nothing requires, and whose lock entries are not written again.
 fn dropped_entries(
     resolved: &ResolvedRoot,
     lock_update: LockUpdate,
     unused_entries: UnusedEntries,
 ) -> BTreeSet<ProviderAddr> {
-    let locks = resolved.locks();
-    let mut dropped: BTreeSet<_> = locks.usable.providers.keys().cloned().collect();
-    dropped.retain(|addr| !resolved.constraints().contains_key(addr));
+    // `init` removes every unused entry, so that rule applies only if all that it reads is known.
+    let unused_entries = match (lock_update, unused_entries) {
+        (LockUpdate::LikeLock, _) | (_, UnusedEntries::Ignore) => unused_entries,
+        (LockUpdate::LikeInit, _) if resolved.required().is_complete() => UnusedEntries::Remove,
+        (LockUpdate::LikeInit, _) => UnusedEntries::Ignore,
+    };
 
-    if lock_update == LockUpdate::LikeLock {
-        dropped.retain(|addr| !locks.on_disk.providers.contains_key(addr));
-        dropped.extend(LockDiff::new(resolved, unused_entries).removed_providers().cloned());
-    } else if unused_entries == UnusedEntries::Ignore || !resolved.required().is_complete() {
-        dropped.clear();
-    }
-
-    dropped
+    LockDiff::new(resolved, unused_entries).removed_providers().cloned().collect()
 }
 
 /// The required providers, given the results for the `modules`.
@@ -243,7 +240,8 @@ fn providers_to_install(
 
     // An unread state or module could need any locked provider, so the installed ones are checked.
     if !resolved.required().is_complete() {
-        for (addr, lock) in locked.iter().filter(|(addr, _)| providers_dir.may_contain(addr)) {
+        let on_disk = resolved.locks().on_disk.providers.iter();
+        for (addr, lock) in on_disk.filter(|(addr, _)| providers_dir.may_contain(addr)) {
             constraints.entry(addr.clone()).or_insert_with(|| lock.constraints.clone());
         }
     }
@@ -260,7 +258,7 @@ fn exclude_unused_denied(
 ) {
     let rules = &root.source.policy().rules;
 
-    for (addr, lock) in &resolved.locks().usable.providers {
+    for (addr, lock) in &resolved.locks().on_disk.providers {
         if !resolved.constraints().contains_key(addr)
             && rules.check_provider(addr, &lock.version).is_err()
         {
@@ -270,20 +268,21 @@ fn exclude_unused_denied(
 }
 
 /// Removes providers under development from the requirements (facts/providers 9.6), with a warning
-/// for each.
+/// for each. A provider that moves to this tool is installed all the same, since its new entry needs
+/// hashes.
 fn exclude_dev_overrides(
     constraints: &mut ProviderConstraints,
+    resolved: &ResolvedRoot,
     root: &ConfiguredRoot<'_>,
-) -> BTreeSet<ProviderAddr> {
-    let mut overridden = BTreeSet::new();
+) {
     for (addr, reason) in root.dev_overrides {
-        if constraints.remove(addr).is_some() {
+        let counterpart = addr.with_default_registry(resolved.tool().other());
+        let is_moving = counterpart.is_some_and(|old| resolved.tool_change().replaces(&old));
+
+        if !is_moving && constraints.remove(addr).is_some() {
             tracing::warn!("`{addr}` is not installed: {reason}");
-            overridden.insert(addr.clone());
         }
     }
-
-    overridden
 }
 
 /// The requirements of `root` and its installed modules, with a warning for each other module.

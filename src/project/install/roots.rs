@@ -26,7 +26,7 @@ use crate::lock::{NeededPackages, PlatformDetector, hash_packages, needed_packag
 use crate::resolve::{
     Batch, KeptProviders, ParsePurpose, ProviderSelection, RootBatcher, select_providers,
 };
-use crate::roots::{ConfiguredRoot, HashCommand, read_locks, warn_about_written_locks};
+use crate::roots::{ConfiguredRoot, HashCommand, read_locks, report_written_locks};
 
 /// Installs the modules and providers that the root modules require, and writes their lock files.
 /// If a provider of a root module fails, its lock file does not change (facts/providers 5.9), but
@@ -236,7 +236,7 @@ fn summarise(
     results: Vec<Result<PendingInstall<'_>, Diagnostic>>,
 ) -> Vec<Result<Summary, Diagnostic>> {
     let states: Vec<_> = results.iter().flatten().map(|install| &install.state).collect();
-    warn_about_written_locks(&states);
+    report_written_locks(&states);
 
     results.into_iter().map(|install| Ok(install?.state.into_summary())).collect()
 }

@@ -70,12 +70,7 @@ impl<'r> LockPlan<'r> {
         let mut state = LockingState::new(root, options, resolved, modules);
         state.skipped = skipped;
         state.constraints = constraints;
-
-        // An entry that OpenTofu has adopted for a provider that it does not need is not written.
-        state.retain_locks(|addr| {
-            let is_on_disk = state.resolved.locks().on_disk.providers.contains_key(addr);
-            (is_on_disk && !removed.contains(addr)) || state.providers().any(|(new, _)| new == addr)
-        });
+        state.retain_locks(|addr| !removed.contains(addr));
 
         Self {
             state,
@@ -172,7 +167,7 @@ impl<'r> LockPlan<'r> {
     }
 
     fn note_removed_providers(&self) {
-        for addr in self.diff.removed_providers() {
+        for addr in self.diff.unused_providers() {
             let text = format!("removed `{addr}`, which is no longer required");
             let for_all = format!("removed `{addr}` where it is no longer required");
             self.state.options.reporter.note_in_root(&text.into(), Some(&for_all));
@@ -205,7 +200,9 @@ impl<'r> LockPlan<'r> {
             facts.extend((!file.own.unchecked().exists()).then(|| file_fact("does not exist")));
         }
         facts.extend(missing_hash_facts(&self.state, new));
-        if facts.is_empty() {
+        if facts.is_empty() && resolved.tool_change().is_move() {
+            facts.push(file_fact("has the header of the other tool"));
+        } else if facts.is_empty() {
             facts.push(file_fact("differs in its formatting or in a `constraints` line"));
         }
 

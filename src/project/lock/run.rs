@@ -23,7 +23,7 @@ use crate::resolve::{
 };
 use crate::roots::{
     ConfiguredRoot, DependencyScope, LockingCommand, LockingSettings, RunSummary,
-    unlocked_provider_error, unlocked_unit_error, warn_about_written_locks,
+    report_written_locks, unlocked_provider_error, unlocked_unit_error,
 };
 
 /// Locks the modules that the root modules call, and the providers that they require.
@@ -57,7 +57,7 @@ pub(super) async fn lock_roots(
     } else {
         warn_about_moving_sources(&readable, request.options.jobs).await;
     }
-    warn_about_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
+    report_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
     let results = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary));
     let summary =
@@ -160,7 +160,11 @@ fn plan<'r>(
 
     let keep = ToleratedFailures::default();
     if !locks_everything(&resolved, request) {
+        let has_named_provider = !resolved.constraints().is_empty();
         let plan = LockPlan::new(root, resolved, UnusedEntries::Ignore, &keep, options);
+        if has_named_provider && let Some(error) = plan.state.resolved.blocked_move_error() {
+            plan.state.fail(error);
+        }
         return plan.only_selected_providers();
     }
 
@@ -176,12 +180,14 @@ fn plan<'r>(
     plan
 }
 
-/// The errors for the providers that only the tool can lock.
+/// The errors for the providers that only the tool can lock, or move to the other tool.
 pub(crate) fn unlocked_provider_errors(
     root: &ConfiguredRoot<'_>,
     resolved: &ResolvedRoot,
 ) -> Vec<Diagnostic> {
-    if let Some(error) = check_unit_is_locked(root, resolved) {
+    if let Some(error) =
+        resolved.blocked_move_error().or_else(|| check_unit_is_locked(root, resolved))
+    {
         return vec![error];
     }
 

@@ -37,7 +37,7 @@ impl RootBatcher<'_> {
         module: impl Fn(&'r R) -> &'r RootModule,
         mut follow_calls: impl AsyncFnMut(Batch<'r, R>) -> Vec<T>,
     ) -> Vec<T> {
-        let mut reader = self.start_reading(roots.iter().map(&module).cloned().collect());
+        let mut reader = self.start_reading(roots.iter().map(module).cloned().collect());
 
         let mut results = Vec::new();
         for chunk in roots.chunks(self.batch_len()) {
@@ -46,7 +46,7 @@ impl RootBatcher<'_> {
             let mut batch = Vec::new();
             for root in chunk {
                 let files = reader.recv().await.expect("each root module has a result");
-                batch.push((root, files.map(|files| files.with_usable_locks(module(root).tool))));
+                batch.push((root, files.inspect(ParsedRoot::warn_about_extended_entries)));
             }
             results.extend(Box::pin(follow_calls(batch)).await);
 

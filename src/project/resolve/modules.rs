@@ -19,8 +19,8 @@ use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleResolver,
     ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver,
-    check_directory, check_downloaded, find_entry_of_source, find_lock_entry, pins_package,
-    visit_modules,
+    check_directory, check_downloaded, find_counterpart_entry, find_entry_of_source,
+    find_lock_entry, pins_package, visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
@@ -192,7 +192,8 @@ impl<'t> ModuleTree<'t> {
 
     /// The job that fetches the package of a call; `None` if the package is not needed.
     fn plan_call(&mut self, call: UnresolvedCall) -> Option<ModuleJob> {
-        let locked = self.locks.modules.as_ref().and_then(|lock| find_lock_entry(lock, &call));
+        let lock = self.locks.modules.as_ref();
+        let locked = lock.and_then(|lock| find_lock_entry(lock, &call));
         let previous = locked.and_then(|locked| locked.version.clone());
 
         if self.skips_direct && self.reading.is_direct(&call.source, previous.as_ref()) {
@@ -208,9 +209,13 @@ impl<'t> ModuleTree<'t> {
             return Some(ModuleJob { version: Some(pinned.clone()), ..ModuleJob::new(call, None) });
         }
 
+        let counterpart = lock.and_then(|lock| find_counterpart_entry(lock, &call));
         if self.overrides.unpins_call(&call) {
-            let previous = locked.cloned().map(Box::new);
+            let previous = locked.or(counterpart).cloned().map(Box::new);
             return Some(ModuleJob { previous, ..ModuleJob::new(call, None) });
+        }
+        if let Some(old) = counterpart {
+            return Some(ModuleJob::from_counterpart(call, old));
         }
 
         if self.reading.files == ModuleReadMode::ChangedPackages
@@ -221,7 +226,6 @@ impl<'t> ModuleTree<'t> {
         }
 
         let rules = &self.reading.loader.resolver().policy.rules;
-        let lock = self.locks.modules.as_ref();
         let locked = locked.or_else(|| find_entry_of_source(lock?, &call, &self.walk, rules));
         if locked.is_some() {
             let mut job = ModuleJob::new(call, locked.cloned());

@@ -2,13 +2,12 @@
 
 use provender_configuration::lockfile::NonCanonicalConstraints;
 use provender_configuration::{ModuleWalk, RootModule, UnsupportedSyntax};
-use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{read_module_lock, start_walk};
-use provender_packages::report::WarningMode;
 
 use crate::resolve::resolved::LoadedLocks;
-use crate::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
+use crate::roots::{DependencyScope, read_locks_with};
+use crate::tool_change::check_header;
 
 /// The local configuration and the lock files of a root module, before any module is downloaded.
 pub(crate) struct ParsedRoot {
@@ -31,22 +30,19 @@ pub(crate) enum ParsePurpose {
 }
 
 impl ParsedRoot {
-    /// Adds [`LoadedLocks::usable`], which may cause warnings.
-    pub(super) fn with_usable_locks(mut self, tool: Tool) -> Self {
-        let on_disk = self.locks.on_disk.clone();
-        for addr in on_disk.other_blocks.extended_providers() {
+    /// Warns about the lock entries that have parts which are not understood.
+    pub(super) fn warn_about_extended_entries(&self) {
+        for addr in self.locks.on_disk.other_blocks.extended_providers() {
             let cause = UnsupportedSyntax(format!("a part of the lock entry of `{addr}`"));
             tracing::warn!("{cause}; that part stays until the version changes");
         }
-
-        self.locks.usable = adopt_terraform_locks(on_disk, tool, WarningMode::Show);
-        self
     }
 
     /// Reads everything but [`LoadedLocks::usable`]. Has no effects, so any thread may do it.
     /// Blocks the thread.
     ///
-    /// Fails if `root` is unreadable, invalid or empty, or if a lock file is invalid.
+    /// Fails if `root` is unreadable, invalid or empty, if a lock file is invalid, or if its tool is
+    /// a guess that the dependency lock file contradicts.
     pub(super) fn read(
         root: &RootModule,
         scope: DependencyScope,
@@ -76,6 +72,16 @@ impl ParsedRoot {
                 ParsePurpose::Resolve | ParsePurpose::Mirror => NonCanonicalConstraints::Accept,
             };
             files.locks.on_disk = read_locks_with(root, constraints)?;
+        }
+
+        // `install` writes no lock file for a unit, and a mirror ignores those of third parties.
+        let keeps_lock_files = match purpose {
+            ParsePurpose::Install => root.is_cache_only(),
+            ParsePurpose::Resolve => false,
+            ParsePurpose::Mirror => !root.is_first_party,
+        };
+        if !keeps_lock_files {
+            check_header(root, &files.locks.on_disk)?;
         }
 
         Ok(files)

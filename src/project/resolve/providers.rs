@@ -14,7 +14,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
-    SourceError, VersionCandidates, report_registry_warnings, versions_error,
+    SourceError, VersionCandidates, VersionChoice, report_registry_warnings, versions_error,
 };
 use provender_packages::report::{outdated_lock_error, provider_span, update_locks_hint};
 use provender_protocols::registry::AvailableVersions;
@@ -39,7 +39,8 @@ pub(crate) struct ProviderSelection<'r> {
 ///
 /// A provider gets its pinned version, or else its locked one, which needs no request, or else the
 /// one that a unit's source locks, or else the newest that the constraints and the release policy
-/// allow. For a locked version that no longer fits, see [`RejectedVersions`].
+/// allow. For a locked version that no longer fits, see [`RejectedVersions`]. For one that is locked
+/// for the other tool, see [`VersionChoice::Nearest`].
 pub(crate) async fn select_providers(
     mut roots: Vec<ProviderSelection<'_>>,
     jobs: usize,
@@ -89,6 +90,11 @@ impl ProviderSelection<'_> {
             let is_unpinned = self.overrides.unpins_provider(addr) && !required.lacks_constraints();
             let may_move = is_unpinned && self.may_upgrade(addr);
             let kept = if may_move { None } else { previous };
+
+            // This tool's registry may lack the version that is locked for the other tool.
+            let is_own = self.resolved.locks.on_disk.providers.contains_key(addr);
+            let nearest = if is_own { None } else { kept };
+            let kept = if is_own { kept } else { None };
             let pinned = self.overrides.providers.get(addr).or(kept);
 
             // Unlike a locked version, that of a unit's source still has to pass the release
@@ -118,6 +124,7 @@ impl ProviderSelection<'_> {
                 locked: locked_version(addr, constraints, locked, rules),
                 previous,
                 rejected,
+                nearest,
                 policy,
                 inherited,
                 is_held: is_unpinned && !may_move && previous.is_some_and(still_fits),
@@ -163,6 +170,8 @@ struct VersionQuery<'r> {
     previous: Option<&'r Version>,
     /// The locked version, if it no longer fits and `policy` lets another one replace it.
     rejected: Option<&'r Version>,
+    /// The version that is locked for the other tool, if it is to stay.
+    nearest: Option<&'r Version>,
     policy: RejectedVersions,
     /// The version that the source of a unit locks, if that is the one to select.
     inherited: Option<&'r Version>,
@@ -393,6 +402,10 @@ impl VersionQuery<'_> {
         if let Some(version) = self.inherited {
             let selected = candidates.select_newest(&VersionConstraints::exactly(version)).await;
             return selected.map_err(|error| source_version_error(addr, version, error));
+        }
+        if let Some(version) = self.nearest {
+            let choice = VersionChoice::Nearest(version.clone());
+            return candidates.select_one(constraints, &choice).await;
         }
 
         let version = candidates.select_newest(constraints).await?;

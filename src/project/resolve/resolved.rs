@@ -10,8 +10,9 @@ use provender_foundation::hash::CommitId;
 use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
 use provender_packages::module::{ModuleMismatch, is_tracked_file};
 
-use crate::resolve::unused::OtherProviderUsers;
+use crate::resolve::unused::{KeepReason, OtherProviderUsers};
 use crate::roots::{ConfigRequirements, ConfiguredRoot, DependencyScope};
+use crate::tool_change::ToolChange;
 
 /// The dependencies of a root module: its module graph, the selected versions, the lock files that
 /// they started from, and the parts that could not be read.
@@ -29,6 +30,7 @@ pub(crate) struct ResolvedRoot {
     /// The selected provider versions; `None` until the command selects them.
     pub(super) selection: Option<SelectedProviders>,
     pub(super) other_users: OtherProviderUsers,
+    pub(super) tool_change: ToolChange,
     /// The locked calls that an untracked override file points to a local path, each with the name
     /// of that file.
     pub(super) private_overrides: BTreeMap<CallKey, String>,
@@ -50,7 +52,8 @@ pub(crate) struct SelectedProviders {
 pub(crate) struct LoadedLocks {
     /// The providers as they are in the file; none if there is no file.
     pub(crate) on_disk: ProviderLocks,
-    /// `on_disk` plus the locks that OpenTofu adopts from Terraform (facts/providers 5.12).
+    /// `on_disk` plus the versions that are locked for the other tool, under this tool's addresses.
+    /// These have no hashes, and are never written. [`ResolvedRoot::new`] fills this.
     pub(crate) usable: ProviderLocks,
     /// `None` if there is no module lock.
     pub(crate) modules: Option<ModuleLock>,
@@ -114,7 +117,7 @@ impl ResolvedRoot {
     pub(crate) fn new(
         root: &RootModule,
         scope: DependencyScope,
-        locks: LoadedLocks,
+        mut locks: LoadedLocks,
         mut required: ConfigRequirements,
         calls: BTreeMap<CallKey, ResolvedCall>,
     ) -> Self {
@@ -123,6 +126,9 @@ impl ResolvedRoot {
         }
 
         let other_users = OtherProviderUsers::find(root, &required, &locks.on_disk);
+        let tool_change = ToolChange::new(root, &locks, &required);
+        locks.usable = required.usable_locks(&locks.on_disk, root.tool);
+
         Self {
             tool: root.tool,
             scope,
@@ -131,6 +137,7 @@ impl ResolvedRoot {
             calls,
             selection: None,
             other_users,
+            tool_change,
             private_overrides: BTreeMap::new(),
         }
     }
@@ -209,24 +216,31 @@ impl ResolvedRoot {
         self.selection.as_ref()?.versions.get(addr)?.as_ref().ok()
     }
 
-    /// The address that replaces the lock entry `addr` in a change of tool: the same provider in this
-    /// tool's default registry.
-    ///
-    /// `None` if `addr` is not in the other tool's registry, if the configuration requires it as it
-    /// is, or if the lock file has both addresses.
-    pub(crate) fn successor(&self, addr: &ProviderAddr) -> Option<ProviderAddr> {
-        // A local state has the old tool's addresses until the new tool has applied.
-        if self.required.is_known_to_require(addr) && !self.required.state_only.contains(addr) {
-            return None;
-        }
-
-        let own = addr.with_default_registry(self.tool);
-        own.filter(|own| !self.locks.on_disk.providers.contains_key(own))
+    /// Whether the lock files move to the other tool, and which entries that concerns.
+    pub(crate) fn tool_change(&self) -> &ToolChange {
+        &self.tool_change
     }
 
-    /// Whether the dependency lock file is still the other tool's, at least in part.
-    pub(crate) fn changes_tool(&self) -> bool {
-        self.locks.on_disk.providers.keys().any(|addr| self.successor(addr).is_some())
+    /// The tool for the header of the dependency lock file. Only a move changes it.
+    pub(crate) fn header_tool(&self) -> Tool {
+        if self.tool_change.is_move() {
+            return self.tool;
+        }
+        self.locks.on_disk.header.unwrap_or(self.tool)
+    }
+
+    /// The error for a move that cannot be whole, unless another error already gives the cause.
+    pub(crate) fn blocked_move_error(&self) -> Option<Diagnostic> {
+        let blocker = self.tool_change.blocker()?;
+        self.errors().next().is_none().then(|| blocker.clone())
+    }
+
+    /// Why the entry of `addr` has to stay although nothing that was read requires it.
+    pub(super) fn keep_reason(&self, addr: &ProviderAddr) -> Option<KeepReason> {
+        if self.tool_change.keeps(addr) {
+            return Some(KeepReason::OtherTool);
+        }
+        self.other_users.keep_reason(addr)
     }
 
     /// The calls whose packages have failed, with their errors.

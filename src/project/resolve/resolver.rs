@@ -48,8 +48,8 @@ impl<'r> Resolver<'r> {
 
     /// Resolves each root module with its pins, and returns the results in the same order.
     ///
-    /// A result is an error if the configuration or a lock file is invalid, or if nothing could be
-    /// read and no lock file exists. Failures of single dependencies are in the [`ResolvedRoot`].
+    /// A result is an error if the configuration or a lock file is invalid, if nothing could be
+    /// read and no lock file exists, or if a detected tool would move the lock files. Failures of single dependencies are in the [`ResolvedRoot`].
     pub(crate) async fn resolve(
         &self,
         roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
@@ -79,6 +79,11 @@ impl<'r> Resolver<'r> {
         let mut results = driver.run(roots, |(root, _)| &root.module, follow_calls).await;
 
         for ((root, _), result) in roots.iter().zip(&mut results) {
+            if let Ok(resolved) = result
+                && let Err(error) = resolved.tool_change.ensure_requested()
+            {
+                *result = Err(error);
+            }
             if let Ok(resolved) = result {
                 root.register(&resolved.required, &resolved.locks.usable);
                 resolved.find_private_overrides(root).await;

@@ -13,6 +13,8 @@ use crate::roots::ConfigRequirements;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum KeepReason {
     UnresolvedConfig,
+    /// The provider is locked for both tools, and this tool is only detected.
+    OtherTool,
     /// There are tests that the tools only read with `-test-directory`.
     UnreadTests,
     /// A backend is declared or generated, or a local state is unreadable.
@@ -26,6 +28,7 @@ impl fmt::Display for KeepReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::UnresolvedConfig => f.write_str("an unresolved part may need"),
+            Self::OtherTool => f.write_str("the other tool may need"),
             Self::UnreadTests => f.write_str("tests in another `-test-directory` may need"),
             Self::UnreadState => f.write_str("the state may need"),
             Self::Workspace(name) => write!(f, "the workspace `{}` needs", name.escape_debug()),

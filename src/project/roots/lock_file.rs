@@ -10,7 +10,7 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability, ReadRoot};
-use provender_packages::report::{WarningMode, WriteMode};
+use provender_packages::report::WriteMode;
 
 /// Reads the lock file of a root module. A missing file means no locks.
 pub(crate) fn read_locks(root: &RootModule) -> Result<ProviderLocks, Diagnostic> {
@@ -68,24 +68,6 @@ fn read(
     }
 
     Ok(locks)
-}
-
-/// The locks that `tool` uses. OpenTofu adopts locks for `registry.terraform.io/hashicorp` for its
-/// own registry, without hashes (facts/providers 5.12).
-pub(crate) fn adopt_terraform_locks(
-    mut locks: ProviderLocks,
-    tool: Tool,
-    warnings: WarningMode,
-) -> ProviderLocks {
-    if tool == Tool::Tofu {
-        for lock in locks.migrate_terraform_locks() {
-            warnings.log(&format!(
-                "the version locked for `{}` is also used for `{}`",
-                lock.from, lock.to
-            ));
-        }
-    }
-    locks
 }
 
 /// The result of [`write_if_changed`].

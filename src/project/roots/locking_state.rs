@@ -24,6 +24,7 @@ use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::lock_file::read_locks_leniently;
 use crate::roots::lock_hashes::{HashCommand, HashRules};
+use crate::tool_change::report_moves;
 
 const INHERITED_HINT: &str = "the unit uses the `.terraform.lock.hcl` of its source; to change an entry, first copy that file into the unit";
 
@@ -99,7 +100,7 @@ impl<'r> LockingState<'r> {
     ) -> Self {
         let results = LockingResults {
             summary: label_with_root(modules, options.verb(), root.name.as_deref()),
-            locks: Some(resolved.locks().usable.clone()),
+            locks: Some(resolved.locks().on_disk.clone()),
             pending: 0,
             has_failed: false,
             has_lost_platforms: false,
@@ -194,7 +195,7 @@ impl<'r> LockingState<'r> {
         if self.root.module.kind == RootModuleKind::Stack {
             locks.render_for_stack()
         } else {
-            locks.render(self.tool())
+            locks.render(self.resolved.header_tool())
         }
     }
 
@@ -224,10 +225,11 @@ impl<'r> LockingState<'r> {
 
     /// Whether a failure keeps the lock files from being written.
     ///
-    /// A failed module usually does not stop the providers. In a change of tool, every error does,
-    /// because neither tool could use a lock file that is half converted.
+    /// A failed module usually does not stop the providers. In a move to the other tool, every error
+    /// does.
     pub(crate) fn has_failed(&self) -> bool {
-        self.results.borrow().has_failed || (self.has_errors() && self.resolved.changes_tool())
+        let is_move = self.resolved.tool_change().is_move();
+        self.results.borrow().has_failed || (is_move && self.has_errors())
     }
 
     /// Whether there are unfinished packages.
@@ -406,19 +408,30 @@ impl<'r> LockingState<'r> {
         self.results.borrow_mut().unattributed.insert((id.addr.clone(), id.version.clone()));
     }
 
-    /// Records what [`warn_about_written_locks`] needs to know about the `new` locks.
+    /// Records what [`report_written_locks`] needs to know about the `new` locks.
     pub(crate) fn record_written_locks(&self, new: &ProviderLocks) {
         let platforms = |lock: &ProviderLock| {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };
+        let on_disk = &self.resolved.locks().on_disk.providers;
         let has_lost_any = new.providers.iter().any(|(addr, new)| {
-            let old = self.resolved.locks().usable.providers.get(addr);
-            old.is_some_and(|old| platforms(old) > platforms(new))
+            let counterpart = || on_disk.get(&addr.with_default_registry(self.tool().other())?);
+            on_disk
+                .get(addr)
+                .or_else(counterpart)
+                .is_some_and(|old| platforms(old) > platforms(new))
         });
 
         let mut results = self.results.borrow_mut();
         results.has_lost_platforms |= has_lost_any;
         results.is_written = true;
+    }
+
+    /// Whether the run has written a lock file, or a preview has found a difference.
+    fn changes_files(&self) -> bool {
+        let summary = &self.results.borrow().summary;
+        let has_changes = !summary.written_lock_files.is_empty() || !summary.differences.is_empty();
+        has_changes && !self.has_errors()
     }
 
     /// Changes `Locked` outcomes to `Skipped`, because the lock file does not change.
@@ -473,8 +486,9 @@ fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> 
     }
 }
 
-/// Warns about the changes to lock files that the user should check.
-pub(crate) fn warn_about_written_locks(states: &[&LockingState<'_>]) {
+/// Reports the changes to lock files that the user should check.
+pub(crate) fn report_written_locks(states: &[&LockingState<'_>]) {
+    report_moves(states.iter().copied().filter(|state| state.changes_files()));
     warn_about_lost_platforms(states);
     warn_about_unattributed_hashes(states);
 }
@@ -503,11 +517,11 @@ fn warn_about_lost_platforms(states: &[&LockingState<'_>]) {
 
     let remedy = if state.root.project_platforms.is_some() {
         hint!(
-            "new versions get the `platforms` of `provender.hcl`, so add any that you need there, and run ",
+            "new entries get the `platforms` of `provender.hcl`, so add any that you need there, and run ",
             Suggestion::lock()
         )
     } else {
         hint!("run ", LockSuggestion::default().platform(&"OS_ARCH"), " to add them")
     };
-    hint!("hashes for other platforms were removed with the old versions").and(remedy).warn();
+    hint!("the new lock entries lack platforms that the old ones had").and(remedy).warn();
 }

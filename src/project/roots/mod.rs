@@ -32,8 +32,7 @@ pub use configured_root::{ConfiguredRoot, SourceId};
 pub(crate) use ignored::find_ignored_files;
 pub use lock_file::read_lock_file;
 pub(crate) use lock_file::{
-    WriteOutcome, adopt_terraform_locks, read_locks, read_locks_leniently, read_locks_with,
-    write_if_changed,
+    WriteOutcome, read_locks, read_locks_leniently, read_locks_with, write_if_changed,
 };
 pub(crate) use lock_hashes::{
     EntryUpdate, HashCommand, HashRules, HashedPackage, PackageMatch, replaced_error,
@@ -42,7 +41,7 @@ pub(crate) use lock_hashes::{
 pub use lock_location::locate_lock_files;
 pub(crate) use lock_location::{copy_lock_file, has_entry, update_copies};
 pub(crate) use locking_state::{
-    LockingCommand, LockingSettings, LockingState, warn_about_written_locks,
+    LockingCommand, LockingSettings, LockingState, report_written_locks,
 };
 pub(crate) use others::find_other_roots;
 pub use outcome::RunSummary;
@@ -61,7 +60,8 @@ pub(crate) use sources::SourcePool;
 pub(crate) use tool_mismatch::explain_other_tool;
 pub use units::warn_about_unknown_parts;
 pub(crate) use units::{
-    uncomputed_source_hint, unknown_source_error, unlocked_unit_error, unverifiable_module_error,
+    sufficient_allow_env, uncomputed_source_hint, unknown_source_error, unlocked_unit_error,
+    unverifiable_module_error,
 };
 pub(crate) use unpinned_source::{UnpinnedSource, unit_source};
 #[cfg(test)]

@@ -11,12 +11,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::ProviderLock;
+use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
 use provender_configuration::{
     DependencyGraph, ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation,
     UnresolvedCall, read_state_providers, state_files,
 };
-use provender_foundation::address::{Hostname, ProviderAddr};
+use provender_foundation::address::{Hostname, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Location, ResultExt, Suggestion, hint, with_causes,
 };
@@ -24,9 +24,10 @@ use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
 use provender_packages::report::WarningMode;
 
-use crate::roots::lock_file::{adopt_terraform_locks, read_locks_leniently};
+use crate::roots::lock_file::read_locks_leniently;
 use crate::roots::units::unreadable_unit_error;
 use crate::roots::unresolved::{UnknownSource, UnresolvedConfig};
+use crate::tool_change::with_previous_versions;
 
 /// The way out if `lock` refuses a package, and advises a command that needs a lock file.
 const COPY_HINT: &str =
@@ -88,12 +89,13 @@ impl ConfigRequirements {
             walk.modules.get("").and_then(|module| module.scan.declarations.state.clone())
         };
 
-        let source_locks =
-            adopt_terraform_locks(walk.source_locks.clone(), root.tool, WarningMode::Hide);
+        let requirements = walk.requirements();
+        let is_required = |addr: &ProviderAddr| requirements.contains_key(addr);
+        let source_locks = with_previous_versions(&walk.source_locks, root.tool, is_required);
 
         let mut required = Self {
             source_locks: source_locks.providers,
-            requirements: walk.requirements(),
+            requirements,
             locations: walk.locations(),
             third_party_hosts: walk.third_party_hosts(),
             graph,
@@ -202,6 +204,11 @@ impl ConfigRequirements {
             self.has_unread_state = true;
             self.state_error = Some(error);
         }
+    }
+
+    /// Returns `locks` with the versions that these requirements take over from the other tool.
+    pub(crate) fn usable_locks(&self, locks: &ProviderLocks, tool: Tool) -> ProviderLocks {
+        with_previous_versions(locks, tool, |addr| self.requirements.contains_key(addr))
     }
 
     /// Whether every module and the state were read; otherwise there may be more requirements.
@@ -330,8 +337,7 @@ fn require_locked_providers(
     required: &mut ConfigRequirements,
     root: &RootModule,
 ) -> Result<(), Diagnostic> {
-    let locks = read_locks_leniently(root)?;
-    let locks = adopt_terraform_locks(locks, root.tool, WarningMode::Hide).providers;
+    let locks = required.usable_locks(&read_locks_leniently(root)?, root.tool).providers;
 
     // An unread `required_providers` can give a local name another address than the implied one.
     // So drop an implied `hashicorp/github` if only `integrations/github` is locked.
@@ -377,8 +383,8 @@ fn allow_locked_prereleases(
         return Ok(());
     }
 
-    let locks = read_locks_leniently(root)?;
-    for (addr, lock) in adopt_terraform_locks(locks, root.tool, WarningMode::Hide).providers {
+    let locks = required.usable_locks(&read_locks_leniently(root)?, root.tool);
+    for (addr, lock) in locks.providers {
         if lock.version.is_prerelease() && required.state_only.contains(&addr) {
             required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));
         }

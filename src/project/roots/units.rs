@@ -110,7 +110,7 @@ fn allow_env(parts: &[UnresolvedUnitPart]) -> Option<String> {
 }
 
 /// Like [`allow_env`], but `None` if any part is unknown for another reason.
-fn sufficient_allow_env(parts: &[UnresolvedUnitPart]) -> Option<String> {
+pub(crate) fn sufficient_allow_env(parts: &[UnresolvedUnitPart]) -> Option<String> {
     if parts.iter().all(|part| part.variable().is_some()) { allow_env(parts) } else { None }
 }
 

@@ -17,8 +17,9 @@ use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_error
 use crate::resolve::{ModuleReadMode, UnusedEntries};
 use crate::roots::{
     HashCommand, LockingCommand, LockingSettings, RunSummary, SearchMode, SelectedRoots,
-    find_other_roots, update_copies, warn_about_written_locks,
+    find_other_roots, report_written_locks, update_copies,
 };
+use crate::tool_change::report_moves;
 use crate::upgrade::changes::VersionChanges;
 use crate::upgrade::report::UpgradeReport;
 use crate::upgrade::write::write_upgrade;
@@ -97,7 +98,9 @@ async fn upgrade_roots(
     planner.warn_about_excluded_roots(&files);
     if request.options.write_mode == WriteMode::Write {
         write_upgrade(&files, &locks.values().collect::<Vec<_>>()).await?;
-        warn_about_written_locks(&locks.values().map(|lock| &lock.state).collect::<Vec<_>>());
+        report_written_locks(&locks.values().map(|lock| &lock.state).collect::<Vec<_>>());
+    } else {
+        report_moves(locks.values().map(|lock| &lock.state));
     }
 
     let mut changes = VersionChanges::default();
@@ -232,7 +235,7 @@ fn fail_partial_tool_changes(
         let plan = &planner.roots[index];
         let has_errors = !plan.errors().is_empty() || plan.downgrade_errors().next().is_some();
 
-        if has_errors && lock.state.resolved.changes_tool() {
+        if has_errors && lock.state.resolved.tool_change().is_move() {
             // A failed plan drops its choices, but keeps all other errors.
             let mut errors = plan.choice_errors();
             errors.extend(plan.downgrade_errors());

@@ -132,7 +132,6 @@ pub(super) fn lock_file(input: &[u8]) {
         let Some(locks) = ok_or_render(ProviderLocks::parse(&text, tool)) else {
             continue;
         };
-        let _ = locks.clone().migrate_terraform_locks();
 
         let written = locks.render(tool);
         let again = ProviderLocks::parse(&written, tool).expect("what was written is a lock file");

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use provender_foundation::address::ProviderAddr;
+use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::{Version, VersionConstraints};
 
@@ -37,6 +37,8 @@ pub const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 pub struct ProviderLocks {
     /// One entry for each `provider` block, by its label.
     pub providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    /// The tool that the header of the file names; `None` if it has another first line.
+    pub header: Option<Tool>,
     /// Text that is not interpreted, and is written back as it was read.
     pub other_blocks: UnknownLockBlocks,
 }
@@ -109,8 +111,6 @@ impl ProviderLock {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::address::Tool;
-
     use super::*;
 
     fn locks(version: &str, constraints: &str, hashes: &str) -> ProviderLocks {

@@ -5,7 +5,6 @@
 //! This module does not access files.
 
 mod locks;
-mod migrate;
 mod read;
 mod render;
 

@@ -21,6 +21,7 @@ use provender_foundation::version::{Version, VersionConstraints};
 
 use crate::lockfile::file::conflict_hint;
 use crate::lockfile::providers::locks::{ProviderLock, ProviderLocks};
+use crate::lockfile::providers::render::parse_header_tool;
 
 /// How to read `constraints` that are invalid or not in canonical form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,7 +54,8 @@ impl ProviderLocks {
         non_canonical: NonCanonicalConstraints,
     ) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(), |body, problems| {
-            let mut reader = LockReader { tool, non_canonical, locks: Self::default(), problems };
+            let locks = Self { header: parse_header_tool(text), ..Self::default() };
+            let mut reader = LockReader { tool, non_canonical, locks, problems };
 
             for attribute in &body.attributes {
                 reader.reject_argument(attribute);
@@ -98,7 +100,7 @@ impl LockReader<'_> {
     /// Saves the text of a block of an unknown type, which a newer release of the tools may have
     /// written.
     fn keep_block(&mut self, block: &Block<'_>) {
-        let ProviderLocks { providers, other_blocks } = &mut self.locks;
+        let ProviderLocks { providers, other_blocks, .. } = &mut self.locks;
         let side =
             if providers.is_empty() { &mut other_blocks.before } else { &mut other_blocks.after };
         side.extend(["\n", block.text, "\n"]);

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::address::Tool;
 use crate::address::module::source::ModuleSource;
 use crate::address::module::split_subdir;
 use crate::secret::without_credentials;
@@ -19,6 +20,19 @@ impl ModuleSourceId {
     /// Whether both sources name the same package, in any of its directories.
     pub fn has_same_package(&self, other: &Self) -> bool {
         split_subdir(self.as_str()).package == split_subdir(other.as_str()).package
+    }
+
+    /// Whether both sources name the same registry module and directory, but one in the default
+    /// registry of Terraform, and the other in that of OpenTofu.
+    pub fn is_counterpart_of(&self, other: &Self) -> bool {
+        let [Some((host, path)), Some((other_host, other_path))] =
+            [self, other].map(|id| id.0.split_once('/'))
+        else {
+            return false;
+        };
+
+        let hosts = Tool::ALL.map(|tool| (tool.default_host(), tool.other().default_host()));
+        path == other_path && hosts.contains(&(host, other_host))
     }
 
     /// The id that a module lock has as the `source` of an entry.
@@ -61,7 +75,24 @@ impl ModuleSource {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::address::Tool;
+
+    #[test]
+    fn counterpart_differs_only_in_its_default_registry() {
+        let id = |text, tool| ModuleSource::parse(text, tool).unwrap().id();
+        let of_terraform = id("acme/vpc/aws//a", Tool::Terraform);
+
+        for (text, expected) in [
+            ("acme/vpc/aws//a", true),
+            ("acme/vpc/aws//b", false),
+            ("acme/dns/aws//a", false),
+            ("registry.terraform.io/acme/vpc/aws//a", false),
+            ("h.example/acme/vpc/aws//a", false),
+        ] {
+            let of_tofu = id(text, Tool::Tofu);
+            assert_eq!(of_terraform.is_counterpart_of(&of_tofu), expected, "{text}");
+            assert_eq!(of_tofu.is_counterpart_of(&of_terraform), expected, "{text}");
+        }
+    }
 
     #[test]
     fn id_keeps_selectors_and_has_no_secrets() {

@@ -38,7 +38,7 @@ use crate::module::install::records::{InstallRecord, InstallRecords, read_finger
 use crate::module::install::tracked_files::TrackedFiles;
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
-use crate::module::lock::entries::{ModuleLockCheck, find_entry_of_source};
+use crate::module::lock::entries::{ModuleLockCheck, find_counterpart_entry, find_entry_of_source};
 use crate::module::lock::verify::{check_directory, check_package};
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::module::visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};
@@ -326,10 +326,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                     if !matches!(state, InstallState::Missing) {
                         self.outdated.insert(call.key.clone());
                     }
-
-                    let locked = self.entry_to_install(&call).cloned();
-                    let previous = self.lock_check.previous_entry(&call).cloned().map(Box::new);
-                    level.push(ModuleJob { previous, ..ModuleJob::new(call, locked) });
+                    level.push(self.job_for(call));
                 }
             }
         }
@@ -356,8 +353,8 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
     }
 
     async fn record(&mut self, job: ModuleJob, result: Result<NewModule, ModuleInstallError>) {
+        let outcome = ModuleOutcome::for_job(&job, Action::Installed);
         let ModuleJob { call, version, .. } = job;
-        let outcome = ModuleOutcome::for_call(&call, version.as_ref(), Action::Installed);
         match result {
             Ok(NewModule { package, dir, commit, record, action }) => {
                 if self.outdated.remove(&call.key) {
@@ -416,6 +413,17 @@ impl TreeInstaller<'_, '_> {
         }
 
         Ok(self.finish(&installed_keys))
+    }
+
+    /// The job that fetches the package of a call which is not installed.
+    fn job_for(&self, call: UnresolvedCall) -> ModuleJob {
+        if let Some(old) = find_counterpart_entry(self.tree.finder.lock, &call) {
+            return ModuleJob::from_counterpart(call, old);
+        }
+
+        let locked = self.entry_to_install(&call).cloned();
+        let previous = self.lock_check.previous_entry(&call).cloned().map(Box::new);
+        ModuleJob { previous, ..ModuleJob::new(call, locked) }
     }
 
     /// The lock entry of a call, or else the one that `lock` would give it.
@@ -564,7 +572,7 @@ impl TreeInstaller<'_, '_> {
             record.fingerprint = run_blocking(move || fingerprint_new_package(&target)).await;
         }
 
-        let outcome = ModuleOutcome::for_call(call, version.as_ref(), Action::Installed);
+        let outcome = ModuleOutcome::for_job(&resolved.job, Action::Installed);
         let commit = installed.identity.commit().cloned();
         self.installer.reporter.on_module_change(&outcome.at_commit(commit.as_ref()));
         Ok(NewModule {

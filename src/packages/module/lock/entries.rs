@@ -116,6 +116,15 @@ pub fn find_lock_entry<'l>(
     lock.calls.get(&call.key).filter(|locked| fits_call(locked, call))
 }
 
+/// The lock entry of a call, if it is for the same module in the other tool's registry. Its version
+/// is the previous version of the call.
+pub fn find_counterpart_entry<'l>(
+    lock: &'l ModuleLock,
+    call: &UnresolvedCall,
+) -> Option<&'l LockedModule> {
+    lock.calls.get(&call.key).filter(|locked| locked.source.is_counterpart_of(&call.source.id()))
+}
+
 /// Finds a lock entry for a renamed or added `call` to reuse: the entry of another call with the
 /// same source, if it matches and is not denied. `call` must be unresolved in `walk`.
 pub fn find_entry_of_source<'l>(
@@ -124,7 +133,8 @@ pub fn find_entry_of_source<'l>(
     walk: &ModuleWalk,
     rules: &ReleaseRules,
 ) -> Option<&'l LockedModule> {
-    if lock.calls.get(&call.key).is_some_and(|own| own.source == call.source.id()) {
+    let has_own_entry = lock.calls.get(&call.key).is_some_and(|own| own.source == call.source.id());
+    if has_own_entry || find_counterpart_entry(lock, call).is_some() {
         return None;
     }
 

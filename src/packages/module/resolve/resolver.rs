@@ -227,11 +227,16 @@ impl ModuleResolver {
             return Ok(version.clone());
         }
 
+        let previous = job.previous_version();
         if let Some(version) = &job.preferred
             && self.available_versions(addr, offline).await?.contains(version)
-            && self.check_release(addr, version, None).await?.is_none()
         {
-            return Ok(version.clone());
+            match self.check_release(addr, version, previous).await? {
+                None => return Ok(version.clone()),
+                // Only an upgrade replaces a locked version that is denied.
+                Some(denied) if previous == Some(version) => return Err(denied.into()),
+                Some(_) => {}
+            }
         }
 
         let constraints = job.call.constraints.as_ref();
@@ -242,7 +247,6 @@ impl ModuleResolver {
             return Ok(version);
         }
 
-        let previous = job.previous.as_ref().and_then(|entry| entry.version.as_ref());
         self.select_version(addr, constraints, offline, previous).await
     }
 

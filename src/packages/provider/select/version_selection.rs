@@ -23,6 +23,22 @@ pub enum VersionChoice {
     Latest(LatestVersions),
     /// This version, whatever else is available.
     Exactly(Version),
+    /// The newest of the [`nearest_versions`] to the one that is locked for the other tool.
+    Nearest(Version),
+}
+
+/// The versions among `matching` that may follow `previous`: that version itself, or else those with
+/// its major version, or else all. They keep their order.
+pub fn nearest_versions<'v>(
+    matching: impl IntoIterator<Item = &'v Version>,
+    previous: &Version,
+) -> Vec<&'v Version> {
+    let distance = |version: &Version| (version.major() != previous.major(), version != previous);
+
+    let mut nearest = Vec::from_iter(matching);
+    let least = nearest.iter().map(|version| distance(version)).min();
+    nearest.retain(|version| Some(distance(version)) == least);
+    nearest
 }
 
 /// The versions of a provider that a source has.
@@ -230,6 +246,14 @@ impl<'a> VersionCandidates<'a> {
                 let check = async |version| self.check_one_of_many(version).await;
                 select_latest(matching, *latest, check).await?
             }
+            VersionChoice::Nearest(previous) => {
+                // Only an upgrade replaces a locked version that is denied.
+                self.policy.rules.check_provider(self.addr, previous)?;
+
+                let check = async |version| self.check_release(version).await;
+                let nearest = nearest_versions(matching, previous);
+                select_latest(nearest, LatestVersions::ONE, check).await?
+            }
             VersionChoice::Exactly(version) => return self.select_exactly(version).await,
         };
 
@@ -269,9 +293,17 @@ impl<'a> VersionCandidates<'a> {
         &self,
         constraints: &VersionConstraints,
     ) -> Result<Version, Diagnostic> {
-        let choice = VersionChoice::Newest;
+        self.select_one(constraints, &VersionChoice::Newest).await
+    }
+
+    /// The newest version of `choice`. Fails like [`Self::select_newest`].
+    pub async fn select_one(
+        &self,
+        constraints: &VersionConstraints,
+        choice: &VersionChoice,
+    ) -> Result<Version, Diagnostic> {
         let mut chosen = self
-            .select(constraints, &choice, Prereleases::ExactOnly, &RequirementKind::Required)
+            .select(constraints, choice, Prereleases::ExactOnly, &RequirementKind::Required)
             .await?;
         Ok(chosen.versions.remove(0))
     }

@@ -312,6 +312,18 @@ impl UpgradeChoice {
         };
 
         let package = &dependency.package;
+        if let Some(locked) = &dependency.locked
+            && dependency.is_missing_after_move()
+            && dependency.releases_in_goal().next().is_none()
+        {
+            let message = format!(
+                "`{package}` {locked} is not available for `{}`, and neither is a newer compatible version",
+                dependency.tool
+            );
+            let nearest = hint!("to move to the nearest version, run ", Suggestion::lock());
+            return ErrorKind::NotFound.error(message).hint(nearest).hint(hint);
+        }
+
         let message = format!("no compatible version of `{package}` satisfies all modules");
         let error = ErrorKind::NotFound.error(message).hint(hint);
         if reasons.is_empty() {

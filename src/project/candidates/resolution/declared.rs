@@ -12,7 +12,7 @@ use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
 use provender_foundation::diagnostic::{Location, UserDisplay};
 use provender_foundation::fs::normalize_path;
 use provender_foundation::version::{VersionConstraints, VersionTag};
-use provender_packages::module::{GitModule, find_lock_entry};
+use provender_packages::module::{GitModule, find_counterpart_entry, find_lock_entry};
 
 use crate::candidates::choice::UpgradeBlocker;
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
@@ -132,6 +132,8 @@ impl DependencyReader<'_> {
 
         dependency.locked =
             self.resolved.locks().provider_version(addr).map(Release::from_provider);
+        dependency.is_from_other_tool = dependency.locked.is_some()
+            && !self.resolved.locks().on_disk.providers.contains_key(addr);
         let inherited =
             required.inherited_lock(addr).map(|lock| Release::from_provider(&lock.version));
         dependency.current = dependency.locked.clone().or(inherited);
@@ -189,7 +191,12 @@ impl DependencyReader<'_> {
                 || source.is_ok_and(|source| DependencyAddr::from_source(&source) == package)
         });
 
+        let lock = self.resolved.locks().modules.as_ref();
+        let counterpart = lock.and_then(|lock| find_counterpart_entry(lock, call));
+        let locked = locked.or(counterpart);
+
         let mut dependency = Dependency::new(id, package, self.root.tool);
+        dependency.is_from_other_tool = counterpart.is_some();
         dependency.is_own = !DependencyGraph::is_downloaded(&written.location);
         if matches!(called.package, CallPackage::Failed { mismatch: Some(_), .. }) {
             let reason = "its package differs from the locked one".to_owned();

@@ -50,6 +50,10 @@ impl UnusedProviders {
         if *reason == KeepReason::UnresolvedConfig {
             return hint!("note: {providers} {kept}");
         }
+        if *reason == KeepReason::OtherTool {
+            let remedy = "to keep only one tool's entries, add `--tool terraform` or `--tool tofu`";
+            return hint!("note: {providers} {kept}").and(remedy);
+        }
 
         hint!(
             "note: {providers} {is} unused but {kept}; once nothing needs {it}, run ",

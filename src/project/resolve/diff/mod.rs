@@ -114,11 +114,16 @@ impl LockDiff {
         self.providers.iter().filter(|(_, change)| change.is_removal()).map(|(addr, _)| addr)
     }
 
+    /// The providers whose entries are removed, and get no counterpart.
+    pub(crate) fn unused_providers(&self) -> impl Iterator<Item = &ProviderAddr> {
+        let unused = self.providers.iter().filter(|(_, change)| *change == ProviderChange::Remove);
+        unused.map(|(addr, _)| addr)
+    }
+
     /// Completes a `lock` command so that it makes these changes in any checkout. Another one may
     /// have files that git ignores, such as a generated backend, and would keep an unused provider.
     pub(crate) fn repair_command(&self, lock: LockSuggestion) -> LockSuggestion {
-        let has_unused = self.providers.iter().any(|(_, change)| *change == ProviderChange::Remove);
-        LockSuggestion { prunes: has_unused, ..lock }
+        LockSuggestion { prunes: self.unused_providers().next().is_some(), ..lock }
     }
 
     /// One clause for each change of the dependency lock file.
@@ -165,32 +170,36 @@ impl LockDiff {
         let required = &resolved.required;
         let locked = &resolved.locks.on_disk.providers;
 
-        // A module that is missing from this run may require any provider, and so may the source.
-        if required.unresolved.has_modules() || resolved.locks.shares_providers {
+        // A module that is missing from this run may require any provider.
+        if required.unresolved.has_modules() {
             return;
         }
 
         for addr in locked.keys().filter(|addr| !required.is_known_to_require(addr)) {
-            if let Some(successor) = resolved.successor(addr)
-                && required.is_known_to_require(&successor)
-            {
+            if resolved.tool_change.replaces(addr) {
                 // The other tool's entry holds the provider's version until a run locks its
-                // successor. After that, this tool's own `init` would reject the entry.
-                if resolved.constraints().contains_key(&successor) {
+                // counterpart. After that, this tool's own `init` would reject the entry.
+                let is_left_out = addr.with_default_registry(resolved.tool).is_some_and(|new| {
+                    required.requirements.contains_key(&new)
+                        && !resolved.constraints().contains_key(&new)
+                });
+                if !is_left_out {
                     self.providers.push((addr.clone(), ProviderChange::RemoveForOtherTool));
                 }
                 continue;
             }
 
-            if unused == UnusedEntries::Ignore {
+            // The source of a unit may require any provider of the file that they share.
+            if unused == UnusedEntries::Ignore || resolved.locks.shares_providers {
                 continue;
             }
 
-            match resolved.other_users.keep_reason(addr) {
-                Some(reason) if unused == UnusedEntries::RemoveIfSafe => {
+            match (resolved.keep_reason(addr), unused) {
+                (Some(reason @ KeepReason::OtherTool), _)
+                | (Some(reason), UnusedEntries::RemoveIfSafe) => {
                     self.kept.push((addr.clone(), reason));
                 }
-                Some(_) | None => self.providers.push((addr.clone(), ProviderChange::Remove)),
+                (_, _) => self.providers.push((addr.clone(), ProviderChange::Remove)),
             }
         }
     }

@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
-use provender_configuration::{GraphCall, GraphModule, UnresolvedCall};
+use provender_configuration::{GraphCall, GraphModule, RootModule, ToolChoice, UnresolvedCall};
 use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
+use provender_settings::Environment;
 
 use crate::resolve::diff::*;
 use crate::resolve::resolved::{LoadedLocks, ResolvedCall, SelectedProviders};
 use crate::resolve::unused::OtherProviderUsers;
 use crate::roots::{ConfigRequirements, DependencyScope};
+use crate::tool_change::ToolChange;
 
 const NET: &str = "a.example/acme/net";
 const SITE: &str = "a.example/acme/site/any";
@@ -27,6 +29,7 @@ fn empty_root() -> ResolvedRoot {
         required: ConfigRequirements::default(),
         calls: BTreeMap::new(),
         selection: None,
+        tool_change: ToolChange::default(),
         private_overrides: [].into(),
         other_users: OtherProviderUsers::Workspaces(BTreeMap::new()),
     }
@@ -35,6 +38,11 @@ fn empty_root() -> ResolvedRoot {
 fn lock_provider(root: &mut ResolvedRoot, addr: &str, version: &str) {
     let text = format!("provider \"{addr}\" {{\n  version = \"{version}\"\n}}\n");
     root.locks.on_disk.providers.extend(ProviderLocks::parse(&text, root.tool).unwrap().providers);
+}
+
+fn request_move(root: &mut ResolvedRoot) {
+    let module = RootModule::new("root", &Environment::default(), ToolChoice::explicit(root.tool));
+    root.tool_change = ToolChange::new(&module, &root.locks, &root.required);
 }
 
 fn module_entry(version: &str) -> LockedModule {
@@ -147,6 +155,7 @@ fn entry_of_the_other_tool_is_replaced() {
     let other = "registry.opentofu.org/acme/net";
     lock_provider(&mut root, other, "1.0.0");
     root.required.requirements.insert(addr("acme/net"), "1.0.0".parse().unwrap());
+    request_move(&mut root);
 
     let expected = [
         (addr("acme/net"), ProviderChange::Add(None)),
@@ -156,10 +165,11 @@ fn entry_of_the_other_tool_is_replaced() {
 }
 
 #[test]
-fn entry_of_the_other_tool_stays_unless_its_successor_is_selected() {
+fn entry_of_the_other_tool_stays_unless_its_counterpart_is_selected() {
     let mut root = empty_root();
     lock_provider(&mut root, "registry.opentofu.org/acme/net", "1.0.0");
     root.required.requirements.insert(addr("acme/net"), "1.0.0".parse().unwrap());
+    request_move(&mut root);
     root.selection = Some(SelectedProviders::default());
 
     for policy in [UnusedEntries::Ignore, UnusedEntries::RemoveIfSafe, UnusedEntries::Remove] {

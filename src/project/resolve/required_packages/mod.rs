@@ -14,7 +14,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::VersionConstraints;
+use provender_foundation::version::{Version, VersionConstraints};
 use provender_packages::provider::{
     ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
 };
@@ -55,11 +55,13 @@ pub struct RequiredPackages {
     has_lock_file: bool,
 }
 
-/// A provider that a root module needs. It has a `lock`, `constraints`, or both.
+/// A provider that a root module needs. It has a `previous` version, `constraints`, or both.
 #[derive(Debug)]
 pub struct RequiredProviderVersions {
     pub addr: ProviderAddr,
     pub lock: Option<Arc<ProviderLock>>,
+    /// The version of `lock`, or else the one that is locked for the other tool.
+    pub previous: Option<Version>,
     /// The constraints in the configuration; `None` if only the lock file names the provider.
     pub constraints: Option<VersionConstraints>,
     /// The entry that a unit without a lock file takes from its remote source.
@@ -93,7 +95,7 @@ impl RequiredProviderVersions {
 
     /// The locked version, and the newest one that the constraints allow if they reject that or
     /// nothing is locked. Which one is the newest depends on the source that is asked. The version
-    /// of a unit's source takes the place of the newest.
+    /// of a unit's source takes the place of the newest, and so does the one that a move selects.
     pub fn requirements(&self, by: &str) -> Vec<ProviderRequirement> {
         let mut requirements = Vec::new();
         if let Some(lock) = &self.lock {
@@ -104,6 +106,10 @@ impl RequiredProviderVersions {
             // Unlike an exact choice, a selection applies the minimum age.
             let constraints = VersionConstraints::exactly(&inherited.version);
             requirements.push(self.requirement(constraints, VersionChoice::Newest, by));
+        } else if let (None, Some(previous)) = (&self.lock, &self.previous) {
+            let constraints = self.constraints.clone().unwrap_or_default();
+            let choice = VersionChoice::Nearest(previous.clone());
+            requirements.push(self.requirement(constraints, choice, by));
         } else if self.needs_selection() {
             requirements.extend(self.newest(VersionLimit::Default, by));
         }
@@ -126,7 +132,7 @@ impl RequiredProviderVersions {
             addr: self.addr.clone(),
             constraints,
             choice,
-            previous: self.lock.as_ref().map(|lock| lock.version.clone()),
+            previous: self.previous.clone(),
             locked: self.entry().map(|lock| lock.hashes.clone()).unwrap_or_default(),
             by: Some(by.to_owned()),
             host_by: self.host_by,

@@ -5,7 +5,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{CallKey, ProviderAddr, SourceAuthor};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
-use provender_packages::module::find_lock_entry;
+use provender_packages::module::{find_counterpart_entry, find_lock_entry};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::diff::{LockDiff, ProviderChange, UnusedEntries};
@@ -56,7 +56,8 @@ impl<'r> RequirementRules<'r> {
         let locks = &self.resolved.locks.usable.providers;
         let provider = |addr: &ProviderAddr| RequiredProviderVersions {
             addr: addr.resolve_alias(required.backend_host.as_ref()),
-            lock: locks.get(addr).cloned(),
+            lock: self.resolved.locks.on_disk.providers.get(addr).cloned(),
+            previous: self.resolved.locks.provider_version(addr).cloned(),
             constraints: required.requirements.get(addr).cloned(),
             inherited: required.inherited_lock(addr).cloned(),
             host_by: self.host_by(addr),
@@ -85,7 +86,7 @@ impl<'r> RequirementRules<'r> {
         }
 
         // An old version of a module may require what the new one does not.
-        self.is_stale() || self.resolved.other_users.keep_reason(addr).is_some()
+        self.is_stale() || self.resolved.keep_reason(addr).is_some()
     }
 
     /// Who chose the registry of `addr`. The lock file does not count: a third party's module may
@@ -189,9 +190,7 @@ fn stale_providers(resolved: &ResolvedRoot, diff: &LockDiff) -> Vec<String> {
         ProviderChange::Rejected { .. } => true,
         ProviderChange::Add(_) => {
             // With `--tool both`, one of the tools reads the lock file of the other.
-            let is_for_other_tool = locked
-                .keys()
-                .any(|other| other.with_default_registry(resolved.tool).as_ref() == Some(addr));
+            let is_for_other_tool = resolved.locks.provider_version(addr).is_some();
             !locked.is_empty() && !is_for_other_tool && !resolved.required.state_only.contains(addr)
         }
         ProviderChange::Move { .. }
@@ -207,7 +206,8 @@ fn stale_providers(resolved: &ResolvedRoot, diff: &LockDiff) -> Vec<String> {
 fn stale_call(resolved: &ResolvedRoot, called: &ResolvedCall) -> Option<String> {
     let lock = resolved.locks.modules.as_ref()?;
     let call = &called.call;
-    if !call.needs_lock_entry() || find_lock_entry(lock, call).is_some() {
+    let entry = find_lock_entry(lock, call).or_else(|| find_counterpart_entry(lock, call));
+    if !call.needs_lock_entry() || entry.is_some() {
         return None;
     }
 

@@ -31,6 +31,7 @@ fn root(locked: Option<&str>, constraints: Option<&str>) -> ResolvedRoot {
         required,
         calls: [].into(),
         selection: None,
+        tool_change: crate::tool_change::ToolChange::default(),
         private_overrides: [].into(),
         other_users: OtherProviderUsers::Workspaces([].into()),
     }
@@ -63,6 +64,7 @@ fn versions(root: &ResolvedRoot) -> Vec<String> {
 
     let versions = requirements.map(|requirement| match requirement.choice {
         VersionChoice::Exactly(version) => version.to_string(),
+        VersionChoice::Nearest(version) => format!("nearest {version}"),
         VersionChoice::Newest | VersionChoice::Latest(_) => {
             format!("newest {}", requirement.constraints)
         }

@@ -123,27 +123,16 @@ fn failed_first_lock_names_every_missing_package_and_writes_nothing() {
 }
 
 #[test]
-fn entry_of_the_other_tool_stays_until_its_successor_is_locked() {
-    for line in ["lock hashicorp/net", "install"] {
-        let mut fixture = monorepo("terraform");
-        if line == "install" {
-            let overrides = format!(
-                "provider_installation {{\n dev_overrides {{\n \"{DNS}\" = \"dev\"\n }}\n direct {{}}\n}}\n"
-            );
-            fixture.cx.config(&(host_blocks(&fixture) + &overrides));
-        }
+fn entry_of_the_other_tool_stays_until_its_counterpart_is_locked() {
+    let fixture = monorepo("terraform");
 
-        run(&fixture, &format!("{line} -C app --tool tofu")).expect_code(0);
+    run(&fixture, "lock hashicorp/net -C app --tool tofu").expect_code(0);
 
-        let net = format!("{TOFU_HOST}/{NET} 1.0.0");
-        assert_eq!(
-            entries(&fixture, "app"),
-            [net.clone(), format!("{TERRAFORM_HOST}/{DNS} 1.0.0")]
-        );
+    let net = format!("{TOFU_HOST}/{NET} 1.0.0");
+    assert_eq!(entries(&fixture, "app"), [net.clone(), format!("{TERRAFORM_HOST}/{DNS} 1.0.0")]);
 
-        run(&fixture, "lock -C app --tool tofu").expect_code(0);
-        assert_eq!(entries(&fixture, "app"), [format!("{TOFU_HOST}/{DNS} 1.0.0"), net]);
-    }
+    run(&fixture, "lock -C app --tool tofu").expect_code(0);
+    assert_eq!(entries(&fixture, "app"), [format!("{TOFU_HOST}/{DNS} 1.0.0"), net]);
 }
 
 /// Runs `command` for the other tool while a provider or the module of `app` is missing.

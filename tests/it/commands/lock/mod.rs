@@ -13,4 +13,5 @@ mod providers;
 mod query_values;
 mod replaced;
 mod stacks;
+mod tool_change;
 mod unused;

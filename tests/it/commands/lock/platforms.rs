@@ -81,5 +81,5 @@ fn withdrawn_old_package_loses_its_platform_with_a_warning() {
     let outcome = upgrade(&fixture);
 
     assert_eq!(new_platforms(&fixture, "a"), [LINUX, WINDOWS]);
-    assert!(outcome.stderr.contains("hashes for other platforms were removed"), "{outcome}");
+    assert!(outcome.stderr.contains("entries lack platforms that the old ones had"), "{outcome}");
 }

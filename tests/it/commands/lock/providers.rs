@@ -436,10 +436,7 @@ fn tofu_locks_reported_hashes_without_a_download() {
 
     let outcome = lock(&fixture, ["--tool", "tofu", "--no-cache"]).expect_code(0);
 
-    assert!(
-        outcome.stderr.contains("is also used for `registry.opentofu.org/hashicorp/net`"),
-        "{outcome}"
-    );
+    assert!(outcome.stderr.contains("from `terraform` to `tofu`"), "{outcome}");
     assert_eq!(archives(&fixture), 0);
     let expected = format!(
         "{}\nprovider \"registry.opentofu.org/hashicorp/net\" {{\n  version = \"1.0.0\"\n  hashes = [\n{}  ]\n}}\n",

@@ -147,7 +147,9 @@ fn unknown_blocks_are_kept_byte_for_byte() {
         let header = ProviderLocks::default().render(Tool::Terraform);
         let expected = header + "\n" + &blocks.join("\n\n") + "\n";
         assert_eq!(read.render(Tool::Terraform), expected);
-        assert_eq!(ProviderLocks::parse(&expected, Tool::Terraform).unwrap(), read);
+
+        let written = ProviderLocks { header: Some(Tool::Terraform), ..read };
+        assert_eq!(ProviderLocks::parse(&expected, Tool::Terraform).unwrap(), written);
     }
 }
 

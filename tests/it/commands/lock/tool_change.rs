@@ -1,0 +1,546 @@
+//! Lock files move to the other tool only on request, keep their versions, and move as a whole.
+
+use std::fs;
+use std::time::Duration;
+
+use insta::assert_snapshot;
+use jiff::Timestamp;
+use provender_configuration::lockfile::{ModuleLock, ProviderLocks};
+use provender_foundation::address::Tool;
+use provender_test_support::fixtures::basic::{Fixture, lock_header, run_line};
+use provender_test_support::fixtures::names::{LINUX, LOCK_FILE, MACOS, MODULE_LOCK};
+use provender_test_support::fixtures::upgrade::publish_module_releases;
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, ProviderSpec, Reply, TestRegistry, exit_code};
+use serde_json::json;
+
+const DNS: &str = "acme/dns";
+const NET: &str = "hashicorp/net";
+const FAR: &str = "acme/far/any";
+
+const PROVIDERS: &str = "\
+terraform {
+  required_providers {
+    dns = { source = \"acme/dns\" }
+    net = { source = \"hashicorp/net\" }
+  }
+}
+";
+const BACKEND: &str = "terraform {\n  backend \"s3\" {}\n}\n";
+
+/// The version that the old tool has locked. Only 1.0.0 is older than a day.
+const LOCKED: &str = "1.1.0";
+const ALL_VERSIONS: [&str; 4] = ["1.0.0", LOCKED, "1.2.0", "2.0.0"];
+
+/// A repository, and a registry for each tool.
+struct MoveFixture {
+    /// The repository, with the registry of the old tool.
+    repo: Fixture,
+    /// Holds the registry of the new tool.
+    target: Fixture,
+    old: Tool,
+    new: Tool,
+}
+
+impl MoveFixture {
+    /// `app` requires both providers and calls the module. All are locked for `old` at [`LOCKED`].
+    /// The old registry has all versions by now, and the new one has `versions`.
+    fn new(old: Tool, versions: &[&str]) -> Self {
+        let start =
+            || Fixture::from_builder(TestRegistry::builder().service("modules.v1", "/v1/modules/"));
+        let mut fixture = Self { repo: start(), target: start(), old, new: old.other() };
+        fixture.configure("");
+
+        fixture.repo.cx.write(".git/HEAD", "");
+        fixture.repo.cx.write("app/main.tf", call("far", FAR) + PROVIDERS);
+        publish(&fixture.repo, &["1.0.0", LOCKED]);
+        fixture.run(&format!("lock -C app --tool {old}")).expect_code(0);
+
+        publish(&fixture.repo, &ALL_VERSIONS);
+        publish(&fixture.target, versions);
+        fixture
+    }
+
+    fn configure(&mut self, more: &str) {
+        let old = self.repo.registry.host_block(self.old.default_host());
+        let new = self.target.registry.host_block(self.new.default_host());
+        self.repo.cx.config(&[&old, &new, more].concat());
+    }
+
+    fn run(&self, line: &str) -> Outcome {
+        run_line(&self.repo, &format!("{line} --no-cache --platform {LINUX}"))
+    }
+
+    /// Runs a command in `app` for the new tool.
+    fn run_for_new(&self, command: &str) -> Outcome {
+        self.run(&format!("{command} -C app --tool {}", self.new))
+    }
+
+    /// Adds the unit `live`, which has the providers of `app` and a copy of its lock file.
+    fn add_unit(&self, source: &str) {
+        self.repo.cx.write("module/main.tf", PROVIDERS);
+        self.repo.cx.write("live/terragrunt.hcl", format!("terraform {{ source = \"{source}\" }}"));
+        self.copy_lock_file("live");
+    }
+
+    fn copy_lock_file(&self, dir: &str) {
+        let text = self.repo.cx.read(&format!("app/{LOCK_FILE}"));
+        self.repo.cx.write(&format!("{dir}/{LOCK_FILE}"), text);
+    }
+
+    fn remove(&self, path: &str) {
+        fs::remove_file(self.repo.cx.work_dir().join(path)).unwrap();
+    }
+
+    /// The text of both lock files in `dir`.
+    fn lock_files(&self, dir: &str) -> [Option<String>; 2] {
+        let dir = self.repo.cx.work_dir().join(dir);
+        [LOCK_FILE, MODULE_LOCK].map(|name| fs::read_to_string(dir.join(name)).ok())
+    }
+
+    /// The address and the version of each provider and module that is locked in `dir`.
+    fn entries(&self, dir: &str) -> Vec<String> {
+        let [providers, modules] = self.lock_files(dir).map(Option::unwrap_or_default);
+        let providers = ProviderLocks::parse(&providers, self.old).unwrap().providers;
+        let modules = ModuleLock::parse(&modules).unwrap().calls;
+
+        let providers = providers.iter().map(|(addr, lock)| format!("{addr} {}", lock.version));
+        let modules = modules.values().map(|module| module.label().replace('`', ""));
+        providers.chain(modules).collect()
+    }
+
+    fn has_header_of(&self, tool: Tool, dir: &str) -> bool {
+        self.repo.cx.read(&format!("{dir}/{LOCK_FILE}")).starts_with(&lock_header(tool.name()))
+    }
+
+    /// The line of a move in a single root module.
+    fn move_line(&self, cause: &str) -> String {
+        format!("moving the lock files from `{}` to `{}` because of {cause}", self.old, self.new)
+    }
+}
+
+fn publish(fixture: &Fixture, versions: &[&str]) {
+    let age = |version| Duration::from_secs(if version == "1.0.0" { 90 * 86_400 } else { 60 });
+
+    for address in [DNS, NET] {
+        let add = |provider: ProviderSpec, version| provider.version(version).age(age(version));
+        fixture.registry.publish(&versions.iter().copied().fold(ProviderSpec::new(address), add));
+    }
+
+    let releases: Vec<_> = versions.iter().map(|version| (*version, "")).collect();
+    publish_module_releases(fixture, "far", &releases);
+    for &version in versions {
+        let date = json!({ "published_at": (Timestamp::now() - age(version)).to_string() });
+        fixture.registry.route(&format!("/v1/modules/{FAR}/{version}"), Reply::json(&date));
+    }
+}
+
+/// The entries for `addresses` in the registry of `tool`.
+fn entries_of(tool: Tool, addresses: &[&str], version: &str) -> Vec<String> {
+    addresses.iter().map(|address| format!("{}/{address} {version}", tool.default_host())).collect()
+}
+
+fn count_lines(outcome: &Outcome, parts: &[&str]) -> usize {
+    let lines = outcome.stderr.lines().chain(outcome.stdout.lines());
+    lines.filter(|line| parts.iter().all(|part| line.contains(part))).count()
+}
+
+#[test]
+fn lock_file_decides_the_tool_before_blocks_and_version_files() {
+    let cases = [
+        (Tool::Tofu, "app/cloud.tf", "terraform {\n  cloud {}\n}\n"),
+        (Tool::Tofu, ".terraform-version", "1.11.0"),
+        (Tool::Terraform, "app/main.tofu", ""),
+        (Tool::Terraform, "app/tests/a.tofutest.hcl", ""),
+    ];
+
+    for (old, name, text) in cases {
+        let fixture = MoveFixture::new(old, &ALL_VERSIONS);
+        let before = fixture.lock_files("app");
+        fixture.repo.cx.write(name, text);
+
+        fixture.run("install -C app").expect_code(0);
+
+        assert_eq!(fixture.lock_files("app"), before, "{name}");
+    }
+}
+
+#[test]
+fn detected_tool_replaces_no_entry() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    let before = fixture.lock_files("app");
+    fixture.repo.cx.write("app/more.tofu", "");
+
+    for command in ["install", "lock", "lock acme/dns", "upgrade", "mirror --root . --to ../m"] {
+        fixture
+            .run(&format!("{command} -C app"))
+            .expect_failure(exit_code::DIFFERENCE, "`more.tofu` suggests `tofu`");
+    }
+    let outcome = run_line(&fixture.repo, "outdated -C app").expect_code(exit_code::DIFFERENCE);
+
+    assert_snapshot!(outcome, @r"
+    code: 11
+    --- stdout
+    --- stderr
+    error: the lock files have entries for `terraform`, but `more.tofu` suggests `tofu`
+
+    hint: keep them with `--tool terraform`, or move them with `--tool tofu`
+    hint: to choose for one directory, or for the whole team, set `tool` in a `provender.hcl`
+    ");
+    assert_eq!(fixture.lock_files("app"), before);
+    assert!(!fixture.repo.cx.work_dir().join("app/.terraform").exists());
+    assert_eq!(fixture.target.registry.request_lines(), [""; 0]);
+}
+
+#[test]
+fn detected_tool_replaces_no_entry_of_the_module_lock() {
+    let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
+    fixture.remove(&format!("app/{LOCK_FILE}"));
+    fixture.repo.cx.write(".terraform-version", "1.11.0");
+    let before = fixture.lock_files("app");
+
+    for command in ["install", "lock", "upgrade"] {
+        fixture
+            .run(&format!("{command} -C app"))
+            .expect_failure(exit_code::DIFFERENCE, "`.terraform-version` suggests `terraform`");
+
+        assert_eq!(fixture.lock_files("app"), before, "{command}");
+    }
+}
+
+#[test]
+fn detected_tool_does_not_finish_a_partial_move() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    fixture.repo.cx.write("app/main.tf", PROVIDERS);
+    fixture.remove(&format!("app/{MODULE_LOCK}"));
+    fixture.run_for_new("lock acme/dns").expect_code(0);
+    let before = fixture.lock_files("app");
+
+    fixture.run("install -C app").expect_failure(exit_code::DIFFERENCE, "`--tool tofu`");
+    assert_eq!(fixture.lock_files("app"), before);
+
+    fixture.run_for_new("install").expect_code(0);
+    assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET], LOCKED));
+}
+
+#[test]
+fn provider_in_both_registries_keeps_both_entries_until_a_tool_is_named() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    fixture.repo.cx.write("app/main.tf", PROVIDERS);
+    fixture.remove(&format!("app/{MODULE_LOCK}"));
+
+    let path = format!("app/{LOCK_FILE}");
+    let of_terraform = fixture.repo.cx.read(&path);
+    fixture.run_for_new("lock").expect_code(0);
+    let of_tofu = fixture.repo.cx.read(&path).replace(&lock_header("tofu"), "");
+    let header = lock_header("terraform");
+    let both = [header.as_str(), &of_tofu, &of_terraform.replace(&header, "")].concat();
+    fixture.repo.cx.write(&path, &both);
+
+    for command in ["install", "install --locked", "lock", "lock --prune", "lock --check"] {
+        fixture.run(&format!("{command} -C app")).expect_code(0);
+        assert_eq!(fixture.repo.cx.read(&path), both, "{command}");
+    }
+
+    fixture.run_for_new("lock").expect_code(0);
+    assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET], LOCKED));
+}
+
+#[test]
+fn dropping_a_provider_with_an_explicit_host_is_no_move() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    let explicit = PROVIDERS.replace(DNS, &format!("{}/{DNS}", Tool::Tofu.default_host()));
+    fixture.repo.cx.write("other/main.tf", explicit);
+    fixture.run("lock -C other --tool terraform").expect_code(0);
+
+    fixture.repo.cx.write("other/main.tf", "provider \"net\" {}\n");
+    let outcome = fixture.run("lock -C other").expect_code(0);
+
+    assert_eq!(fixture.entries("other"), entries_of(Tool::Terraform, &[NET], "2.0.0"));
+    assert_eq!(count_lines(&outcome, &["moving"]), 0, "{outcome}");
+}
+
+#[test]
+fn move_keeps_all_versions_whatever_their_age() {
+    for (old, command) in Tool::ALL.into_iter().flat_map(|old| [(old, "install"), (old, "lock")]) {
+        let fixture = MoveFixture::new(old, &ALL_VERSIONS);
+
+        let outcome = fixture.run_for_new(&format!("{command} --min-age 7d")).expect_code(0);
+
+        assert_eq!(fixture.entries("app"), entries_of(fixture.new, &[DNS, NET, FAR], LOCKED));
+        assert_eq!(count_lines(&outcome, &[&fixture.move_line("`--tool`")]), 1, "{outcome}");
+        for text in ["warning", "no longer required", "->"] {
+            assert_eq!(count_lines(&outcome, &[text]), 0, "{outcome}");
+        }
+        fixture.run("lock -C app --check").expect_code(0);
+    }
+}
+
+#[test]
+fn missing_version_is_replaced_within_its_major_version_and_printed() {
+    let cases = [
+        (["1.0.0", "1.2.0", "2.0.0"].as_slice(), "1.2.0"),
+        (&["1.0.0", "2.0.0"], "1.0.0"),
+        (&["2.0.0"], "2.0.0"),
+    ];
+
+    for (versions, expected) in cases {
+        for (old, command) in [(Tool::Terraform, "install"), (Tool::Tofu, "lock")] {
+            let fixture = MoveFixture::new(old, versions);
+
+            let outcome = fixture.run_for_new(command).expect_code(0);
+
+            assert_eq!(fixture.entries("app"), entries_of(fixture.new, &[DNS, NET, FAR], expected));
+            let change = format!("{LOCKED} -> {expected}");
+            assert_eq!(count_lines(&outcome, &["~ ", &change]), 3, "{outcome}");
+        }
+    }
+}
+
+#[test]
+fn denied_version_fails_a_move() {
+    for address in [DNS, FAR] {
+        let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+        let before = fixture.lock_files("app");
+        fixture.repo.cx.write("provender.hcl", format!("deny \"{address}@{LOCKED}\" {{}}\n"));
+
+        let outcome = fixture.run_for_new("lock");
+
+        assert_eq!(count_lines(&outcome, &[address, "denied"]), 1, "{outcome}");
+        assert_eq!(fixture.lock_files("app"), before);
+    }
+}
+
+#[test]
+fn upgrade_starts_from_the_version_of_the_other_tool() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+
+    let outdated = run_line(&fixture.repo, "outdated -C app --tool tofu").expect_code(0);
+    assert_eq!(count_lines(&outdated, &[LOCKED, "1.2.0", "2.0.0"]), 3, "{outdated}");
+
+    let preview = fixture.run_for_new("upgrade --dry-run").expect_code(0);
+    assert_eq!(count_lines(&preview, &["would move", "`terraform` to `tofu`"]), 1, "{preview}");
+
+    let outcome = fixture.run_for_new("upgrade").expect_code(0);
+    assert_eq!(count_lines(&outcome, &["~ ", "1.1.0 -> 1.2.0"]), 3, "{outcome}");
+    assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET, FAR], "1.2.0"));
+}
+
+#[test]
+fn upgrade_says_that_the_new_registry_lacks_the_version() {
+    for version in ["1.0.0", "2.0.0"] {
+        let fixture = MoveFixture::new(Tool::Terraform, &[version]);
+        let before = fixture.lock_files("app");
+
+        let outcome = fixture.run_for_new("upgrade").expect_code(exit_code::NOT_FOUND);
+
+        assert_eq!(count_lines(&outcome, &["1.1.0 is not available for `tofu`"]), 3, "{outcome}");
+        assert_eq!(fixture.lock_files("app"), before);
+    }
+}
+
+#[test]
+fn mirror_for_both_tools_lets_a_move_keep_its_versions() {
+    for old in Tool::ALL {
+        let fixture = MoveFixture::new(old, &ALL_VERSIONS);
+
+        let outcome = fixture.run("mirror --root app --tool both --to m").expect_code(0);
+        assert_eq!(count_lines(&outcome, &["warning"]), 0, "{outcome}");
+
+        // Newer versions in the mirror neither displace the locked ones, nor get selected.
+        fixture.run(&format!("mirror {DNS} {NET} {FAR} --tool both --to m")).expect_code(0);
+        run_line(&fixture.repo, "mirror prune m --root app --tool both --yes").expect_code(0);
+        fixture.run("mirror verify m --root app --tool both").expect_code(0);
+
+        fixture.run_for_new("lock --mirror ../m --offline").expect_code(0);
+        assert_eq!(fixture.entries("app"), entries_of(fixture.new, &[DNS, NET, FAR], LOCKED));
+    }
+}
+
+/// `docs/concepts/tool.md` shows this output.
+#[test]
+fn move_of_a_repository_lists_its_packages() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    fixture.target.registry.publish(&ProviderSpec::new(DNS).version("1.2.0").version("2.0.0"));
+    for name in ["main.tf", LOCK_FILE, MODULE_LOCK] {
+        fixture.repo.cx.write(&format!("web/{name}"), fixture.repo.cx.read(&format!("app/{name}")));
+    }
+
+    let outcome = fixture.run(&format!("lock --recursive --tool tofu --platform {MACOS}"));
+
+    assert_snapshot!(outcome, @r"
+    code: 0
+    --- stdout
+    wrote .terraform.lock.hcl in app, web
+    wrote .provender.lock.hcl in app, web
+    locked 4 provider packages (5.5 KiB) and 1 module in 2 root modules
+    --- stderr
+    moving 2 root modules from `terraform` to `tofu` because of `--tool`
+    ~ acme/dns 1.1.0 -> 1.2.0 (darwin_arm64, linux_amd64; 2 root modules)
+    + hashicorp/net 1.1.0 (darwin_arm64, linux_amd64; 2 root modules)
+    + module acme/far/any 1.1.0 (2 calls)
+    ");
+}
+
+#[test]
+fn move_prints_one_line_with_its_cause() {
+    let mut fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    fixture.repo.cx.write("other/main.tf", PROVIDERS);
+    fixture.copy_lock_file("other");
+
+    fixture.repo.cx.write("provender.hcl", "tool = \"tofu\"\n");
+    let outcome = fixture.run("lock --recursive").expect_code(0);
+    let line = "moving 2 root modules from `terraform` to `tofu` because of `provender.hcl`";
+    assert_eq!(count_lines(&outcome, &["moving"]), 1, "{outcome}");
+    assert_eq!(count_lines(&outcome, &[line]), 1, "{outcome}");
+
+    fixture.repo.cx.env("PROVENDER_TOOL", "terraform");
+    let outcome = fixture.run("install -C other").expect_code(0);
+    let line = "from `tofu` to `terraform` because of `PROVENDER_TOOL`";
+    assert_eq!(count_lines(&outcome, &[line]), 1, "{outcome}");
+}
+
+#[test]
+fn move_warns_about_lost_platforms() {
+    let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
+    fixture.run(&format!("lock -C app --platform {MACOS}")).expect_code(0);
+
+    let outcome = fixture.run_for_new("lock").expect_code(0);
+
+    assert_eq!(count_lines(&outcome, &["warning", "lack platforms"]), 1, "{outcome}");
+}
+
+#[cfg(unix)]
+#[test]
+fn exec_shows_a_move_and_its_changed_versions_in_captured_output() {
+    use provender_test_support::fixtures::basic::write_program;
+
+    let fixture = MoveFixture::new(Tool::Terraform, &["1.2.0", "2.0.0"]);
+    write_program(&fixture.repo, "bin/tofu", "exit 0");
+
+    let outcome = run_line(&fixture.repo, "exec -- tofu -chdir=app init").expect_code(0);
+
+    let line = fixture.move_line("the program under `exec`");
+    assert_eq!(count_lines(&outcome, &[&line]), 1, "{outcome}");
+    assert_eq!(count_lines(&outcome, &["~ ", "1.1.0 -> 1.2.0"]), 3, "{outcome}");
+
+    // `exec` never writes the module lock.
+    let expected =
+        [entries_of(Tool::Tofu, &[DNS, NET], "1.2.0"), entries_of(fixture.old, &[FAR], LOCKED)];
+    assert_eq!(fixture.entries("app"), expected.concat());
+    assert_eq!(count_lines(&outcome, &["provender lock", "--tool tofu"]), 1, "{outcome}");
+}
+
+#[test]
+fn unit_that_cannot_be_read_does_not_move() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    fixture.add_unit("${get_env(\"UP\", \"..\")}/module");
+    let before = fixture.lock_files("live");
+
+    for command in ["lock", "lock acme/dns", "upgrade"] {
+        fixture
+            .run(&format!("{command} -C live --tool tofu"))
+            .expect_failure(exit_code::DIFFERENCE, "add `--allow-env UP`");
+
+        assert_eq!(fixture.lock_files("live"), before, "{command}");
+    }
+
+    // `install` writes no lock file for a unit.
+    fixture.run("install -C live --tool tofu").expect_code(0);
+
+    fixture.run("lock -C live --tool tofu --allow-env UP").expect_code(0);
+    assert_eq!(fixture.entries("live"), entries_of(Tool::Tofu, &[DNS, NET], LOCKED));
+}
+
+#[test]
+fn root_module_with_unknown_syntax_does_not_move() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    let before = fixture.lock_files("app");
+    fixture.repo.cx.write("app/new.tf", "library \"names\" {\n  source = \"acme/names/any\"\n}\n");
+
+    for command in ["install", "lock"] {
+        fixture.run_for_new(command).expect_failure(exit_code::DIFFERENCE, "cannot move to `tofu`");
+
+        assert_eq!(fixture.lock_files("app"), before, "{command}");
+    }
+}
+
+#[test]
+fn providers_only_installs_without_a_move_if_modules_are_missing() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    let before = fixture.lock_files("app");
+
+    let outcome = fixture.run_for_new("install --providers-only").expect_code(0);
+
+    assert_eq!(fixture.lock_files("app"), before);
+    assert_eq!(count_lines(&outcome, &["+ ", LOCKED]), 2, "{outcome}");
+    assert_eq!(count_lines(&outcome, &["note", "provender lock"]), 1, "{outcome}");
+}
+
+#[test]
+fn unit_takes_only_the_versions_from_the_lock_file_of_its_source() {
+    // Terragrunt's default is OpenTofu, so the unit needs no option for its first lock file.
+    for line in ["lock -C live --tool tofu", "lock -C live"] {
+        let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+        fixture.add_unit("../module");
+        fixture.repo.cx.write("module/main.tf", "provider \"net\" {}\n");
+        fixture.remove(&format!("live/{LOCK_FILE}"));
+        fixture.copy_lock_file("module");
+
+        fixture.run(line).expect_code(0);
+
+        assert_eq!(fixture.entries("live"), entries_of(Tool::Tofu, &[NET], LOCKED), "{line}");
+        assert_eq!(fixture.entries("module"), entries_of(Tool::Terraform, &[DNS, NET], LOCKED));
+        fixture.run("lock -C live --check").expect_code(0);
+    }
+}
+
+#[test]
+fn provider_under_development_moves_too() {
+    let mut fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
+    fixture.configure(&format!(
+        "provider_installation {{\n dev_overrides {{\n \"{DNS}\" = \"dev\"\n }}\n direct {{}}\n}}\n"
+    ));
+
+    fixture.run_for_new("install").expect_code(0);
+
+    assert_eq!(fixture.entries("app"), entries_of(Tool::Terraform, &[DNS, NET, FAR], LOCKED));
+    fixture.run("install -C app --locked").expect_code(0);
+}
+
+#[test]
+fn header_moves_with_the_module_lock_or_not_at_all() {
+    for command in ["install", "lock"] {
+        let fixture = MoveFixture::new(Tool::Terraform, &[]);
+        fixture.repo.cx.write("app/main.tf", call("far", FAR));
+        fixture.run("lock -C app").expect_code(0);
+
+        fixture.run_for_new(command).expect_code(exit_code::NOT_FOUND);
+        assert!(fixture.has_header_of(Tool::Terraform, "app"), "{command}");
+
+        publish(&fixture.target, &ALL_VERSIONS);
+        fixture.run_for_new(command).expect_code(0);
+        assert!(fixture.has_header_of(Tool::Tofu, "app"), "{command}");
+        fixture.run("lock -C app --check").expect_code(0);
+    }
+}
+
+#[test]
+fn unused_entry_that_stays_for_a_state_leaves_no_move_open() {
+    let fixture = MoveFixture::new(Tool::Terraform, &[LOCKED]);
+    fixture.repo.cx.write("app/main.tf", call("far", FAR) + "provider \"net\" {}\n" + BACKEND);
+    fixture.run_for_new("lock").expect_code(0);
+
+    // In an open move, the failure of the module would keep the provider from being upgraded.
+    fixture.target.registry.publish(&ProviderSpec::new(NET).version(LOCKED).version("1.2.0"));
+    fixture.target.registry.route(&format!("/v1/modules/{FAR}/versions"), Reply::status(404));
+    let outcome = fixture.run("upgrade -C app").expect_code(exit_code::NOT_FOUND);
+
+    assert_eq!(count_lines(&outcome, &["moving"]), 0, "{outcome}");
+    let expected = [
+        entries_of(Tool::Tofu, &[NET], "1.2.0"),
+        entries_of(Tool::Terraform, &[DNS], LOCKED),
+        entries_of(Tool::Tofu, &[FAR], LOCKED),
+    ];
+    assert_eq!(fixture.entries("app"), expected.concat());
+}
