@@ -31,7 +31,7 @@ use provender_packages::report::{
     Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
 };
 
-use crate::hash_owners::{HashOwners, LockCoverage};
+use crate::hash_owners::{HashOwners, LockCoverage, has_checksums};
 use crate::lock::hasher::{HashLookup, PackageHasher};
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::PlatformDetector;
@@ -333,7 +333,8 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    /// Skips the unpublished packages, except where a version has none of the requested platforms.
+    /// Skips the unpublished packages, except where a version has none of the requested platforms,
+    /// or where it [`breaks_this_machine`].
     fn record_unpublished(&self) {
         let unpublished = self.unpublished.take();
 
@@ -344,7 +345,8 @@ impl<'a> LockRun<'a, '_> {
             };
 
             for state in &package.states {
-                if state.root.platforms.iter().all(is_unpublished) {
+                if state.root.platforms.iter().all(is_unpublished) || breaks_this_machine(state, id)
+                {
                     record_error(state, id, &package.error);
                 } else {
                     tracing::warn!("{}", package.warning);
@@ -542,6 +544,21 @@ impl<'a> LockRun<'a, '_> {
         let outcome = PackageOutcome::new(id.clone(), action, verdict, hashed.size);
         state.record(outcome, Some(lock));
     }
+}
+
+/// Whether `init` would stop working on this machine if the version of the missing package `id`
+/// replaced the locked one. Without the publisher's checksums, nothing shows that the package is
+/// unpublished, so the mirror probably just lacks it.
+fn breaks_this_machine(state: &LockingState<'_>, id: &PackageId) -> bool {
+    let locks = state.resolved.locks();
+    let is_locked =
+        locks.on_disk.providers.get(&id.addr).is_some_and(|old| old.version == id.version);
+    let replaces_entry = !is_locked && locks.provider_version(&id.addr).is_some();
+
+    replaces_entry
+        && id.platform == Platform::current()
+        && state.root.platforms.contains(&id.platform)
+        && !has_checksums(&state.new_hashes(id))
 }
 
 /// Records that a package could not be hashed. That is a failure unless the run can do without the

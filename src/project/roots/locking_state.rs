@@ -168,6 +168,14 @@ impl<'r> LockingState<'r> {
         self.existing_lock(id).or(self.inherited_lock(id)).map_or(&[], |lock| &lock.hashes)
     }
 
+    /// The hashes that the new locks have for the version of `id` so far.
+    pub(crate) fn new_hashes(&self, id: &PackageId) -> Vec<PackageHash> {
+        let results = self.results.borrow();
+        let lock = results.locks.as_ref().and_then(|locks| locks.providers.get(&id.addr));
+        let lock = lock.filter(|lock| lock.version == id.version);
+        lock.map(|lock| lock.hashes.clone()).unwrap_or_default()
+    }
+
     /// The rules by which `command` changes the entry of package `id`.
     pub(crate) fn hash_rules(&self, command: HashCommand, id: &PackageId) -> HashRules<'_> {
         HashRules { tool: self.tool(), command, locked: self.existing_hashes(id) }

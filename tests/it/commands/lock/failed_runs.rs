@@ -3,10 +3,10 @@
 use std::fs;
 
 use provender_configuration::lockfile::ProviderLocks;
-use provender_foundation::address::Tool;
+use provender_foundation::address::{Platform, Tool};
 use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::names::{
-    LINUX, LOCK_FILE, MACOS, MODULE_LOCK, TERRAFORM_HOST, TOFU_HOST,
+    HOST, LINUX, LOCK_FILE, MACOS, MODULE_LOCK, TERRAFORM_HOST, TOFU_HOST,
 };
 use provender_test_support::fixtures::upgrade::publish_module_releases;
 use provender_test_support::module::call;
@@ -228,4 +228,32 @@ fn exec_does_not_change_the_tool_if_a_module_fails() {
         .expect_failure(1, "cannot install module `far`");
 
     assert_eq!(lock_files(&fixture, "app"), before);
+}
+
+#[test]
+fn upgrade_fails_only_if_a_plain_mirror_lacks_the_platform_of_this_machine() {
+    let own = Platform::current().to_string();
+    let other = "plan9_arm";
+
+    for (published, code) in [(other, exit_code::NOT_FOUND), (own.as_str(), 0)] {
+        let mut fixture = Fixture::standard();
+        let block = fixture.filesystem_mirror("");
+        fixture.methods(&block);
+        fixture.root([("acme/net", "")]);
+        let add_package = |version: &str, platform: &str| {
+            let dir = format!("mirror/{HOST}/acme/net/{version}/{platform}");
+            fixture.cx.write(&format!("{dir}/terraform-provider-net"), &dir);
+        };
+        let lock = |more| run_line(&fixture, &format!("lock --platform {own},{other}{more}"));
+
+        // A first lock has nothing to break, so it only warns.
+        add_package("1.0.0", other);
+        lock("").expect_code(0);
+        add_package("1.0.0", &own);
+        add_package("1.1.0", published);
+
+        lock(" --upgrade").expect_code(code);
+
+        assert_eq!(fixture.lock_file().unwrap().contains("1.1.0"), code == 0);
+    }
 }
