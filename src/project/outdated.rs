@@ -130,7 +130,7 @@ fn check_error(rows: &[UpgradeCandidates], options: &OutdatedOptions<'_>) -> Opt
     // `upgrade` also raises constraints, so it can change a root module that has passed the check.
     // With addresses, the rows do not show all of those changes.
     let mut changed =
-        rows.iter().filter(|row| row.can_upgrade()).filter_map(|row| row.root.as_ref());
+        rows.iter().filter(|row| row.changes_version()).filter_map(|row| row.root.as_ref());
     let changes_others =
         !options.addresses.is_empty() || changed.any(|root| !failed.contains(root));
 

@@ -88,6 +88,17 @@ impl Release {
         Self { name, version, is_denied: false, deprecation: None, kind }
     }
 
+    /// Whether a move from `current` to this release is an upgrade. Commits have no order, but the
+    /// head of a branch is its newest one.
+    pub(super) fn is_newer_than(&self, current: Option<&Self>) -> bool {
+        match self.kind {
+            ReleaseKind::Commit | ReleaseKind::Reference => Some(self) != current,
+            ReleaseKind::Provider { .. } | ReleaseKind::Module | ReleaseKind::Tag { .. } => {
+                Some(self) > current
+            }
+        }
+    }
+
     pub(crate) fn from_provider(version: &Version) -> Self {
         Self::with_platforms(version, Vec::new())
     }

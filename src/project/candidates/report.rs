@@ -43,7 +43,7 @@ pub struct UpgradeCandidates {
     pub held_back: Option<HeldBackRelease>,
     /// Why the module is not checked for newer versions.
     pub unchecked: Option<&'static str>,
-    /// Whether the dependency can move to another version within its constraints.
+    /// Whether the dependency can move to a newer version within its constraints.
     pub is_behind: bool,
     /// Whether the provider keeps its version, because some of its constraints are unknown.
     has_unknown_constraints: bool,
@@ -54,8 +54,13 @@ pub struct UpgradeCandidates {
 }
 
 impl UpgradeCandidates {
-    /// Whether `upgrade` changes its version.
+    /// Whether `upgrade` selects a newer version.
     pub fn can_upgrade(&self) -> bool {
+        self.compatible.as_ref().is_some_and(|release| release.is_newer_than(self.current.as_ref()))
+    }
+
+    /// Whether `upgrade` selects another version. It is an older one if the constraints need that.
+    pub fn changes_version(&self) -> bool {
         self.compatible.is_some() && self.compatible != self.current
     }
 
@@ -122,7 +127,7 @@ impl UpgradePlan<'_> {
             let choice = choice.filter(|choice| choice.dependency.package == dependency.package);
 
             let row = self.row(dependency, choice);
-            if dependency.is_selected() || row.can_upgrade() {
+            if dependency.is_selected() || row.changes_version() {
                 rows.push(row);
             }
         }
@@ -157,7 +162,7 @@ impl UpgradePlan<'_> {
             let is_stuck = choice.is_some_and(|choice| {
                 choice.rejection(allowed).is_some() && choice.new_release().is_none()
             });
-            dependency.current.as_ref() != Some(allowed) && !is_stuck
+            allowed.is_newer_than(dependency.current.as_ref()) && !is_stuck
         });
 
         let constraints = match dependency.requirement() {

@@ -68,6 +68,7 @@ impl OutdatedTable {
 
         self.shows_all
             || is_outdated(row)
+            || row.changes_version()
             || row.has_new_major()
             || row.held_back.is_some()
             || row.deprecation.is_some()
@@ -105,7 +106,7 @@ impl OutdatedTable {
     }
 }
 
-/// Whether `upgrade` or `lock --upgrade` selects another version.
+/// Whether `upgrade` or `lock --upgrade` selects a newer version.
 fn is_outdated(row: &UpgradeCandidates) -> bool {
     row.can_upgrade() || row.is_behind
 }

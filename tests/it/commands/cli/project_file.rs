@@ -328,7 +328,8 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     }
     assert_eq!(fixture.lock_file(), lock_file);
 
-    let outcome = fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
+    // The replacement is older, so it is no upgrade.
+    let outcome = fixture.run(["outdated", "--check"]).expect_code(0);
     assert!(outcome.stderr.contains(DENIED), "{outcome}");
 
     let allow = format!("{}allow \"{NET}@2.1.0\" {{ reason = \"fixed\" }}\n", deny());
