@@ -136,7 +136,6 @@ impl<'r> LockPlan<'r> {
             Ok(WriteOutcome::Written) => {
                 state.mark_written();
                 state.record_written_locks(&new);
-                self.note_removed_providers();
                 self.note_copied_hashes(&new);
             }
             Ok(WriteOutcome::WouldChange) => state.add_difference(self.provider_difference(&new)),
@@ -164,14 +163,6 @@ impl<'r> LockPlan<'r> {
     /// The directory of the unit's source, if the unit uses one of its lock files.
     fn source_dir(&self) -> Option<&Path> {
         self.state.root.module.lock_files.both().into_iter().find_map(LockFilePath::source_dir)
-    }
-
-    fn note_removed_providers(&self) {
-        for addr in self.diff.unused_providers() {
-            let text = format!("removed `{addr}`, which is no longer required");
-            let for_all = format!("removed `{addr}` where it is no longer required");
-            self.state.options.reporter.note_in_root(&text.into(), Some(&for_all));
-        }
     }
 
     /// Prints a note if the `new` locks have hashes from a unit's source. Its author may have added

@@ -416,8 +416,24 @@ impl<'r> LockingState<'r> {
         self.results.borrow_mut().unattributed.insert((id.addr.clone(), id.version.clone()));
     }
 
-    /// Records what [`report_written_locks`] needs to know about the `new` locks.
+    /// Names the providers that the `new` locks no longer have, except those that have moved.
+    fn note_removed_providers(&self, new: &ProviderLocks) {
+        for addr in self.resolved.locks().on_disk.providers.keys() {
+            if new.providers.contains_key(addr) || self.resolved.tool_change().replaces(addr) {
+                continue;
+            }
+
+            let text = format!("removed `{addr}`, which is no longer required");
+            let for_all = format!("removed `{addr}` where it is no longer required");
+            self.options.reporter.note_in_root(&text.into(), Some(&for_all));
+        }
+    }
+
+    /// Notes the entries that the written `new` locks remove, and records what
+    /// [`report_written_locks`] needs to know about them.
     pub(crate) fn record_written_locks(&self, new: &ProviderLocks) {
+        self.note_removed_providers(new);
+
         let platforms = |lock: &ProviderLock| {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };

@@ -114,16 +114,11 @@ impl LockDiff {
         self.providers.iter().filter(|(_, change)| change.is_removal()).map(|(addr, _)| addr)
     }
 
-    /// The providers whose entries are removed, and get no counterpart.
-    pub(crate) fn unused_providers(&self) -> impl Iterator<Item = &ProviderAddr> {
-        let unused = self.providers.iter().filter(|(_, change)| *change == ProviderChange::Remove);
-        unused.map(|(addr, _)| addr)
-    }
-
     /// Completes a `lock` command so that it makes these changes in any checkout. Another one may
     /// have files that git ignores, such as a generated backend, and would keep an unused provider.
     pub(crate) fn repair_command(&self, lock: LockSuggestion) -> LockSuggestion {
-        LockSuggestion { prunes: self.unused_providers().next().is_some(), ..lock }
+        let has_unused = self.providers.iter().any(|(_, change)| *change == ProviderChange::Remove);
+        LockSuggestion { prunes: has_unused, ..lock }
     }
 
     /// One clause for each change of the dependency lock file.
