@@ -87,6 +87,8 @@ pub struct Settings {
 
     /// Whether the command works on all root modules in `--chdir` and below.
     pub is_recursive: bool,
+    /// Whether the command line says so with `--recursive`. Otherwise only a project file does.
+    pub has_recursive_option: bool,
     /// The directories of `--root`, as absolute paths.
     pub roots: Vec<PathBuf>,
     /// Directories that a recursive command skips: those of the project files and of `--exclude`.
@@ -150,6 +152,7 @@ impl Settings {
             default_tool: default_tool(options, environment, project)?,
             second_tool: options.tools.get(1).copied(),
             is_recursive: is_recursive(options, project)?,
+            has_recursive_option: options.recursion == Recursion::On,
             excluded: [&project.excluded(dir), options.excluded].concat(),
             exclude_option: options.excluded.to_vec(),
             variables: resolve_variables(options.variables, dir)?,

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use provender_configuration::{RootModule, RootModuleKind};
+use provender_configuration::{RootModule, RootModuleKind, is_configuration_file};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, ReasonKind, Suggestion, UserDisplay, hint,
 };
-use provender_foundation::fs::ResolvedPath;
+use provender_foundation::fs::{self, ResolvedPath};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Action, Summary, WriteMode};
@@ -70,6 +70,7 @@ async fn find_and_install_roots(
 
     let roots = found.with_sources(context).await;
     ensure_separate_data_dirs(roots.iter().map(|root| &root.module))?;
+    note_skipped_current_dir(context, &roots);
 
     // Mark before the first lock file is written, so that the run after a killed one finds the same
     // root modules.
@@ -222,6 +223,23 @@ pub(crate) fn unlocked_modules_note(summary: &Summary) -> Option<Hint> {
 
     (has_changed && has_unlocked)
         .then(|| hint!("note: some modules are not locked; ", Suggestion::lock(), " locks them"))
+}
+
+/// Says so if a project file has turned a plain `install` into a search that skips the module in the
+/// current directory. The user probably expects that module to be installed, as with `init`.
+fn note_skipped_current_dir(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) {
+    let is_implied_search = context.settings.is_recursive && !context.settings.has_recursive_option;
+    let is_current = |root: &ConfiguredRoot<'_>| root.name.as_deref() == Some(".");
+    if !is_implied_search || roots.iter().any(is_current) {
+        return;
+    }
+
+    let names = fs::file_names(&context.dir).unwrap_or_default();
+    if names.iter().any(|name| is_configuration_file(name)) {
+        context.note(
+            "note: the search for root modules has skipped the current directory; to install it, add `--no-recursive`",
+        );
+    }
 }
 
 fn note_cache_only_roots(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) {
