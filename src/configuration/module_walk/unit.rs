@@ -51,6 +51,22 @@ impl WalkedUnit {
 }
 
 impl ModuleWalk {
+    /// Whether any file of `root` itself was read, where `root` is the start of this walk.
+    ///
+    /// Since 1.15, Terraform also initializes a directory that has only tests. Those of a unit do not
+    /// count, because they are read even if its source is not.
+    pub fn has_root_files(&self, root: &RootModule) -> bool {
+        let Some(module) = self.modules.get("") else { return false };
+
+        let accepts_only_tests = root.tool == Tool::Terraform && !root.is_cache_only();
+        !module.scan.declarations.files.is_empty() || (self.has_root_tests() && accepts_only_tests)
+    }
+
+    /// Whether the root module has test files.
+    pub fn has_root_tests(&self) -> bool {
+        self.modules.get("").is_some_and(|module| module.scan.declarations.has_tests)
+    }
+
     /// Whether the walk starts from a unit with parts that cannot be computed. The root module may
     /// then have more calls and requirements than the walk finds.
     pub fn has_unknown_parts(&self) -> bool {

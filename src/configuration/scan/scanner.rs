@@ -63,6 +63,8 @@ pub struct Declarations {
     pub(crate) has_provider_block: bool,
     /// The configuration files without test files. Empty for a root module without configuration.
     pub files: Vec<PathBuf>,
+    /// Whether the module has test files. Only those of a root module are read.
+    pub(crate) has_tests: bool,
 }
 
 /// Scans the module in `directory`, including the test files of a root module, but not the modules
@@ -263,6 +265,7 @@ impl Scanner<'_> {
                 state: module.state,
                 has_provider_block: !module.providers.is_empty(),
                 files: config_files.map(|file| self.directory.join(&file.path)).collect(),
+                has_tests: !files.tests.is_empty(),
             }),
             variables: module.variables,
             locals: module.locals,

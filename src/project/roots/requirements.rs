@@ -79,7 +79,7 @@ impl ConfigRequirements {
         warnings: WarningMode,
     ) -> Result<Self, Diagnostic> {
         let graph = walk.graph();
-        let unresolved = UnresolvedConfig::new(&walk, &graph);
+        let unresolved = UnresolvedConfig::new(root, &walk, &graph);
 
         // The backends of units and stacks are not in their configuration files.
         let backend = if root.is_cache_only() {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use provender_configuration::lockfile::{ModuleLock, ProviderLocks};
 use provender_configuration::{
-    DependencyGraph, ModuleWalk, UnresolvedPart, UnresolvedPartKind, UnresolvedUnitPart,
+    DependencyGraph, ModuleWalk, RootModule, UnresolvedPart, UnresolvedPartKind, UnresolvedUnitPart,
 };
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
@@ -41,19 +41,19 @@ pub(crate) struct UnknownSource {
 }
 
 impl UnresolvedConfig {
-    /// Collects the parts that a finished `walk` could not read. `graph` is the graph of that walk.
-    pub(super) fn new(walk: &ModuleWalk, graph: &DependencyGraph) -> Self {
+    /// Collects the parts that a finished `walk` from `root` could not read. `graph` is the graph of
+    /// that walk.
+    pub(super) fn new(root: &RootModule, walk: &ModuleWalk, graph: &DependencyGraph) -> Self {
         let unavailable = graph.calls().filter(|(_, module, _)| !module.is_read);
         let mut calls: BTreeSet<_> = unavailable.map(|(key, ..)| key.to_string()).collect();
         calls.extend(walk.failures.iter().map(|failure| failure.key.clone()));
 
-        let root = walk.modules.get("");
         Self {
             calls,
             unknown_sources: Vec::new(),
             parts: walk.unresolved_parts(),
             unit_parts: walk.unknown_parts().to_vec(),
-            is_everything: root.is_none_or(|root| root.scan.declarations.files.is_empty()),
+            is_everything: !walk.has_root_files(root),
             has_unknown_blocks: walk.has_unknown_blocks(),
         }
     }

@@ -684,16 +684,15 @@ fn fingerprint_new_package(package: &ConfinedPath) -> Option<String> {
 /// Fails if the root module cannot be read or contains no configuration files.
 pub fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
-    let is_empty =
-        walk.modules.get("").is_some_and(|module| module.scan.declarations.files.is_empty());
+    let is_empty = walk.modules.contains_key("") && !walk.has_root_files(root);
     if is_empty && !walk.has_unknown_parts() && walk.unresolved_parts().is_empty() {
-        return Err(no_configuration(root));
+        return Err(no_configuration(root, walk.has_root_tests()));
     }
 
     Ok(walk)
 }
 
-fn no_configuration(root: &RootModule) -> Diagnostic {
+fn no_configuration(root: &RootModule, has_tests: bool) -> Diagnostic {
     let dir = root.dir.user_display().to_string();
     let search = if dir == "." {
         "add `--recursive`".to_owned()
@@ -703,6 +702,9 @@ fn no_configuration(root: &RootModule) -> Diagnostic {
 
     let hint = if has_stack_file(&root.dir) {
         format!("for the units of this stack, run `terragrunt stack generate`, and {search}")
+    } else if !root.is_unit() && has_tests {
+        "only Terraform accepts a directory with only tests; for OpenTofu, add an empty `main.tf`"
+            .to_owned()
     } else if !root.is_unit() && root.lock_files.any_exists() {
         let files = root.lock_files.both().into_iter().filter(|file| file.exists());
         let names: Vec<_> =

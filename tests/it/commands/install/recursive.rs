@@ -564,3 +564,41 @@ fn root_modules_of_a_repository_share_one_copy() {
         }
     }
 }
+
+#[test]
+fn search_that_only_the_project_file_asks_for_says_that_it_skips_the_current_directory() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("provender.hcl", "recursive = true\n");
+    fixture.root([("acme/net", "")]);
+    fixture.cx.write("example/main.tf", "module \"it\" { source = \"../\" }\n");
+    fixture.backend_in("example");
+
+    let implied = fixture.install([]).expect_code(0);
+    assert!(implied.stderr.contains("to install it, add `--no-recursive`"), "{implied}");
+
+    let explicit = recursive(&fixture, []).expect_code(0);
+    assert!(!explicit.stderr.contains("--no-recursive"), "{explicit}");
+
+    assert_eq!(fixture.lock_file(), None);
+    fixture.install(["--no-recursive"]).expect_code(0);
+    assert!(fixture.lock_file().is_some());
+}
+
+#[test]
+fn directory_with_only_tests_is_a_root_module_for_terraform() {
+    let fixture = Fixture::standard();
+    fixture.root_in("modules/a", [("acme/net", "")]);
+    let test = "run \"a\" {\n  module {\n    source = \"./modules/a\"\n  }\n}\n";
+    fixture.cx.write("tests/a.tftest.hcl", test);
+
+    fixture.install(["--tool", "tofu"]).expect_failure(exit_code::LOCAL, "add an empty `main.tf`");
+    assert_eq!(fixture.lock_file(), None);
+
+    fixture.install(["--tool", "terraform"]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("acme/net"));
+
+    fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
+    recursive(&fixture, ["--locked"]).expect_code(0);
+    assert!(fixture.cx.work_dir().join(".terraform/providers").is_dir());
+}
