@@ -22,6 +22,7 @@ pub(crate) struct HintArguments {
     /// The directories of `mirror --root`, which `RunOptions::roots` may lack.
     roots: Vec<PathBuf>,
     mirror_role: MirrorRole,
+    is_mirrored_by_roots: bool,
 }
 
 impl HintArguments {
@@ -40,6 +41,11 @@ impl HintArguments {
 
     pub(crate) fn with_mirror_role(self, mirror_role: MirrorRole) -> Self {
         Self { mirror_role, ..self }
+    }
+
+    /// See [`RunArguments::is_mirrored_by_roots`].
+    pub(crate) fn mirrored_by_roots_if(self, is_mirrored_by_roots: bool) -> Self {
+        Self { is_mirrored_by_roots, ..self }
     }
 
     pub(crate) fn flag(mut self, flag: &str, is_set: bool) -> Self {
@@ -92,6 +98,7 @@ pub(crate) fn run_arguments(
         secret_options.push("--var");
     }
 
+    let project_platforms = context.project.platforms().into_iter().flatten();
     let min_age = options.min_age.map(|age| format!("--min-age {}s", age.as_secs()));
     RunArguments {
         subcommand: own.subcommand,
@@ -100,6 +107,8 @@ pub(crate) fn run_arguments(
         source,
         secret_options,
         platforms: own.platforms.clone(),
+        project_platforms: project_platforms.map(ToString::to_string).collect(),
+        is_mirrored_by_roots: own.is_mirrored_by_roots && context.policy().rules.direct.is_empty(),
         selection: selection_options(own, options, context),
         root_count: 0,
     }

@@ -39,7 +39,7 @@ pub(crate) struct ExecArgs {
 impl ExecArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            own: HintArguments::new("exec", &[], &[]),
+            own: HintArguments::new("exec", &[], &[]).mirrored_by_roots_if(true),
             expiry: self.expiry,
             source: self.source.source(),
             ..CommandOptions::default()

@@ -107,6 +107,7 @@ impl InstallArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
             own: HintArguments::new("install", &[], &self.platform)
+                .mirrored_by_roots_if(!self.installs_addresses() && !self.upgrade)
                 .flag("--upgrade", self.upgrade)
                 .flag("--locked", self.locked)
                 .flag("--providers-only", self.providers_only)

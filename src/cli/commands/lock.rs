@@ -105,6 +105,7 @@ impl LockArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
             own: HintArguments::new("lock", &self.addresses, &self.platform)
+                .mirrored_by_roots_if(!self.upgrade)
                 .flag("--upgrade", self.upgrade)
                 .flag("--allow-downgrade", self.allow_downgrade)
                 .flag("--prune", self.prune)

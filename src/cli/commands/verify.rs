@@ -75,7 +75,9 @@ impl VerifyArgs {
         };
 
         CommandOptions {
-            own: HintArguments::new("verify", &[], &self.platform).with_mirror_role(role),
+            own: HintArguments::new("verify", &[], &self.platform)
+                .with_mirror_role(role)
+                .mirrored_by_roots_if(self.lock.is_empty()),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),

@@ -101,6 +101,11 @@ fn remove_dir(message: &str, dir: &str) -> String {
     key
 }
 
+/// Whether `errors` differ in more than their root module.
+fn has_variants(errors: &[&Diagnostic]) -> bool {
+    group_by(errors, ErrorGroupKey::from_messages).len() > 1
+}
+
 /// The hints of `errors`, with commands for all their root modules.
 fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
     let mut hints = Vec::new();
@@ -111,6 +116,14 @@ fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
             }
             hints.push(hint.for_roots(root_name(error)));
         }
+    }
+
+    // The other hints are about single packages, and would bury the command that adds them all.
+    let is_not_mirrored = |error: &&Diagnostic| {
+        error.reason().is_some_and(|reason| matches!(reason.kind, ReasonKind::NotMirrored(_)))
+    };
+    if errors.iter().all(is_not_mirrored) && has_variants(errors) {
+        hints.retain(Hint::adds_to_mirror);
     }
 
     Hint::merge(hints).iter().map(hint_text).collect()
@@ -155,13 +168,11 @@ impl ErrorReport {
     }
 
     fn for_group(errors: &[&Diagnostic]) -> Self {
-        let has_variants = || group_by(errors, ErrorGroupKey::from_messages).len() > 1;
-
         // A check that finds a difference has done its job, so use the reason's headline instead of
         // "cannot ...".
         let report = match ErrorGroupKey::new(errors[0]) {
             ErrorGroupKey::Reason(kind, error_kind, _)
-                if error_kind == ErrorKind::Difference || has_variants() =>
+                if error_kind == ErrorKind::Difference || has_variants(errors) =>
             {
                 Self::for_reason(kind, errors)
             }
@@ -181,6 +192,7 @@ impl ErrorReport {
         let (lines, mut report) = match kind {
             ReasonKind::Host(_) => (vec![package_list(errors)], first),
             ReasonKind::Module { .. } => (Vec::new(), first),
+            ReasonKind::NotMirrored(_) => (fact_lines(&with_roots), Self::default()),
             ReasonKind::OutdatedLocks
             | ReasonKind::Downgrade
             | ReasonKind::NotInstalled

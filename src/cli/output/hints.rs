@@ -8,8 +8,8 @@ use parking_lot::RwLock;
 use url::Url;
 
 use provender_foundation::diagnostic::{
-    Hint, LockGoal, LockSuggestion, Suggestion, Suggestions, UpgradeTarget, is_printable_word,
-    shell_word,
+    Hint, LockGoal, LockSuggestion, MirrorAddition, Suggestion, Suggestions, UpgradeTarget,
+    is_printable_word, shell_word,
 };
 use provender_foundation::secret::register_path_tokens;
 
@@ -31,6 +31,12 @@ pub(crate) struct RunArguments {
     /// The names of the options whose values may be secrets. The user has to add them.
     pub(crate) secret_options: Vec<&'static str>,
     pub(crate) platforms: Vec<String>,
+    /// The `platforms` of the project file.
+    pub(crate) project_platforms: BTreeSet<String>,
+    /// Whether `mirror` for the root modules of the run stores all that the run needs. It does not
+    /// for packages that the command line names, for upgrades, or for the requirements of a module
+    /// that `direct` keeps from `mirror`.
+    pub(crate) is_mirrored_by_roots: bool,
     /// The options that select the root modules of the run.
     pub(crate) selection: Vec<String>,
     /// How many root modules `--recursive` and `--root` have selected; 0 without these options.
@@ -60,6 +66,15 @@ impl RunArguments {
     }
 
     fn commands(&self, suggestions: &Suggestions) -> String {
+        let additions = suggestions.keys().filter_map(|suggestion| {
+            let Suggestion::AddToMirror(addition) = suggestion else { return None };
+            Some(addition)
+        });
+        let additions: Vec<_> = additions.collect();
+        if !additions.is_empty() {
+            return self.mirror_command(&additions);
+        }
+
         let combined = combine_locks(suggestions);
         let commands = combined.iter().map(|(suggestion, roots)| self.command(suggestion, roots));
         commands.collect::<Vec<_>>().join(" and ")
@@ -108,6 +123,63 @@ impl RunArguments {
             return command;
         }
         format!("{command} with your `{}`", secret_options.join("` and `"))
+    }
+
+    /// The one command that adds all of `additions` to their mirror.
+    ///
+    /// It names the root modules if it can. Unlike the list of packages that this run has missed,
+    /// they also cover other platforms, and whatever a missing module requires.
+    fn mirror_command(&self, additions: &[&MirrorAddition]) -> String {
+        let packages: Option<BTreeSet<_>> =
+            additions.iter().map(|addition| addition.package.as_deref().map(shell_word)).collect();
+
+        let mut words = Vec::new();
+        let mut platforms = BTreeSet::new();
+        match packages {
+            Some(packages) if !self.is_mirrored_by_roots => {
+                words.extend(packages);
+                platforms
+                    .extend(additions.iter().filter_map(|addition| addition.platform.as_ref()));
+                if !platforms.is_empty() {
+                    platforms.extend(&self.project_platforms);
+                }
+            }
+            Some(_) | None => {
+                words.extend(self.mirror_selection());
+                words.extend(self.common.iter().cloned());
+                platforms = self.mirror_platforms(additions);
+            }
+        }
+
+        let platforms: Vec<&str> = platforms.into_iter().map(String::as_str).collect();
+        words
+            .extend((!platforms.is_empty()).then(|| format!("--platform {}", platforms.join(","))));
+
+        // Nothing can be added through a web server. Only its operator knows its storage.
+        let mirror = additions[0].mirror.as_str();
+        words.push(option("to", if parse_http_url(mirror).is_some() { "MIRROR" } else { mirror }));
+        format!("`provender mirror {}`", words.join(" "))
+    }
+
+    /// The options that select the root modules of the run for `mirror`, which has no default.
+    fn mirror_selection(&self) -> Vec<String> {
+        if self.root_count == 0 { vec![option("root", ".")] } else { self.selection.clone() }
+    }
+
+    /// The platforms that `mirror` has to be told for root modules. Without any, it takes those of
+    /// the project file, or else those that the mirror has.
+    fn mirror_platforms<'a>(&'a self, additions: &[&'a MirrorAddition]) -> BTreeSet<&'a String> {
+        let missing = additions.iter().filter(|addition| addition.has_version);
+        let missing = missing.filter_map(|addition| addition.platform.as_ref());
+
+        let mut platforms: BTreeSet<_> = missing.chain(&self.platforms).collect();
+        if platforms.iter().all(|platform| self.project_platforms.contains(*platform)) {
+            return BTreeSet::new();
+        }
+
+        // The option replaces the platforms of the project file.
+        platforms.extend(&self.project_platforms);
+        platforms
     }
 
     /// The options that select root modules in a suggested command. These are the run's own
@@ -211,15 +283,8 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
         Suggestion::Explain(provider) => ("explain", vec![shell_word(provider)]),
         Suggestion::LogIn(host) => ("login", vec![shell_word(host)]),
         Suggestion::StoreToken(host) => ("login", vec![shell_word(host), flag("token-stdin")]),
-        Suggestion::AddToMirror { package, platform, mirror } => {
-            let mut words = vec![shell_word(package)];
-            words.extend(platform.iter().map(|platform| option("platform", platform)));
-
-            // Nothing can be added through a web server. Only its operator knows its storage.
-            let is_served = parse_http_url(mirror).is_some();
-            words.push(option("to", if is_served { "MIRROR" } else { mirror }));
-            ("mirror", words)
-        }
+        // `RunArguments::mirror_command` spells the arguments for all additions together.
+        Suggestion::AddToMirror(_) => ("mirror", vec![]),
         Suggestion::MirrorAllPlatforms => {
             ("mirror", vec![option("platform", "all"), option("to", "MIRROR")])
         }

@@ -26,6 +26,7 @@ pub(super) fn headline(kind: &ReasonKind) -> String {
         ReasonKind::ChangedModule => "modules differ from the locked ones".to_owned(),
         ReasonKind::Denied => "denied releases are required".to_owned(),
         ReasonKind::MissingPlatform => "providers lack a requested platform".to_owned(),
+        ReasonKind::NotMirrored(mirror) => format!("the mirror `{mirror}` lacks required packages"),
         ReasonKind::Contradiction(addr) => format!("the constraints on `{addr}` conflict"),
         ReasonKind::Host(host) => format!("cannot get packages of `{host}`"),
         ReasonKind::Module { package, .. } => format!("cannot get {package}"),

@@ -28,6 +28,6 @@ pub use problems::{Problem, Problems};
 pub use reason::{Reason, ReasonDetail, ReasonKind, RequestFailure};
 pub use shell::{is_printable_word, shell_word};
 pub use source_text::{Position, Snippet, SourceText};
-pub use suggestion::{LockGoal, LockSuggestion, Suggestion, UpgradeTarget};
+pub use suggestion::{LockGoal, LockSuggestion, MirrorAddition, Suggestion, UpgradeTarget};
 pub use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};
 pub use value::{Diagnostic, ErrorScope, Location, LocationStyle, ResultExt};

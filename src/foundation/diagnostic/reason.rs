@@ -28,6 +28,8 @@ pub enum ReasonKind {
     Denied,
     /// A release has no package for a platform.
     MissingPlatform,
+    /// The mirror at this location lacks a package.
+    NotMirrored(String),
     /// The constraints on this provider exclude each other.
     Contradiction(String),
     /// This host is unreachable, or refuses the credentials.

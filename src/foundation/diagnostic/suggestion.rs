@@ -41,11 +41,7 @@ pub enum Suggestion {
     LogIn(String),
     /// Store an existing token for this host.
     StoreToken(String),
-    AddToMirror {
-        package: String,
-        platform: Option<String>,
-        mirror: String,
-    },
+    AddToMirror(MirrorAddition),
     /// Mirror what the root modules of the run need, for every platform.
     MirrorAllPlatforms,
     /// Store the rules of a project file in a mirror.
@@ -84,8 +80,38 @@ impl Suggestion {
 
     /// A value that is equal for the suggestions that one hint can combine.
     pub(super) fn merge_key(&self) -> Self {
+        if let Self::AddToMirror(addition) = self {
+            return MirrorAddition::new(None, &addition.mirror).into();
+        }
+
         let Self::Lock(lock) = self else { return self.clone() };
         LockSuggestion { goal: lock.goal.clone(), ..LockSuggestion::default() }.into()
+    }
+}
+
+/// A package that a mirror lacks.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct MirrorAddition {
+    /// `ADDRESS[@VERSION]`. `None` for a module that is not from a registry, since only its root
+    /// module can name it.
+    pub package: Option<String>,
+    pub platform: Option<String>,
+    /// Whether the mirror has the version for other platforms, so that an update with its usual
+    /// platforms may not add this one.
+    pub has_version: bool,
+    pub mirror: String,
+}
+
+impl MirrorAddition {
+    /// An addition for the usual platforms of `mirror`.
+    pub fn new(package: Option<String>, mirror: &(impl ToString + ?Sized)) -> Self {
+        Self { package, platform: None, has_version: false, mirror: mirror.to_string() }
+    }
+}
+
+impl From<MirrorAddition> for Suggestion {
+    fn from(addition: MirrorAddition) -> Self {
+        Self::AddToMirror(addition)
     }
 }
 

@@ -10,7 +10,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, MirrorAddition, hint, shell_word};
 use provender_foundation::fs::{canonicalize, sha256_file};
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
@@ -239,19 +239,15 @@ impl SourceMirror {
     ) -> Result<ProviderPackage, Diagnostic> {
         let PackageId { addr, version, platform } = &package.id;
         if package.layout == Layout::Unpacked && scan.has_checksums(version) {
-            let release = format!("{addr}@{version}");
-            let location = self.backend().location();
+            let release = Some(format!("{addr}@{version}"));
+            let addition = MirrorAddition {
+                platform: Some(platform.to_string()),
+                ..MirrorAddition::new(release, &self.backend().location())
+            };
 
             return Err(ErrorKind::Difference
                 .error("it is only unpacked, but its publisher has released an archive")
-                .hint(hint!(
-                    "add the archive with ",
-                    Suggestion::AddToMirror {
-                        package: release,
-                        platform: Some(platform.to_string()),
-                        mirror: location
-                    }
-                )));
+                .hint(hint!("add the archive with ", addition)));
         }
 
         self.read_unindexed(package, &self.temp_dir).await

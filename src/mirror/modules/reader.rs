@@ -8,14 +8,16 @@ use url::Url;
 
 use provender_foundation::address::{Getter, RemoteModule, encode_pairs, query_pairs, split_query};
 use provender_foundation::archive::{ChecksumSource, ModuleChecksum, ModuleFormat, unpack_module};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, MirrorAddition, ReasonDetail, ReasonKind,
+};
 use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
 use provender_foundation::hash::{CommitId, Sha256Digest};
 use provender_foundation::task::run_blocking;
 use provender_packages::module::{
     ModuleDownload, ModuleDownloadError, ModuleDownloader, archive_format, verify_checksum,
 };
-use provender_packages::provider::AIR_GAP_HINT;
+use provender_packages::provider::add_to_mirror_hint;
 use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
 };
@@ -146,9 +148,13 @@ impl MirrorModuleReader {
             CommitLookup::Found(commit) => return Ok(commit),
             CommitLookup::MissingLocked { locked, .. } => locked.id,
             CommitLookup::NoSuchRef => {
-                let update = "if it is new, update the mirror with `provender mirror`";
-                return Err(Diagnostic::from(no_such_ref_error(source))
-                    .hint_first(format!("{update}; {AIR_GAP_HINT}")));
+                let mirror = self.mirror.backend().location();
+                let error = Diagnostic::from(no_such_ref_error(source));
+                let fact = ReasonDetail::new(error.to_string(), "");
+
+                return Err(error
+                    .hint_first(add_to_mirror_hint(MirrorAddition::new(None, &mirror)))
+                    .with_reason(ReasonKind::NotMirrored(mirror).with([fact])));
             }
         };
 
@@ -186,12 +192,13 @@ impl MirrorModuleReader {
     }
 
     fn not_mirrored(&self, name: &str) -> Diagnostic {
+        let mirror = self.mirror.backend().location();
+        let fact = ReasonDetail::new(format!("`{name}`"), "");
+
         ErrorKind::NotFound
-            .error(format!(
-                "the mirror `{}` does not have `{name}`",
-                self.mirror.backend().location()
-            ))
-            .hint(format!("add it with `provender mirror --root DIR`; {AIR_GAP_HINT}"))
+            .error(format!("the mirror `{mirror}` does not have `{name}`"))
+            .hint(add_to_mirror_hint(MirrorAddition::new(None, &mirror)))
+            .with_reason(ReasonKind::NotMirrored(mirror).with([fact]))
     }
 }
 

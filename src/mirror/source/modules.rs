@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
 use provender_foundation::address::{ModuleAddr, PackageSubdir};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
@@ -16,7 +16,7 @@ use provender_packages::module::{
     CatalogSource, MirroredRelease, ModuleDownload, ModuleDownloadError, ModuleDownloader,
     ModuleMirror,
 };
-use provender_packages::provider::add_to_mirror_hint;
+use provender_packages::provider::attribute_to_mirror;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
 
@@ -54,9 +54,10 @@ impl MirrorModules {
     /// Fails with kind `NotFound` if the mirror does not have the module.
     fn require_module(&self, addr: &ModuleAddr, catalog: &Catalog) -> Result<(), Diagnostic> {
         if catalog.is_empty() {
-            return Err(ErrorKind::NotFound
-                .error(format!("the mirror `{}` does not have `{addr}`", self.reader.location))
-                .hint(self.add_hint(&addr.to_string())));
+            let location = &self.reader.location;
+            let error = ErrorKind::NotFound
+                .error(format!("the mirror `{location}` does not have `{addr}`"));
+            return Err(attribute_to_mirror(error, location, addr, ""));
         }
         Ok(())
     }
@@ -81,9 +82,9 @@ impl MirrorModules {
 
         let (package, file) = stored_package(&catalog, &id).ok_or_else(|| {
             let location = &self.reader.location;
-            ErrorKind::NotFound
-                .error(format!("the mirror `{location}` does not have `{addr}` {version}"))
-                .hint(self.add_hint(&format!("{addr}@{version}")))
+            let error = ErrorKind::NotFound
+                .error(format!("the mirror `{location}` does not have `{addr}` {version}"));
+            attribute_to_mirror(error, location, addr, &version.to_string())
         })?;
         Ok((package.clone(), file))
     }
@@ -101,8 +102,8 @@ impl MirrorModules {
 
 #[async_trait]
 impl ModuleMirror for MirrorModules {
-    fn add_hint(&self, module: &str) -> Hint {
-        add_to_mirror_hint(&module, &self.reader.location)
+    fn location(&self) -> &str {
+        &self.reader.location
     }
 
     async fn has_catalog(

@@ -15,7 +15,7 @@ use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     AcceptedLayouts, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource,
-    ReleaseChecksums, SourceError, SourceTrust, add_to_mirror_hint,
+    ReleaseChecksums, SourceError, SourceTrust, attribute_to_mirror,
 };
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
@@ -236,10 +236,9 @@ impl PackageSource for MirrorSource {
     ) -> Result<Arc<AvailableVersions>, SourceError> {
         let available = match self.versions(addr).await {
             // The client of network mirrors does not know how packages are added.
-            Err(SourceError::NotFound(error)) => {
-                let add = add_to_mirror_hint(addr, &self.reader.location);
-                let add = (!error.hints().contains(&add)).then_some(add);
-                return Err(SourceError::NotFound(error.with_hints(add)));
+            Err(SourceError::NotFound(error)) if error.reason().is_none() => {
+                let error = attribute_to_mirror(error, &self.reader.location, addr, "");
+                return Err(SourceError::NotFound(error));
             }
             available => Arc::unwrap_or_clone(available?),
         };

@@ -13,7 +13,7 @@ use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
-    add_to_mirror_hint,
+    attribute_to_mirror,
 };
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
@@ -97,8 +97,9 @@ impl ListedArchives {
         let archives = self.archives(addr).await?;
         if archives.is_empty() {
             let message = format!("the mirror `{}` does not have `{addr}`", self.reader.location);
-            let hint = add_to_mirror_hint(addr, &self.reader.location);
-            return Err(SourceError::NotFound(ErrorKind::NotFound.error(message).hint(hint)));
+            let error = ErrorKind::NotFound.error(message);
+            let error = attribute_to_mirror(error, &self.reader.location, addr, "");
+            return Err(SourceError::NotFound(error));
         }
 
         Ok(Arc::new(archives.keys().cloned().collect()))

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{ModuleAddr, PackageSubdir};
-use provender_foundation::diagnostic::{Diagnostic, Hint};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
@@ -51,8 +51,8 @@ type OfferedVersion = (ModuleVersion, Option<Diagnostic>);
 /// setting bypass it; see also [`UncatalogedModules`].
 #[async_trait]
 pub trait ModuleMirror: fmt::Debug + Send + Sync {
-    /// The hint to add a registry module to this mirror. `module` is `ADDRESS[@VERSION]`.
-    fn add_hint(&self, module: &str) -> Hint;
+    /// The location of the mirror, for messages.
+    fn location(&self) -> &str;
 
     /// Whether the mirror has a catalog for `source`, or pulls it through. A catalog counts even if
     /// it denies all versions.

@@ -46,10 +46,10 @@ pub use select::version_selection::{
 pub use select::versions::{list_versions, report_registry_warnings};
 pub(crate) use source::AliasSource;
 pub use source::{
-    AIR_GAP_HINT, AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums,
-    FilesystemMirrorSource, HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy,
-    OriginSource, PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain,
-    SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
+    AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
+    HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
+    PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError,
+    SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint, attribute_to_mirror,
     find_packages,
 };
 pub(crate) use source::{NetworkMirrorMethods, OciMirrorSource, PolicySource, RoutingSource};

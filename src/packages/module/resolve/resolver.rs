@@ -15,7 +15,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, LocationStyle, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, Hint, LocationStyle, MirrorAddition, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::SingleFlightCache;
@@ -35,7 +35,10 @@ use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::lock::mismatch::relock_command;
 use crate::module::mirror::{CatalogSource, ModuleMirror, UncatalogedModules};
 use crate::module::resolve::releases::OfflineVersions;
-use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
+use crate::provider::{
+    ReleasePolicy, VersionSelection, add_to_mirror_hint, attribute_to_mirror, select_latest,
+    with_min_age_hint,
+};
 use crate::report::{attribute_to_host, module_fact};
 
 /// Selects the version of a module call, locates its package, and downloads it without the cache.
@@ -646,8 +649,13 @@ pub(crate) fn no_matching_module_version(
         ),
     };
 
-    let add = mirror.map(|mirror| add_match_hint(mirror, addr, constraints));
-    ModuleInstallError::Call(ErrorKind::NotFound.error(message).hint(hint).with_hints(add))
+    let error = ErrorKind::NotFound.error(message).hint(hint);
+    ModuleInstallError::Call(match mirror {
+        Some(mirror) => {
+            attribute_to_mirror(error, &mirror.location(), addr, &constraints.to_string())
+        }
+        None => error,
+    })
 }
 
 /// The hint to add a version that matches `constraints` to `mirror`.
@@ -657,7 +665,8 @@ fn add_match_hint(
     constraints: &ModuleConstraints,
 ) -> Hint {
     let addr = addr.to_string();
-    mirror.add_hint(&addr).with_constraints(&addr, &constraints.to_string())
+    let addition = MirrorAddition::new(Some(addr.clone()), mirror.location());
+    add_to_mirror_hint(addition).with_constraints(&addr, &constraints.to_string())
 }
 
 /// Adds the constraints of `call` to the error for a module that a mirror lacks altogether.

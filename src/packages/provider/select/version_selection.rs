@@ -1,17 +1,17 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, MirrorAddition, Suggestion, hint};
 use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
 };
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::{BlockedRelease, ReleaseName};
 
-use crate::provider::add_to_mirror_hint;
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::RequirementKind;
 use crate::provider::source::{PackageSource, SourceError};
+use crate::provider::{add_to_mirror_hint, attribute_to_mirror};
 use crate::report::{WarningMode, attribute_to_registry, deny_hint};
 
 /// Which of the matching versions to take.
@@ -426,15 +426,20 @@ pub(crate) fn no_matching_version(
         return error(message).hint("give the package another version, e.g. 0.0.1");
     }
 
-    let add = available.mirror_location.as_ref().map(|mirror| {
-        add_to_mirror_hint(addr, mirror)
-            .with_constraints(&addr.to_string(), &constraints.to_string())
-    });
+    let mirror = available.mirror_location.as_ref();
+    let lacks_match = |error| match mirror {
+        Some(mirror) => attribute_to_mirror(error, mirror, addr, &constraints.to_string()),
+        None => error,
+    };
 
     let unlisted =
         constraints.matching(available.unlisted.keys().rev(), Prereleases::ExactOnly).next();
     if let Some(version) = unlisted {
-        let add = if constraints.exact_version().is_none() { add } else { None };
+        let mirror = if constraints.exact_version().is_none() { mirror } else { None };
+        let add = mirror.map(|mirror| {
+            add_to_mirror_hint(MirrorAddition::new(Some(addr.to_string()), mirror))
+                .with_constraints(&addr.to_string(), &constraints.to_string())
+        });
         let hint = "allow another version, or ask the mirror's operator for this one";
         return error(format!("`{addr}` {version} is {}", available.unlisted[version]))
             .hint(hint)
@@ -443,7 +448,7 @@ pub(crate) fn no_matching_version(
 
     let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());
     let Some(newest) = stable.or(available.versions.last()).map(|entry| &entry.version) else {
-        return error(format!("`{addr}` has no versions")).with_hints(add);
+        return lacks_match(error(format!("`{addr}` has no versions")));
     };
 
     if !available.shadowed_by.is_empty() {
@@ -464,10 +469,8 @@ pub(crate) fn no_matching_version(
     let all_versions = available.versions.iter().map(|entry| &entry.version);
     let prerelease = constraints.matching(all_versions, Prereleases::Included).next();
     let exact = "a prerelease is only selected by its exact version, e.g. `@1.0.0-beta1`";
-    error(message)
-        .hint(hint!("the newest version is {newest}").and(list))
-        .with_hints(prerelease.map(|_| exact))
-        .with_hints(add)
+    let error = error(message).hint(hint!("the newest version is {newest}").and(list));
+    lacks_match(error.with_hints(prerelease.map(|_| exact)))
 }
 
 #[cfg(test)]

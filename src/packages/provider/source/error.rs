@@ -5,7 +5,8 @@ use std::path::Path;
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint,
+    Classification, Classify, Diagnostic, ErrorKind, Hint, MirrorAddition, ReasonDetail,
+    ReasonKind, UserDisplay, hint,
 };
 use provender_foundation::fs::DiskError;
 use provender_protocols::registry::ProviderRegistryError;
@@ -49,34 +50,45 @@ pub enum SourceError {
 
 /// The text that follows a hint to add a package to a mirror, for users who cannot reach the
 /// package's origin.
-pub const AIR_GAP_HINT: &str = "in an air gap, add it outside, then use `mirror export` and `mirror import`; if it exists only inside, add it to `direct` in `provender.hcl`";
+const AIR_GAP_HINT: &str = "in an air gap, run that outside on the same code, then use `mirror export` and `mirror import`; if a package exists only inside, add it to `direct` in `provender.hcl`";
 
-/// The hint to add a provider or a registry module to `mirror`. `package` is `ADDRESS[@VERSION]`.
-pub fn add_to_mirror_hint(package: &dyn Display, mirror: &dyn Display) -> Hint {
-    let add = Suggestion::AddToMirror {
-        package: package.to_string(),
-        platform: None,
-        mirror: mirror.to_string(),
-    };
-    hint!("add it with ", add).and(AIR_GAP_HINT)
+/// The hint to add a package to a mirror. It has one wording, so that all such hints merge.
+pub fn add_to_mirror_hint(addition: MirrorAddition) -> Hint {
+    hint!("update the mirror with ", addition).and(AIR_GAP_HINT)
+}
+
+/// Completes an `error` that says that `mirror` lacks a provider or a registry module, so that all
+/// such errors are printed as one. `versions` is a version or a constraint, or empty for any.
+pub fn attribute_to_mirror(
+    error: Diagnostic,
+    mirror: &dyn Display,
+    addr: &dyn Display,
+    versions: &str,
+) -> Diagnostic {
+    let package = if versions.is_empty() { addr.to_string() } else { format!("{addr}@{versions}") };
+    let fact = ReasonDetail::new(format!("`{addr}`"), "").version(versions);
+
+    error
+        .hint(add_to_mirror_hint(MirrorAddition::new(Some(package), mirror)))
+        .with_reason(ReasonKind::NotMirrored(mirror.to_string()).with([fact]))
 }
 
 impl SourceError {
     /// The error for a package that a mirror lacks. It may have the version for other platforms.
     pub fn not_mirrored(id: &PackageId, mirror: &dyn Display, has_version: bool) -> Self {
-        let release = format!("{}@{}", id.addr, id.version);
-        let add = hint!(
-            "add it with ",
-            Suggestion::AddToMirror {
-                package: release,
-                platform: Some(id.platform.to_string()),
-                mirror: mirror.to_string()
-            }
-        );
+        let PackageId { addr, version, platform } = id;
+        let addition = MirrorAddition {
+            platform: Some(platform.to_string()),
+            has_version,
+            ..MirrorAddition::new(Some(format!("{addr}@{version}")), mirror)
+        };
+        let fact =
+            ReasonDetail::new(format!("`{addr}` {version}"), "for").object(format!("`{platform}`"));
+
         let error = ErrorKind::NotFound
             .error(format!("the mirror `{mirror}` does not have {id}"))
-            .hint(add.and(AIR_GAP_HINT));
-
+            .hint(add_to_mirror_hint(addition))
+            .with_reason(ReasonKind::NotMirrored(mirror.to_string()).with([fact]));
         if has_version { Self::NoPlatform(error) } else { Self::NotFound(error) }
     }
 

@@ -13,7 +13,7 @@ use provender_foundation::task::run_blocking;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 
-use crate::provider::add_to_mirror_hint;
+use crate::provider::attribute_to_mirror;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_search::{LocalLayout, LocalPackage, find_packages};
 use crate::provider::source::package_meta::{
@@ -71,11 +71,11 @@ impl FilesystemMirrorSource {
         if packages.is_empty() {
             let message =
                 format!("the directory `{}` does not have `{addr}`", self.root.user_display());
-            let add = add_to_mirror_hint(addr, &self.root.user_display());
             let layout = "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`";
 
-            let error = ErrorKind::NotFound.error(message).hint(add).hint(layout);
-            return Err(SourceError::NotFound(error));
+            let error = ErrorKind::NotFound.error(message);
+            let error = attribute_to_mirror(error, &self.root.user_display(), addr, "");
+            return Err(SourceError::NotFound(error.hint(layout)));
         }
 
         Ok(Arc::new(

@@ -119,7 +119,7 @@ fn hint_adds_a_provider_to_the_mirror() {
         &fixture,
         "install --mirror mirror",
         exit_code::NOT_FOUND,
-        "in an air gap, add it outside",
+        "in an air gap, run that outside",
     );
 }
 
@@ -133,7 +133,7 @@ fn hint_adds_a_module_to_the_mirror() {
         &fixture,
         "install --mirror mirror",
         exit_code::NOT_FOUND,
-        "in an air gap, add it outside",
+        "in an air gap, run that outside",
     );
 }
 

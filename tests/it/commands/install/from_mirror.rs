@@ -374,12 +374,12 @@ fn error_for_a_missing_package_has_its_constraint_and_its_module() {
 }
 
 #[test]
-fn hint_for_a_served_mirror_has_the_constraint_but_not_the_url() {
+fn hint_for_a_served_mirror_has_the_root_module_but_not_the_url() {
     let fixture = mirrored();
     let server = TestServer::serve_directory(&mirror_dir(&fixture));
     fixture.root([("acme/other", "1.5.0")]);
 
     fixture
         .run(["lock", "--mirror", &server.url("/")])
-        .expect_failure(exit_code::NOT_FOUND, "acme/other@1.5.0 --to MIRROR`");
+        .expect_failure(exit_code::NOT_FOUND, "`provender mirror --root . --to MIRROR`");
 }

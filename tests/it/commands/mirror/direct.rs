@@ -124,11 +124,7 @@ fn missing_module_does_not_hide_a_missing_provider_version() {
     fixture.root([("acme/net", "~> 2.0")]);
     fixture.cx.write("app.tf", call("app", &app_address()));
 
-    assert_prints(
-        inside(&fixture, "lock"),
-        exit_code::NOT_FOUND,
-        "in the mirror `mirror` matches `~> 2.0`",
-    );
+    assert_prints(inside(&fixture, "lock"), exit_code::NOT_FOUND, "acme/net` ~> 2.0");
 
     fixture.mirror([&format!("{HOST}/acme/net@2.0.0")]).expect_code(0);
     let outcome = inside(&fixture, "lock");

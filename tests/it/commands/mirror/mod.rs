@@ -45,6 +45,7 @@ mod repositories;
 #[cfg(unix)]
 mod required_packages;
 mod selection;
+mod stale;
 #[cfg(unix)]
 mod storage;
 mod subcommands;

@@ -74,13 +74,13 @@ fn verify_ignores_a_network_mirror_with_another_url_or_from_the_checkout() {
 
     fixture
         .run(["verify", "--registry", "--mirror", &server.numeric_url()])
-        .expect_failure(exit_code::NOT_FOUND, "does not have");
+        .expect_failure(exit_code::NOT_FOUND, "lacks required packages");
 
     let file = fixture.cx.write("checkout.tfrc", cli_config(&fixture));
     fixture.cx.env("TF_CLI_CONFIG_FILE", file);
     fixture
         .run(["verify", "--registry", "--mirror", &server.url("/")])
-        .expect_failure(exit_code::NOT_FOUND, "does not have");
+        .expect_failure(exit_code::NOT_FOUND, "lacks required packages");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
