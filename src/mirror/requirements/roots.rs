@@ -1,5 +1,6 @@
 //! Adds the required packages of root modules and lock files to the requirements of a mirror.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLocks;
@@ -101,8 +102,11 @@ impl<'g> MirrorRequirements<'g> {
             }
         }
 
+        let unused = required_packages.providers.iter().filter(|provider| provider.is_unused);
+        let unused = unused.map(|provider| provider.addr.clone()).collect();
+
         let location = LockFileLocation::for_root(root.name.clone(), &root.module);
-        self.locks.push(ParsedLockFile::from_locks(location, locks));
+        self.locks.push(ParsedLockFile::from_locks(location, locks, unused));
     }
 
     /// Adds exactly the selections of a lock file. With `--tool both`, an entry of one default
@@ -143,7 +147,7 @@ impl<'g> MirrorRequirements<'g> {
             });
         }
 
-        self.locks.push(ParsedLockFile::from_locks(file.clone(), locks));
+        self.locks.push(ParsedLockFile::from_locks(file.clone(), locks, BTreeSet::new()));
         Ok(())
     }
 }

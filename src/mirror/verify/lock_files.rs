@@ -224,6 +224,10 @@ impl LockVerifierRun<'_> {
                     } else {
                         None
                     };
+                    if others.is_some() && lock.unused.contains(&id.addr) {
+                        continue;
+                    }
+
                     found.push(lock.label(match others {
                         Some(others) => never_locked(wrong, &others),
                         None => wrong,

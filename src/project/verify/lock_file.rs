@@ -7,7 +7,7 @@ use provender_configuration::lockfile::{
     LOCK_FILE_NAME, LockFileError, ProviderLock, ProviderLocks, no_lock_file,
 };
 use provender_configuration::{RootModule, has_configuration};
-use provender_foundation::address::{PackageId, Platform, Tool};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, ReasonKind};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::PackageHash;
@@ -59,6 +59,8 @@ pub struct ParsedLockFile {
     pub location: LockFileLocation,
     /// `None` if the file cannot be parsed.
     pub locks: Option<ProviderLocks>,
+    /// The entries that are already known to be unused. A check demands no further platform for them.
+    pub unused: BTreeSet<ProviderAddr>,
     /// The syntax errors, if the file cannot be parsed.
     pub(crate) findings: Vec<Finding>,
 }
@@ -92,14 +94,23 @@ impl ParsedLockFile {
                 Err(LockFileError::Other(error)) => return Err(error),
             };
 
-        let mut parsed = Self { location: location.clone(), locks, findings: Vec::new() };
+        let mut parsed = Self {
+            location: location.clone(),
+            locks,
+            unused: BTreeSet::new(),
+            findings: Vec::new(),
+        };
         parsed.findings = findings.into_iter().map(|finding| parsed.label(finding)).collect();
         Ok(parsed)
     }
 
     /// A lock file that has been read already, reduced to `locks`.
-    pub fn from_locks(location: LockFileLocation, locks: ProviderLocks) -> Self {
-        Self { location, locks: Some(locks), findings: Vec::new() }
+    pub fn from_locks(
+        location: LockFileLocation,
+        locks: ProviderLocks,
+        unused: BTreeSet<ProviderAddr>,
+    ) -> Self {
+        Self { location, locks: Some(locks), unused, findings: Vec::new() }
     }
 
     /// Finds malformed, unsorted and duplicate hashes, which the tools and `install` accept.

@@ -21,6 +21,7 @@ mod results;
 mod run;
 mod targets;
 mod unit_locks;
+mod unused;
 
 pub use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
 pub use lock_file_set::{LockFileSet, PackageLocks};

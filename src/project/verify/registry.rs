@@ -32,6 +32,7 @@ use crate::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest
 use crate::verify::registry_hashes::LockedRelease;
 use crate::verify::registry_modules::verify_published_modules;
 use crate::verify::results::{VerifyResults, finding_kind};
+use crate::verify::unused::RequiredProviders;
 
 /// The lock files of one tool, and the registries as that tool sees them.
 pub(crate) struct RegistryVerifier<'s> {
@@ -50,18 +51,21 @@ pub(crate) async fn verify_published(
     jobs: usize,
     temp_dir: &Path,
 ) -> VerifyReport {
+    // Modules come first, because they show which of the locked providers are in use.
+    let (modules, required) = verify_published_modules(modules, jobs, temp_dir).await;
+
     let mut results = VerifyResults::default();
     for RegistryVerifier { source, discovery, downloader, request } in providers {
         let hasher = PackageHasher::new(*source, downloader, temp_dir);
 
-        let verified = verify_providers(hasher, *discovery, request).await;
+        let verified = verify_providers(hasher, *discovery, request, &required).await;
         results.checked.extend(verified.checked);
         results.findings.extend(verified.findings);
         results.failures.extend(verified.failures);
     }
 
     let mut outcomes = Vec::new();
-    for verified in verify_published_modules(modules, jobs, temp_dir).await {
+    for verified in modules {
         results.findings.extend(verified.findings);
         results.failures.extend(verified.failures);
         outcomes.extend(verified.outcomes);
@@ -76,6 +80,7 @@ async fn verify_providers(
     hasher: PackageHasher<'_>,
     discovery: Option<&DiscoveryClient>,
     request: &VerifyLocksRequest,
+    required: &RequiredProviders,
 ) -> VerifyResults {
     let mut lock_files = LockFileSet::read(request);
     let mut results = VerifyResults {
@@ -89,8 +94,9 @@ async fn verify_providers(
             .await;
 
     let prepare = async |work| PreparedWork::Work { work, size: 0 };
-    let verify =
-        async |(_, release): (_, LockedRelease<'_>), slot| release.verify(hasher, &slot).await;
+    let verify = async |(_, release): (_, LockedRelease<'_>), slot| {
+        release.verify(hasher, required, &slot).await
+    };
     let verified = run_largest_first(
         releases,
         request.jobs,

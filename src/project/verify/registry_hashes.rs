@@ -15,6 +15,7 @@ use crate::lock::PackageHasher;
 use crate::roots::HashedPackage;
 use crate::verify::lock_file::{ParsedLockFile, format_hashes};
 use crate::verify::lock_file_set::PackageLocks;
+use crate::verify::unused::RequiredProviders;
 
 /// A provider version and its locks.
 #[derive(Default)]
@@ -47,6 +48,7 @@ impl<'l> LockedRelease<'l> {
     pub(crate) async fn verify(
         &self,
         hasher: PackageHasher<'_>,
+        required: &RequiredProviders,
         slot: &WorkerSlot,
     ) -> Result<Vec<Finding>, Vec<Diagnostic>> {
         let Some(first) = self.requested.first() else {
@@ -69,7 +71,11 @@ impl<'l> LockedRelease<'l> {
         }
 
         let findings = self.locks.iter().flat_map(|(file, lock)| {
-            let findings = self.findings(&owners, &first.id, lock);
+            let root = file.location.root.as_ref();
+            let is_unused = || root.is_some_and(|root| required.is_unused(root, &first.id.addr));
+
+            let mut findings = self.findings(&owners, &first.id, lock);
+            findings.retain(|finding| finding.kind != FindingKind::Unlocked || !is_unused());
             findings.into_iter().map(|finding| file.label(finding))
         });
         let findings: Vec<_> = findings.collect();

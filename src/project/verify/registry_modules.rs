@@ -24,13 +24,14 @@ use crate::roots::{
     ConfiguredRoot, DependencyScope, UnpinnedSource, unit_source, unverifiable_module_error,
 };
 use crate::verify::modules::ModuleVerification;
+use crate::verify::unused::RequiredProviders;
 
-/// Verifies the module lock of each root module.
+/// Verifies the module lock of each root module. Also returns the providers that they require.
 pub(crate) async fn verify_published_modules(
     roots: &[ConfiguredRoot<'_>],
     jobs: usize,
     temp_dir: &Path,
-) -> Vec<ModuleVerification> {
+) -> (Vec<ModuleVerification>, RequiredProviders) {
     let options = ResolveOptions {
         verb: "verify",
         scope: DependencyScope::Modules,
@@ -41,6 +42,13 @@ pub(crate) async fn verify_published_modules(
         temp_dir,
     };
     let results = Resolver::new(roots, options).resolve_locked(roots).await;
+
+    let mut required = RequiredProviders::default();
+    for (root, result) in roots.iter().zip(&results) {
+        if let Ok(resolved) = result {
+            required.add(&root.module, resolved.required());
+        }
+    }
 
     let refs = RefsCache::default();
     let verifying = stream::iter(roots.iter().zip(results)).map(async |(root, result)| {
@@ -57,7 +65,7 @@ pub(crate) async fn verify_published_modules(
         verified.label(root.name.as_deref())
     });
 
-    verifying.buffered(jobs).collect().await
+    (verifying.buffered(jobs).collect().await, required)
 }
 
 /// Adds an outcome for each call that was read, and for each entry that is no longer called.

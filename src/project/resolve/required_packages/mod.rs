@@ -64,6 +64,8 @@ pub struct RequiredProviderVersions {
     pub previous: Option<Version>,
     /// The constraints in the configuration; `None` if only the lock file names the provider.
     pub constraints: Option<VersionConstraints>,
+    /// Whether all configuration was read and none requires it, so that `lock` adds no platform.
+    pub is_unused: bool,
     /// The entry that a unit without a lock file takes from its remote source.
     inherited: Option<Arc<ProviderLock>>,
     /// Who chose the provider's registry. A third party must not direct the user's credentials or

@@ -59,6 +59,7 @@ impl<'r> RequirementRules<'r> {
             lock: self.resolved.locks.on_disk.providers.get(addr).cloned(),
             previous: self.resolved.locks.provider_version(addr).cloned(),
             constraints: required.requirements.get(addr).cloned(),
+            is_unused: required.unresolved.is_empty() && !required.is_known_to_require(addr),
             inherited: required.inherited_lock(addr).cloned(),
             host_by: self.host_by(addr),
         };

@@ -5,8 +5,11 @@ use std::fs;
 
 use provender_test_support::ProviderSpec;
 use provender_test_support::exit_code;
-use provender_test_support::fixtures::basic::{Fixture, run_lock};
-use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::basic::{Fixture, run_line, run_lock};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MACOS};
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
 use serde_json::json;
 
 /// A root module that has locked `acme/net` and `acme/dns`, and now requires only the first.
@@ -117,4 +120,50 @@ fn providers_lock_keeps_unused_providers() {
     let fixture = fixture_with_unused_provider();
     fixture.run(["providers", "lock", &format!("-platform={LINUX}")]).expect_code(0);
     assert!(is_locked(&fixture));
+}
+
+#[test]
+fn install_names_the_entry_that_it_removes() {
+    let fixture = fixture_with_unused_provider();
+
+    let outcome = fixture.install([]).expect_code(0);
+
+    assert!(outcome.stderr.contains(&format!("removed `{HOST}/acme/dns`")), "{outcome}");
+    assert!(!is_locked(&fixture));
+}
+
+#[test]
+fn checks_demand_a_further_platform_only_for_a_provider_in_use() {
+    for has_remote_module in [false, true] {
+        let fixture = registry_with_remote_module();
+        for name in ["acme/used", "acme/unused"] {
+            fixture.registry.publish(&ProviderSpec::new(name).version("1.0.0"));
+        }
+        if has_remote_module {
+            fixture.cx.write("calls.tf", remote_module_call());
+        }
+        fixture.root([("acme/used", ""), ("acme/unused", "")]);
+        fixture.backend_in(".");
+        run_lock(&fixture, &[]).expect_code(0);
+        let run = |line: &str| run_line(&fixture, &format!("{line} --platform {LINUX},{MACOS}"));
+        run("mirror --root . --to m").expect_code(0);
+
+        // `init` writes such entries behind a mirror.
+        let text = fixture.lock_file().unwrap();
+        let lines: Vec<_> = text.lines().filter(|line| !line.contains("\"zh:")).collect();
+        fixture.cx.write(LOCK_FILE, lines.join("\n") + "\n");
+        fixture.root([("acme/used", "")]);
+
+        let checks =
+            ["verify --registry", "verify --registry --mirror m", "mirror verify m --root ."];
+        for check in checks {
+            let outcome = run(check).expect_code(exit_code::DIFFERENCE);
+            assert!(!outcome.stdout.contains("acme/unused"), "{outcome}");
+        }
+
+        run("lock").expect_code(0);
+        for check in checks {
+            run(check).expect_code(0);
+        }
+    }
 }
