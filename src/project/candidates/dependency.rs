@@ -72,8 +72,8 @@ pub(super) enum Editability {
     /// A provider constraint in a module that others call. Callers may rely on every version that
     /// it allows, so it is edited only where it excludes the new release.
     EditableIfNeeded(VersionSpans),
-    /// The constraint is the user's own, but cannot be edited. The text says why.
-    ReadOnly(String),
+    /// The constraint is the user's own, but cannot be edited. The blocker says why.
+    ReadOnly(UpgradeBlocker),
     /// The constraint is in a downloaded file of the module with this key.
     Downloaded(CallKey),
 }

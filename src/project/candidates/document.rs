@@ -69,7 +69,9 @@ impl Serialize for HeldBackRelease {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let until = match &self.blocker {
             UpgradeBlocker::TooNew { until } => *until,
-            UpgradeBlocker::UnknownConstraints | UpgradeBlocker::Other(_) => None,
+            UpgradeBlocker::UnknownConstraints
+            | UpgradeBlocker::InFile { .. }
+            | UpgradeBlocker::Other(_) => None,
         };
 
         let version = self.release.as_ref();

@@ -142,36 +142,61 @@ fn deprecation_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
     Vec::from_iter(rows.iter().filter_map(sentence).collect::<BTreeSet<_>>())
 }
 
-/// A sentence for each release that is held back, and each reason. Releases that are too new are
-/// left out, because a warning has already named them.
+/// The root modules in which one cause holds a release back.
+#[derive(Default)]
+struct HeldBackGroup<'r> {
+    /// The text for each file that has the cause.
+    reasons: BTreeSet<&'r str>,
+    roots: BTreeSet<String>,
+}
+
+impl HeldBackGroup<'_> {
+    /// The sentence that starts with `subject`. It names the first file, and counts the others.
+    fn sentence(self, subject: &str) -> String {
+        let sentence = if self.roots.is_empty() {
+            subject.to_owned()
+        } else {
+            format!("{subject} in {}", format_roots(&Vec::from_iter(self.roots)))
+        };
+
+        let reason = self.reasons.first().copied().unwrap_or_default();
+        match self.reasons.len() {
+            0 | 1 => format!("{sentence}: {reason}"),
+            count => {
+                let others = pluralize(count - 1, "more file");
+                format!("{sentence}: {reason} (likewise in {others}; `-v` names all)")
+            }
+        }
+    }
+}
+
+/// A sentence for each release that is held back, and each cause; with `-v`, for each file, too.
+/// Releases that are too new are left out, because a warning has already named them.
 pub(super) fn held_back_lines<'r>(
     rows: impl IntoIterator<Item = &'r UpgradeCandidates>,
 ) -> Vec<String> {
-    let mut grouped: BTreeMap<_, BTreeMap<&str, BTreeSet<String>>> = BTreeMap::new();
+    let mut grouped: BTreeMap<_, BTreeMap<&str, HeldBackGroup<'_>>> = BTreeMap::new();
     for row in rows {
         if let Some(HeldBackRelease { release, blocker }) = &row.held_back
             && !matches!(blocker, UpgradeBlocker::TooNew { .. })
         {
-            let reasons = grouped.entry((row.package.to_string(), release)).or_default();
-            reasons.entry(blocker.reason()).or_default().extend(row.root.clone());
+            let key = if is_verbose() { blocker.reason() } else { blocker.cause() };
+            let groups = grouped.entry((row.package.to_string(), release)).or_default();
+
+            let group = groups.entry(key).or_default();
+            group.reasons.insert(blocker.reason());
+            group.roots.extend(row.root.clone());
         }
     }
 
     let limit = if is_verbose() { usize::MAX } else { MAX_REASONS };
     let mut lines = Vec::new();
-    for ((address, release), reasons) in grouped {
+    for ((address, release), groups) in grouped {
         let version = release.as_ref().map(|release| format!(" {release}")).unwrap_or_default();
         let subject = format!("`{address}`{version} is held back");
-        let omitted = reasons.len().saturating_sub(limit);
+        let omitted = groups.len().saturating_sub(limit);
 
-        for (reason, roots) in reasons.into_iter().take(limit) {
-            lines.push(if roots.is_empty() {
-                format!("{subject}: {reason}")
-            } else {
-                format!("{subject} in {}: {reason}", format_roots(&Vec::from_iter(roots)))
-            });
-        }
-
+        lines.extend(groups.into_values().take(limit).map(|group| group.sentence(&subject)));
         if omitted > 0 {
             let more = pluralize(omitted, "more reason");
             lines.push(format!("{subject} for {more}; `-v` shows all"));

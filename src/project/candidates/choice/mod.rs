@@ -32,6 +32,13 @@ pub enum UpgradeBlocker {
     TooNew { until: Option<Timestamp> },
     /// A part of the configuration that was not read may have constraints on the provider.
     UnknownConstraints,
+    /// A constraint in one of the user's files excludes the release.
+    InFile {
+        /// What the reasons for several files have in common, as a key to group them.
+        cause: String,
+        /// The text, which names the file.
+        reason: String,
+    },
     /// Any other reason, worded to follow "it is held back: ".
     Other(String),
 }
@@ -46,8 +53,13 @@ impl UpgradeBlocker {
         match self {
             Self::TooNew { .. } => "it is too new",
             Self::UnknownConstraints => "an unresolved part may exclude it",
-            Self::Other(reason) => reason,
+            Self::InFile { reason, .. } | Self::Other(reason) => reason,
         }
+    }
+
+    /// A key that is equal for blockers that differ only in their file.
+    pub fn cause(&self) -> &str {
+        if let Self::InFile { cause, .. } = self { cause } else { self.reason() }
     }
 }
 
@@ -230,13 +242,13 @@ impl UpgradeChoice {
                 "an unresolved part may exclude it, so edit its constraint by hand".to_owned(),
             ),
             Some(blocker) => blocker.clone(),
-            None => UpgradeBlocker::Other(self.explain_exclusion(best)?),
+            None => self.explain_exclusion(best)?,
         };
         Some(HeldBackRelease { release: Some(best.clone()), blocker })
     }
 
     /// Names a constraint that excludes `release`. A shared one is only named if it is the cause.
-    fn explain_exclusion(&self, release: &Release) -> Option<String> {
+    fn explain_exclusion(&self, release: &Release) -> Option<UpgradeBlocker> {
         let dependency = &self.dependency;
         let mut constraints = self.unshared.iter().chain(&self.constraints);
         let constraint = constraints.find(|constraint| {
@@ -247,15 +259,15 @@ impl UpgradeChoice {
         let explanation = &constraint.explanation;
         let raised = rewrite_constraint(&constraint.text, &release.version, UpperBounds::Raise);
         Some(match &constraint.access {
-            Editability::ReadOnly(reason) => reason.clone(),
-            Editability::Editable(_) | Editability::EditableIfNeeded(_)
-                if dependency.parse([&raised]).allows(release) =>
-            {
-                format!("{explanation}; `--major` or a named version raises upper bounds")
+            Editability::ReadOnly(blocker) => blocker.clone(),
+            Editability::Editable(_) | Editability::EditableIfNeeded(_) => {
+                let mut reason = explanation.clone();
+                if dependency.parse([&raised]).allows(release) {
+                    reason.push_str("; `--major` or a named version raises upper bounds");
+                }
+                UpgradeBlocker::InFile { cause: constraint.text.clone(), reason }
             }
-            Editability::Editable(_)
-            | Editability::EditableIfNeeded(_)
-            | Editability::Downloaded(_) => explanation.clone(),
+            Editability::Downloaded(_) => UpgradeBlocker::Other(explanation.clone()),
         })
     }
 

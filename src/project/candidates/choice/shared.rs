@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::UserDisplay;
 
-use crate::candidates::choice::UpgradeChoice;
+use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
 use crate::candidates::dependency::Editability;
 use crate::candidates::files::TextSpan;
 use crate::candidates::release::Release;
@@ -100,6 +100,6 @@ fn move_constraints(
         if let Some(release) = release {
             choice.constraints[index].text = choice.edit(index, release);
         }
-        choice.constraints[index].access = Editability::ReadOnly(reason);
+        choice.constraints[index].access = Editability::ReadOnly(UpgradeBlocker::Other(reason));
     }
 }

@@ -375,7 +375,7 @@ fn protect_constraints(
             && dependency.may_rewrite(constraint)
             && let Some(reason) = protected.reason(&spans.version.file)
         {
-            constraint.access = Editability::ReadOnly(reason.clone());
+            constraint.access = Editability::ReadOnly(UpgradeBlocker::Other(reason.clone()));
         }
     }
 

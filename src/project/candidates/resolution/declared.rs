@@ -153,7 +153,7 @@ impl DependencyReader<'_> {
         let text = unresolved_constraints(self.resolved, addr);
         if !text.is_empty() {
             let explanation = format!("the lock file has `{text}` for a part that was not read");
-            let access = Editability::ReadOnly(explanation.clone());
+            let access = Editability::ReadOnly(UpgradeBlocker::Other(explanation.clone()));
             dependency.constraints.push(Constraint { text, explanation, access });
         }
 
@@ -283,14 +283,14 @@ impl DependencyReader<'_> {
         let access = if DependencyGraph::is_downloaded(location) {
             downloaded_in(key)
         } else if text.is_empty() {
-            Editability::ReadOnly(explanation.clone())
+            Editability::ReadOnly(UpgradeBlocker::Other(explanation.clone()))
         } else {
             match self.locate(location, find) {
                 Ok((version, written)) => {
                     text = written;
                     Editability::Editable(VersionSpans { version, commit: None })
                 }
-                Err(reason) => Editability::ReadOnly(reason),
+                Err(blocker) => Editability::ReadOnly(blocker),
             }
         };
 
@@ -302,20 +302,24 @@ impl DependencyReader<'_> {
         &self,
         location: &Location,
         find: &dyn Fn(&str) -> Option<Range<usize>>,
-    ) -> Result<(TextSpan, String), String> {
+    ) -> Result<(TextSpan, String), UpgradeBlocker> {
         if location.file.parent() == Some(self.root.dir.as_path())
             && let Ok(Some(unit)) = self.root.read_unit()
             && let Some(generated) = unit.generated_file(&location.file)
         {
-            return Err(format!(
-                "its version is in `generate \"{}\"` in `{}`; edit it there, then run this command again",
-                generated.name.escape_debug(),
+            let block = format!("`generate \"{}\"`", generated.name.escape_debug());
+            let reason = format!(
+                "its version is in {block} in `{}`; edit it there, then run this command again",
                 generated.declared_in.user_display()
-            ));
+            );
+            return Err(UpgradeBlocker::InFile { cause: block, reason });
         }
 
         let line = Location::new(normalize_path(&location.file), location.line);
-        let refuse = |reason: &str| format!("cannot edit `{line}`, because {reason}");
+        let refuse = |cause: &str| UpgradeBlocker::InFile {
+            cause: cause.to_owned(),
+            reason: format!("cannot edit `{line}`, because {cause}"),
+        };
 
         let file = self.files.open(self.root, &location.file).map_err(|reason| refuse(&reason))?;
         if file.is_generated && stack_lock_dir(&self.root.dir).is_some() {
