@@ -47,6 +47,8 @@ struct OciState {
     upload_failure: Option<u16>,
     /// Whether manifests cannot be deleted.
     forbids_delete: bool,
+    /// The status and the error code for a push that would move a tag.
+    tag_refusal: Option<(u16, &'static str)>,
 }
 
 #[derive(Clone, Default)]
@@ -114,6 +116,11 @@ impl TestOciRegistry {
     /// Refuses to delete manifests from now on.
     pub fn forbid_deleting(&self) {
         lock_oci_state(&self.state).forbids_delete = true;
+    }
+
+    /// Refuses to move a tag from now on, with this status and error code.
+    pub fn make_tags_immutable(&self, status: u16, code: &'static str) {
+        lock_oci_state(&self.state).tag_refusal = Some((status, code));
     }
 
     /// Deletes a blob, like a garbage collection at the wrong time.
@@ -385,6 +392,12 @@ impl OciState {
                 }
 
                 let digest = oci_digest(&request.body);
+                if let Some((status, code)) = self.tag_refusal
+                    && repository.tags.get(reference).is_some_and(|old| *old != digest)
+                {
+                    return oci_error(status, code);
+                }
+
                 let media_type = request.header("content-type").unwrap_or_default().to_owned();
                 repository.manifests.insert(digest.clone(), (media_type, request.body.clone()));
                 if !reference.starts_with("sha256:") {

@@ -21,7 +21,7 @@ use crate::http::{
     Scheme, SentAuthentication, SpecifiedBy, allow_host_hint, is_same_origin, set_userinfo,
 };
 use crate::oci::credentials::{OciCredential, OciCredentialStore, OciLogin};
-use crate::oci::error::OciError;
+use crate::oci::error::{MOVE_TAG, OciError};
 use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
 
 /// The size limit for one page of tags or repositories.
@@ -214,20 +214,26 @@ impl OciClient {
                 break;
             }
 
-            let action = if manifest.artifact_type == ArtifactType::Provider {
-                "an index of OpenTofu's packages"
-            } else {
-                "a manifest with an `artifactType`"
-            };
             attempts += 1;
             // Docker's registry returns this code if another process stores the same manifest at
             // this moment.
-            let error = OciError::from_response(action, &response);
+            let error = OciError::from_refused_manifest(manifest.artifact_type, &response);
             let is_collision =
                 matches!(&error, OciError::Rejected { code, .. } if code == "DIGEST_INVALID");
-            if !is_collision || attempts == MAX_ATTEMPTS {
-                return Err(error);
+            if is_collision && attempts < MAX_ATTEMPTS {
+                continue;
             }
+
+            // Registries have no common code for an immutable tag, so look whether the tag exists.
+            let may_be_immutable =
+                !is_collision && matches!(response.status, 400 | 403 | 405 | 409 | 412);
+            if may_be_immutable
+                && let Ok(Some(old)) = Box::pin(self.pull_manifest(repository, &reference)).await
+                && old.digest != digest
+            {
+                return Err(OciError::from_response(MOVE_TAG, &response));
+            }
+            return Err(error);
         }
 
         let manifest = Some(manifest.clone());

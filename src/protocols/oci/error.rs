@@ -11,6 +11,12 @@ use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::{HttpError, RequestedResource, Response, ResponseDetails, SentAuthentication};
+use crate::oci::manifest::ArtifactType;
+
+/// The action of a push that replaces the manifest of a tag.
+pub(super) const MOVE_TAG: &str = "to move an existing tag";
+
+const MUTABLE_TAGS_HINT: &str = "a mirror needs mutable tags; turn off tag immutability for its repositories, and let your login overwrite tags";
 
 /// Why a request to an OCI registry failed.
 #[derive(Debug, thiserror::Error)]
@@ -73,6 +79,22 @@ impl OciError {
         }
     }
 
+    /// The error for a refused manifest. It names the type only if the registry objects to the format.
+    pub(super) fn from_refused_manifest(artifact_type: ArtifactType, response: &Response) -> Self {
+        let error = Self::from_response("to store a manifest", response);
+        let Self::Rejected { code, status, .. } = &error else { return error };
+        if *status != 415 && !["MANIFEST_INVALID", "UNSUPPORTED"].contains(&code.as_str()) {
+            return error;
+        }
+
+        let action = if artifact_type == ArtifactType::Provider {
+            "an index of OpenTofu's packages"
+        } else {
+            "a manifest with an `artifactType`"
+        };
+        Self::from_response(action, response)
+    }
+
     /// The error for content from `url` that does not have the requested digest.
     pub(super) fn mismatch(url: &Url) -> Self {
         let url = RedactedUrl::new(url);
@@ -121,6 +143,11 @@ impl Classify for OciError {
         match self {
             Self::Http(error) => error.classify(),
             Self::Unauthorized(error) | Self::Other(error) => error.classify(),
+            Self::Rejected { action: MOVE_TAG, status: 403, details, .. } => {
+                let hints = refusal_hints(details).into_iter().chain([MUTABLE_TAGS_HINT.into()]);
+                ErrorKind::Authentication.hints(hints)
+            }
+            Self::Rejected { action: MOVE_TAG, .. } => ErrorKind::Remote.hint(MUTABLE_TAGS_HINT),
             Self::Rejected { status: 401 | 403, details, .. } => {
                 ErrorKind::Authentication.hints(refusal_hints(details))
             }

@@ -11,6 +11,9 @@ use provender_protocols::oci::{ArtifactType, OciClient, OciManifest, PulledManif
 
 use crate::module::download::error::ModuleDownloadError;
 
+/// What OpenTofu requires of the manifest of a module package.
+const PACKAGE_HINT: &str = "a module needs the artifact type `application/vnd.opentofu.modulepkg`, and exactly one layer of the media type `archive/zip`";
+
 /// The maximum size of an archive.
 const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
 
@@ -59,7 +62,7 @@ fn find_package_layer(
     package.ok_or_else(|| {
         let error =
             format!("this tag or digest of `{repository}` is not an OpenTofu module package");
-        ErrorKind::Remote.error(error)
+        ErrorKind::Remote.error(error).hint(PACKAGE_HINT)
     })
 }
 

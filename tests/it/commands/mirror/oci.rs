@@ -805,3 +805,30 @@ fn module_with_capital_letters_is_mirrored_and_installed() {
     assert!(fixture.cx.work_dir().join(".terraform/modules/it/main.tf").is_file());
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
+
+#[test]
+fn push_that_an_immutable_tag_stops_says_so() {
+    for (status, code) in [(400, "TAG_INVALID"), (400, "MANIFEST_INVALID"), (412, "PRECONDITION")] {
+        let (fixture, oci) = fixture(["1.0.0"]);
+        oci.make_tags_immutable(status, code);
+        mirror(&fixture, &oci.url("m"), &[]).expect_code(0);
+        fixture.registry.publish(&net().version("1.0.0").version("1.1.0"));
+
+        let outcome = mirror(&fixture, &oci.url("m"), &[]).expect_code(exit_code::REMOTE);
+
+        assert!(outcome.stderr.contains("hint: a mirror needs mutable tags"), "{outcome}");
+        assert!(!outcome.stderr.contains("artifactType"), "{outcome}");
+    }
+}
+
+#[test]
+fn image_that_is_no_module_is_refused_with_the_types_that_a_module_needs() {
+    let (fixture, oci) = fixture(["1.0.0"]);
+    oci.push_unrelated_image("web", "latest");
+    fixture.cx.write("main.tf", call("it", &format!("oci://{}/web", oci.server.host())));
+
+    let outcome = fixture.run(["install", "--tool", "tofu"]).expect_code(exit_code::REMOTE);
+
+    let hint = outcome.stderr.lines().find(|line| line.starts_with("hint: ")).unwrap();
+    assert!(hint.contains("opentofu.modulepkg") && hint.contains("archive/zip"), "{outcome}");
+}
