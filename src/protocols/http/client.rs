@@ -18,7 +18,7 @@ use crate::http::error::HttpError;
 use crate::http::options::{BasicCredentials, ClientOptions};
 use crate::http::origin;
 use crate::http::private_network::{
-    PublicResolver, is_private_ip, is_public_download_url, resolve_host,
+    PublicResolver, is_metadata_ip, is_private_ip, is_public_download_url, resolve_host,
 };
 use crate::http::proxy::ProxyUrl;
 use crate::http::retry::rate_limiter::{HostRateLimiters, RateLimiter};
@@ -45,6 +45,8 @@ pub struct Client {
     receiver: Option<Arc<Url>>,
     /// Whether downloads use [`ClientOptions::netrc_credentials`].
     uses_netrc: bool,
+    /// The access level that every request has, whatever the rules say about its URL.
+    min_access: AccessLevel,
 }
 
 #[derive(Debug)]
@@ -170,6 +172,7 @@ impl Client {
             specified_by: SpecifiedBy::User,
             receiver: None,
             uses_netrc: true,
+            min_access: AccessLevel::PublicNetwork,
         })
     }
 
@@ -177,6 +180,13 @@ impl Client {
     #[must_use]
     pub fn with_specified_by(&self, specified_by: SpecifiedBy) -> Self {
         Self { specified_by, ..self.clone() }
+    }
+
+    /// The same client, which may reach private addresses. It must request only URLs that the access
+    /// rules allow anyway, and those that the settings of this machine name (promises 6 and 9).
+    #[must_use]
+    pub fn with_private_network(&self) -> Self {
+        Self { min_access: AccessLevel::PrivateNetwork, ..self.clone() }
     }
 
     /// The same client for URLs that the server at `receiver` names, and whose responses are passed
@@ -234,6 +244,7 @@ impl Client {
             }
             _ => rules.access(specified_by, url),
         };
+        let access = access.max(self.min_access);
         if access != AccessLevel::PublicNetwork {
             return Ok((access, Vec::new()));
         }
@@ -251,6 +262,9 @@ impl Client {
                 attempts: 1,
                 source: TransportError::no_address(),
             });
+        }
+        if ips.iter().any(is_metadata_ip) {
+            return Err(HttpError::MetadataService { url: RedactedUrl::new(url) });
         }
         if ips.iter().any(is_private_ip) {
             return Err(HttpError::PrivateNetwork {

@@ -14,6 +14,7 @@ use provender_foundation::secret::RedactedUrl;
 
 use crate::http::access::host_and_port;
 use crate::http::download::renewal::may_be_expired;
+use crate::http::private_network::is_metadata_host;
 use crate::http::response_details::{RequestedResource, ResponseDetails};
 use crate::http::retry::policy::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
@@ -83,6 +84,9 @@ pub enum HttpError {
         /// The host, with the port if it is not the default.
         host: String,
     },
+    /// A third party has named the metadata service of a cloud (promise 6).
+    #[error("`{url}` is a cloud's metadata service, and you did not name it yourself")]
+    MetadataService { url: RedactedUrl },
     /// The name server did not say in time whether a third party's host is public.
     #[error("the DNS lookup of `{host}` timed out")]
     LookupTimeout {
@@ -189,6 +193,7 @@ impl Classify for HttpError {
             Self::BucketRedirect { .. } => ErrorKind::Remote.into(),
             Self::NoBucketCredentials => ErrorKind::Authentication.into(),
             Self::PrivateNetwork { host, .. } => ErrorKind::Remote.hint(allow_host_hint(host)),
+            Self::MetadataService { .. } => ErrorKind::Remote.hint(METADATA_HINT),
             Self::LookupTimeout { host } => ErrorKind::Remote.hints([
                 "check the DNS settings; the lookup shows whether the host is public, so it is needed behind a proxy, too".to_owned(),
                 allow_host_hint(host),
@@ -203,8 +208,16 @@ impl Classify for HttpError {
     }
 }
 
-/// The hint on how to allow requests to a host that a third party chose.
+const METADATA_HINT: &str =
+    "no package comes from a metadata service; distrust the module or registry that names it";
+
+/// The hint on how to allow requests to a host that a third party chose. A metadata service gets a
+/// warning instead, because every module could then read the credentials of this machine.
 pub(crate) fn allow_host_hint(host: &str) -> String {
+    if is_metadata_host(host) {
+        return METADATA_HINT.to_owned();
+    }
+
     format!(
         "if you trust it, pass `--allow-host {host}` (with `mirror`, all its users can then read what comes from there)"
     )

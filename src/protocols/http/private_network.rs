@@ -102,6 +102,29 @@ pub fn is_private_ip(address: &IpAddr) -> bool {
     is_special || local_address_for(address).is_ok_and(|local| is_same_subnet(local, address))
 }
 
+/// Whether `address` is where a cloud has a metadata service, which hands out the credentials of
+/// this machine or container.
+pub(crate) fn is_metadata_ip(address: &IpAddr) -> bool {
+    const ALIBABA: Ipv4Addr = Ipv4Addr::new(100, 100, 100, 200);
+
+    match unwrap_embedded_ipv4(*address) {
+        IpAddr::V4(address) => address.is_link_local() || address == ALIBABA,
+        // These are the prefixes of Amazon and of Google.
+        IpAddr::V6(address) => {
+            matches!(address.segments(), [0xfd00, 0xec2, ..] | [0xfd20, 0xce, ..])
+        }
+    }
+}
+
+/// Like [`is_metadata_ip`] for `HOST[:PORT]`, without a lookup.
+pub(super) fn is_metadata_host(host: &str) -> bool {
+    Url::parse(&format!("http://{host}")).is_ok_and(|url| match url.host() {
+        Some(Host::Ipv4(address)) => is_metadata_ip(&address.into()),
+        Some(Host::Ipv6(address)) => is_metadata_ip(&address.into()),
+        name => name == Some(Host::Domain("metadata.google.internal")),
+    })
+}
+
 /// The IPv4 address inside an IPv4-mapped, NAT64 or 6to4 address. Other addresses are returned
 /// unchanged.
 fn unwrap_embedded_ipv4(address: IpAddr) -> IpAddr {

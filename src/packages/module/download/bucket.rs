@@ -80,9 +80,16 @@ impl BucketModuleDownloader {
             BucketCredentials::Environment | BucketCredentials::None => SpecifiedBy::ThirdParty,
         };
 
+        let mut http = http.with_specified_by(specified_by);
+        if credentials == BucketCredentials::Any {
+            // This bucket is allowed already. Every other request goes to a server for credentials,
+            // which the machine's settings choose, and never the module.
+            http = http.with_private_network();
+        }
+
         let unauthenticated_server =
             if credentials == BucketCredentials::None { server } else { None };
-        let reader = ObjectReader::open(address, settings, &http.with_specified_by(specified_by))?;
+        let reader = ObjectReader::open(address, settings, &http)?;
         Ok(Self { reader, unauthenticated_server })
     }
 
