@@ -151,13 +151,14 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "The CLI configuration file, which replaces all others. The second variable is used if the first is unset.",
     ),
     (
-        "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_WEB_IDENTITY_TOKEN_FILE, AWS_REGION, \
+        "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_WEB_IDENTITY_TOKEN_FILE, AWS_ROLE_ARN, AWS_REGION, \
          AWS_DEFAULT_REGION",
         "Credentials and region for buckets. Other variables of Amazon (`AWS_*`), Google (`GOOGLE_*`) and \
          Azure (`AZURE_*`) work as well.",
     ),
     (
-        "AWS_CONTAINER_CREDENTIALS_FULL_URI, AWS_CONTAINER_AUTHORIZATION_TOKEN, AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+        "AWS_CONTAINER_CREDENTIALS_FULL_URI, AWS_CONTAINER_CREDENTIALS_RELATIVE_URI, \
+         AWS_CONTAINER_AUTHORIZATION_TOKEN, AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
         "The URL and the token with which a container gets credentials for S3. A key, a web identity and a profile \
          take precedence.",
     ),

@@ -219,8 +219,14 @@ pub const AWS_SESSION_TOKEN: &str = "AWS_SESSION_TOKEN";
 /// A file with a token, for which machines in a cluster get credentials. Ignored if empty.
 pub const AWS_WEB_IDENTITY_TOKEN_FILE: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
+/// The role whose key is requested with [`AWS_WEB_IDENTITY_TOKEN_FILE`].
+pub const AWS_ROLE_ARN: &str = "AWS_ROLE_ARN";
+
 /// The URL at which a container gets the credentials of its role.
 pub const AWS_CONTAINER_CREDENTIALS_FULL_URI: &str = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
+
+/// The path at the endpoint of ECS that replaces [`AWS_CONTAINER_CREDENTIALS_FULL_URI`].
+pub const AWS_CONTAINER_CREDENTIALS_RELATIVE_URI: &str = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI";
 
 /// The token for requests to [`AWS_CONTAINER_CREDENTIALS_FULL_URI`].
 pub const AWS_CONTAINER_AUTHORIZATION_TOKEN: &str = "AWS_CONTAINER_AUTHORIZATION_TOKEN";

@@ -24,10 +24,10 @@ use object_store::CredentialProvider;
 use object_store::aws::AwsCredential;
 use tokio::sync::Mutex;
 
-use provender_foundation::diagnostic::ErrorKind;
-use provender_foundation::secret::{Secret, redact_ranges};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
+use crate::bucket::aws_container::ContainerSettings;
 use crate::bucket::aws_profile::{DEFAULT_REGION, ProfileLogin, has_aws_credential_variables};
 use crate::bucket::connector::send_login_request;
 use crate::http::{Client, HttpError, SpecifiedBy};
@@ -50,35 +50,33 @@ static CACHE: Mutex<BTreeMap<(Option<String>, bool), Credentials>> =
 #[derive(Debug, Clone)]
 pub(super) enum AwsLogin {
     Profile(ProfileLogin),
-    /// The endpoint in `AWS_CONTAINER_CREDENTIALS_FULL_URI`. The SDK reads the variables itself, so
-    /// `token` only serves to mask errors. It is empty if the endpoint needs none.
-    Container {
-        token: Secret,
-    },
+    /// The endpoint in `AWS_CONTAINER_CREDENTIALS_FULL_URI`.
+    Container(ContainerSettings),
 }
 
 impl AwsLogin {
-    /// The login of a container that has no token file. `object_store` would ignore its endpoint,
-    /// and sign with the role of the instance.
+    /// The login of a container with a full URI. `object_store` would ignore that endpoint without a
+    /// token file, and panic for a token that it cannot send.
     ///
     /// `None` if the environment has a key or a web identity, which take precedence.
     pub(super) fn for_container(environment: &Environment) -> Option<Self> {
         environment.non_empty(environment::AWS_CONTAINER_CREDENTIALS_FULL_URI)?;
 
-        let token_file = environment.non_empty(environment::AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE);
-        if token_file.is_some() || has_aws_credential_variables(environment) {
-            return None;
-        }
+        let has_other_login = has_aws_credential_variables(environment);
+        (!has_other_login).then(|| Self::Container(ContainerSettings::new(environment)))
+    }
 
-        // A message has spaces in place of control characters, and masking skips both.
-        let token = environment.get(environment::AWS_CONTAINER_AUTHORIZATION_TOKEN);
-        let token = token.unwrap_or_default().trim().replace(char::is_control, "");
-        Some(Self::Container { token: Secret::new(token) })
+    /// The settings of the container, which a profile may use through `credential_source`.
+    fn container(&self) -> &ContainerSettings {
+        match self {
+            Self::Profile(login) => &login.container,
+            Self::Container(container) => container,
+        }
     }
 
     fn provider(&self, config: ProviderConfig) -> SharedCredentialsProvider {
         match self.clone() {
-            Self::Profile(ProfileLogin { name, files, region }) => {
+            Self::Profile(ProfileLogin { name, files, region, .. }) => {
                 tracing::info!("getting credentials for the AWS profile `{name}`");
                 let region = region.map_or(Region::from_static(DEFAULT_REGION), Region::new);
                 let builder = ProfileFileCredentialsProvider::builder()
@@ -87,7 +85,7 @@ impl AwsLogin {
                     .profile_name(name);
                 SharedCredentialsProvider::new(builder.build())
             }
-            Self::Container { .. } => {
+            Self::Container(_) => {
                 tracing::info!("getting the container's AWS credentials");
                 let builder = EcsCredentialsProvider::builder().configure(&config);
                 SharedCredentialsProvider::new(builder.build())
@@ -96,20 +94,18 @@ impl AwsLogin {
     }
 
     /// The error for a login that has failed because of `source`.
-    fn error(&self, source: BoxError) -> BoxError {
+    fn error(&self, source: &BoxError) -> Diagnostic {
+        let cause = self.container().redact(&describe_sdk_error(&**source));
+
         match self {
-            Self::Profile(login) => {
-                ProfileLoginError { profile: login.name.clone(), source }.into()
-            }
-            Self::Container { token } => {
-                // The SDK quotes a token that it cannot send, and the endpoint's message (promise 5).
-                let cause = describe_sdk_error(&*source);
-                let cause = redact_ranges(&cause, token.find_ranges(&cause));
-                ErrorKind::Authentication
-                    .error(format!("cannot get the container's AWS credentials: {cause}"))
-                    .hint("check `AWS_CONTAINER_CREDENTIALS_FULL_URI` and `AWS_CONTAINER_AUTHORIZATION_TOKEN`, or unset them to use the machine's role")
-                    .into()
-            }
+            // The hint says `NAME`, because the profile's name may come from an untrusted module
+            // source, and users paste hints into a shell.
+            Self::Profile(ProfileLogin { name, .. }) => ErrorKind::Authentication
+                .error(format!("cannot get credentials for the AWS profile `{name}`: {cause}"))
+                .hint("test the profile with `aws sts get-caller-identity --profile NAME`; for SSO, run `aws sso login --profile NAME`"),
+            Self::Container(_) => ErrorKind::Authentication
+                .error(format!("cannot get the container's AWS credentials: {cause}"))
+                .hint("check `AWS_CONTAINER_CREDENTIALS_FULL_URI` and the token in `AWS_CONTAINER_AUTHORIZATION_TOKEN` or its file, or unset them to use the machine's role"),
         }
     }
 }
@@ -122,16 +118,8 @@ pub(super) struct SdkCredentials {
     pub(super) http: Client,
 }
 
-/// A profile's source of credentials has failed.
-#[derive(Debug, thiserror::Error)]
-#[error("cannot get credentials for the AWS profile `{profile}`")]
-pub(super) struct ProfileLoginError {
-    profile: String,
-    source: BoxError,
-}
-
 /// An error and its causes in one line, without the SDK's generic ones.
-pub(super) fn describe_sdk_error(error: &(dyn Error + 'static)) -> String {
+fn describe_sdk_error(error: &(dyn Error + 'static)) -> String {
     let causes = std::iter::successors(Some(error), |cause| (*cause).source());
     let specific = causes.filter(|cause| !cause.is::<CredentialsError>());
 
@@ -146,7 +134,7 @@ impl CredentialProvider for SdkCredentials {
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
         let credentials = self.current().await.map_err(|source| object_store::Error::Generic {
             store: "S3",
-            source: self.login.error(source),
+            source: self.login.error(&source).into(),
         })?;
 
         Ok(Arc::new(AwsCredential {
@@ -161,7 +149,7 @@ impl SdkCredentials {
     async fn current(&self) -> Result<Credentials, BoxError> {
         let profile = match &self.login {
             AwsLogin::Profile(login) => Some(login.name.clone()),
-            AwsLogin::Container { .. } => None,
+            AwsLogin::Container(_) => None,
         };
         let key = (profile, self.http.specified_by() == SpecifiedBy::User);
 
@@ -178,6 +166,8 @@ impl SdkCredentials {
     }
 
     async fn log_in(&self) -> Result<Credentials, BoxError> {
+        self.login.container().check_urls()?;
+
         let connector = SharedHttpConnector::new(SdkConnector(self.http.clone()));
         let config = ProviderConfig::without_region()
             .with_http_client(http_client_fn(move |_, _| connector.clone()));

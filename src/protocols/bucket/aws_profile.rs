@@ -16,6 +16,8 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs;
 use provender_settings::{Environment, environment, home_dir};
 
+use crate::bucket::aws_container::ContainerSettings;
+
 /// The region of AWS hostnames that name none, such as `s3.amazonaws.com`.
 pub(super) const DEFAULT_REGION: &str = "us-east-1";
 
@@ -62,6 +64,7 @@ pub(super) struct ProfileLogin {
     pub(super) files: EnvConfigFiles,
     /// The region of the token service.
     pub(super) region: Option<String>,
+    pub(super) container: ContainerSettings,
 }
 
 impl AwsProfile {
@@ -144,6 +147,7 @@ impl AwsProfile {
             name: name.to_owned(),
             files,
             region: region_variable(environment).or(region).map(str::to_owned),
+            container: ContainerSettings::new(environment),
         });
 
         let ca_bundle = environment.non_empty(environment::AWS_CA_BUNDLE);

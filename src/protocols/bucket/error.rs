@@ -10,7 +10,6 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs::{DiskError, RemoteIoError};
 
-use crate::bucket::aws_credentials::{ProfileLoginError, describe_sdk_error};
 use crate::bucket::connector::ErrorResponse;
 use crate::bucket::location::BucketKind;
 use crate::bucket::transfer::TransferError;
@@ -229,14 +228,6 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
             cause.classify()
         };
         return RemoteIoError { message: with_causes(cause), classification };
-    }
-
-    if let Some(cause) = find_cause::<ProfileLoginError>(error) {
-        // The hint says `NAME`, because the profile's name may come from an untrusted module
-        // source, and users paste hints into a shell.
-        let hint = "test the profile with `aws sts get-caller-identity --profile NAME`; for SSO, run `aws sso login --profile NAME`";
-        let classification = ErrorKind::Authentication.hint(hint);
-        return RemoteIoError { message: describe_sdk_error(cause), classification };
     }
 
     let text = error.to_string();

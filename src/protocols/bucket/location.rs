@@ -16,6 +16,7 @@ use url::Url;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
+use crate::bucket::aws_container::ContainerSettings;
 use crate::bucket::aws_credentials::{AwsLogin, SdkCredentials};
 use crate::bucket::aws_profile::AwsProfile;
 use crate::bucket::connector::BucketConnector;
@@ -65,8 +66,8 @@ pub struct BucketSettings {
 impl BucketSettings {
     /// Reads the user's settings for this kind of store.
     ///
-    /// Fails like [`AwsProfile::selected`], or if the file with Google's credentials cannot be
-    /// used.
+    /// Fails like [`AwsProfile::selected`], if the variables of an AWS login are wrong, or if the
+    /// file with Google's credentials cannot be used.
     pub async fn load(kind: BucketKind, environment: &Environment) -> Result<Self, Diagnostic> {
         let settings = Self::default().with_variables(environment.iter());
 
@@ -74,6 +75,9 @@ impl BucketSettings {
             BucketKind::S3 => {
                 let settings = settings.with_profile(AwsProfile::selected(environment).await?);
                 let aws_login = settings.aws_login.or_else(|| AwsLogin::for_container(environment));
+                if aws_login.is_none() {
+                    check_aws_login_variables(environment)?;
+                }
                 Self { aws_login, ..settings }
             }
             BucketKind::Google => {
@@ -277,11 +281,7 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
         *name == environment::GOOGLE_BASE_URL || endpoints.any(|endpoint| endpoint == name);
     let is_key = HEADER_VARIABLES.contains(name);
 
-    let is_url_char = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
-    let is_url =
-        value.chars().all(is_url_char) && value.parse::<Url>().is_ok_and(|url| url.has_host());
-
-    let problem = if is_endpoint && !is_url {
+    let problem = if is_endpoint && !is_endpoint_url(value) {
         "is not a URL such as `https://s3.example.com`"
     } else if is_key && !value.bytes().all(|byte| byte.is_ascii_graphic()) {
         "has characters that are not allowed in it"
@@ -291,6 +291,33 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
 
     let source = format!("`{name}` {problem}").into();
     Err(object_store::Error::Generic { store: "", source })
+}
+
+/// Whether `text` is a URL with a host, and has only characters that need no escaping.
+pub(super) fn is_endpoint_url(text: &str) -> bool {
+    let is_url_char = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
+    text.chars().all(is_url_char) && text.parse::<Url>().is_ok_and(|url| url.has_host())
+}
+
+/// Refuses the variables of a login that `object_store` would take up by itself, if they are wrong.
+/// It would panic, or sign with the role of the instance, which is another identity.
+fn check_aws_login_variables(environment: &Environment) -> Result<(), Diagnostic> {
+    let is_set = |name| environment.non_empty(name).is_some();
+    if is_set(environment::AWS_ACCESS_KEY_ID) {
+        return Ok(());
+    }
+
+    let result = if !is_set(environment::AWS_WEB_IDENTITY_TOKEN_FILE) {
+        ContainerSettings::new(environment).check_urls()
+    } else if is_set(environment::AWS_ROLE_ARN) {
+        Ok(())
+    } else {
+        Err("`AWS_WEB_IDENTITY_TOKEN_FILE` is set, but `AWS_ROLE_ARN` is not")
+    };
+    result.map_err(|problem| {
+        let hint = "correct the variables, or unset them to use the machine's role";
+        ErrorKind::Authentication.error(problem).hint(hint)
+    })
 }
 
 /// Few retries, so that an unreachable server is reported after a few seconds.

@@ -16,6 +16,7 @@
 //! - <https://cloud.google.com/storage/docs/xml-api/overview>
 //! - <https://learn.microsoft.com/rest/api/storageservices/blob-service-rest-api>
 
+mod aws_container;
 mod aws_credentials;
 mod aws_profile;
 mod connector;

@@ -6,10 +6,12 @@ use provender_test_support::fixtures::buckets::{
 };
 use provender_test_support::fixtures::module_mirror::{locate, publish_module_files};
 use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::pull_through::serve_with_upstream;
 use provender_test_support::{Outcome, Reply, TestBucket, TestServer, exit_code};
 use serde_json::json;
 
 const TOKEN_VARIABLE: &str = "AWS_CONTAINER_AUTHORIZATION_TOKEN";
+const TOKEN_FILE_VARIABLE: &str = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
 const TOKEN: &str = "hunter2-of-the-container";
 
 /// A container without a key, on a machine that has a role, too.
@@ -127,5 +129,89 @@ fn bucket_that_a_registry_names_gets_the_role_only_if_it_is_allowed() {
 
         assert_eq!(access_keys(&bucket.server), [key]);
         assert_eq!(endpoint.requests().len(), usize::from(is_allowed));
+    }
+}
+
+#[test]
+fn server_uses_its_role_only_for_a_bucket_that_is_allowed() {
+    for (is_allowed, status) in [(false, 502), (true, 200)] {
+        let ContainerFixture { fixture, bucket, endpoint, .. } = &ContainerFixture::new();
+        publish_module_files(fixture, "acme/other/any", &["1.0.0", "2.0.0"], &[]);
+        locate(fixture, "acme/other/any", "1.0.0", &s3_source(bucket, "vpc.zip"));
+        locate(fixture, "acme/other/any", "2.0.0", &endpoint.url("/role?archive=zip"));
+
+        let host = bucket.server.host();
+        let options: &[&str] = if is_allowed { &["--allow-host", &host] } else { &[] };
+        let server = serve_with_upstream(fixture, options);
+        let get =
+            |version| server.get(&format!("modules/{HOST}/acme/other/any/{version}/module.zip"));
+
+        assert_eq!(get("1.0.0").status(), status);
+        assert_eq!(access_keys(&bucket.server).len(), usize::from(is_allowed));
+
+        // A module still cannot make the server request the endpoint (promises 6 and 9).
+        assert_eq!(get("2.0.0").status(), 502);
+        assert_eq!(endpoint.requests().len(), usize::from(is_allowed));
+    }
+}
+
+#[test]
+fn no_hint_suggests_allowing_a_metadata_address() {
+    let (fixture, _bucket) = with_filled_bucket();
+    publish_module_files(&fixture, "acme/other/any", &["1.0.0"], &[]);
+
+    for location in [
+        "https://169.254.169.254/latest/a.zip",
+        "https://[fd00:ec2::254]/latest/a.zip",
+        "s3::https://169.254.170.2/bucket/a.zip",
+        "git::https://169.254.169.254/a.git",
+    ] {
+        locate(&fixture, "acme/other/any", "1.0.0", location);
+
+        let outcome = fixture.run(["mirror", &format!("{HOST}/acme/other/any"), "--to", "mirror"]);
+
+        assert!(outcome.stderr.contains("metadata service"), "{outcome}");
+        assert!(!outcome.stderr.contains("--allow-host"), "{outcome}");
+    }
+}
+
+#[test]
+fn token_is_masked_whether_a_file_or_a_profile_brings_it() {
+    let profile = "[default]\nrole_arn = arn:aws:iam::1:role/a\ncredential_source = EcsContainer\n";
+    let with_line_break = format!("{TOKEN}\n");
+
+    for (is_in_file, has_profile) in [(true, false), (true, true), (false, true)] {
+        let mut container = ContainerFixture::new();
+        let cx = &mut container.fixture.cx;
+        if is_in_file {
+            let file = cx.write("token", &with_line_break);
+            cx.env_remove(TOKEN_VARIABLE);
+            cx.env(TOKEN_FILE_VARIABLE, file);
+        } else {
+            cx.env(TOKEN_VARIABLE, &with_line_break);
+        }
+        if has_profile {
+            let file = cx.write("aws-config", profile);
+            cx.env("AWS_CONFIG_FILE", file);
+        }
+
+        container.install().expect_code(exit_code::AUTHENTICATION);
+    }
+}
+
+#[test]
+fn wrong_setting_is_a_plain_error() {
+    for (name, value, reason) in [
+        ("AWS_CONTAINER_CREDENTIALS_FULL_URI", "127.0.0.1:80/role", "is not a URL"),
+        ("AWS_CONTAINER_CREDENTIALS_FULL_URI", "/role", "is not a URL"),
+        ("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "v2/my role", "is not a path"),
+        ("AWS_WEB_IDENTITY_TOKEN_FILE", "token", "`AWS_ROLE_ARN` is not"),
+    ] {
+        let mut container = ContainerFixture::new();
+        container.fixture.cx.env(name, value);
+
+        container.install().expect_failure(exit_code::AUTHENTICATION, reason);
+
+        assert_eq!(container.bucket.server.request_lines(), [""; 0]);
     }
 }
