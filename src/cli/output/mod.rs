@@ -8,6 +8,7 @@
 //! commands.
 
 mod abbreviation;
+mod bar_target;
 mod changes;
 mod dialog;
 mod error_report;

@@ -16,6 +16,7 @@ use provender_foundation::secret::Secret;
 use provender_packages::report::{PackageOutcome, PackageRow};
 
 use crate::output::abbreviation::shorten_sources;
+use crate::output::bar_target::stderr_target;
 use crate::output::changes::PackageChanges;
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
@@ -120,7 +121,7 @@ impl Printer {
 
         Self {
             options,
-            bars: bars.then(MultiProgress::new),
+            bars: bars.then(|| MultiProgress::with_draw_target(stderr_target())),
             stdout,
             stderr,
             stderr_width: None,
@@ -163,7 +164,7 @@ impl Printer {
             tracing::debug!("cannot remove the progress bars: {error}");
         }
 
-        let target = if show { ProgressDrawTarget::stderr } else { ProgressDrawTarget::hidden };
+        let target = if show { stderr_target } else { ProgressDrawTarget::hidden };
         bars.set_draw_target(target());
     }
 
