@@ -173,7 +173,8 @@ pub(crate) enum Command {
     ///
     /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
     /// a token on the host's web page and paste it. The token is stored by the credentials helper
-    /// if one is configured, or else in `credentials.tfrc.json`. Does not ask for confirmation.
+    /// if one is configured, or else in `credentials.tfrc.json`. Asks for confirmation only if
+    /// the login uses another host, such as an identity provider, and remembers your answer.
     #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["tool"])]
     #[command(example = "login app.terraform.io")]
