@@ -15,7 +15,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
+};
 use provender_configuration::{RootModule, ToolChoice, UnresolvedPart};
 use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -63,16 +65,17 @@ impl ToolChange {
             !required.is_known_to_require(old) || required.state_only.contains(old)
         });
 
-        let replaces_entries = replaces_modules(root.tool, locks, required)
-            || others.values().any(|new| {
-                required.is_known_to_require(new) && !on_disk.providers.contains_key(new)
-            });
+        let replaces_providers = others
+            .values()
+            .any(|new| required.is_known_to_require(new) && !on_disk.providers.contains_key(new));
+        let replaces_entries = replaces_providers || replaces_modules(root.tool, locks, required);
         let has_required_counterpart =
             |old: &&ProviderAddr| required.requirements.contains_key(&others[*old]);
 
         if !may_move(root) {
             let kept = others.keys().filter(has_required_counterpart).cloned().collect();
-            let refusal = replaces_entries.then(|| refusal_error(&root.tool_choice()));
+            let error = if replaces_providers { refusal_error } else { module_lock_refusal_error };
+            let refusal = replaces_entries.then(|| error(&root.tool_choice()));
             let state = refusal.map_or(ToolChangeState::None, ToolChangeState::Refused);
             return Self { state, kept, ..Self::default() };
         }
@@ -222,6 +225,15 @@ fn refusal_error(choice: &ToolChoice) -> Diagnostic {
         .error(format!("the lock files have entries for `{other}`, but {cause} suggests `{tool}`"))
         .hint(format!("keep them with `--tool {other}`, or move them with `--tool {tool}`"))
         .hint("to choose for one directory, or for the whole team, set `tool` in a `provender.hcl`")
+}
+
+/// Like [`refusal_error`], if only the module lock has the other tool's entries. An `init` of the wrong
+/// tool leaves that state, and may have selected other providers.
+fn module_lock_refusal_error(choice: &ToolChoice) -> Diagnostic {
+    refusal_error(choice).hint(format!(
+        "only `{MODULE_LOCK_NAME}` has such entries; if `{} init` has run by mistake, restore `{LOCK_FILE_NAME}` from git",
+        choice.tool
+    ))
 }
 
 /// The error for a move to `tool`, with the cause and the hints of the first `unresolved` part.

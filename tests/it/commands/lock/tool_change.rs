@@ -202,7 +202,8 @@ fn detected_tool_replaces_no_entry_of_the_module_lock() {
     for command in ["install", "lock", "upgrade"] {
         fixture
             .run(&format!("{command} -C app"))
-            .expect_failure(exit_code::DIFFERENCE, "`.terraform-version` suggests `terraform`");
+            .expect_failure(exit_code::DIFFERENCE, "`.terraform-version` suggests `terraform`")
+            .expect_failure(exit_code::DIFFERENCE, "only `.provender.lock.hcl` has such entries");
 
         assert_eq!(fixture.lock_files("app"), before, "{command}");
     }
@@ -543,4 +544,20 @@ fn unused_entry_that_stays_for_a_state_leaves_no_move_open() {
         entries_of(Tool::Tofu, &[FAR], LOCKED),
     ];
     assert_eq!(fixture.entries("app"), expected.concat());
+}
+
+#[test]
+fn hint_of_a_mirror_for_the_old_tool_leads_to_a_move_that_keeps_the_versions() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    fixture.run("mirror --recursive --to m").expect_code(0);
+    let line = "lock --recursive --tool tofu --mirror m";
+
+    let outcome = fixture.run(line).expect_code(exit_code::NOT_FOUND);
+    let hinted = outcome.stderr.split('`').find_map(|span| span.strip_prefix("provender "));
+    run_line(&fixture.repo, hinted.unwrap()).expect_code(0);
+    fixture.run(line).expect_code(0);
+
+    let entries = fixture.entries("app");
+    let is_kept = |entry: &String| entry.contains("opentofu") && entry.ends_with(LOCKED);
+    assert_eq!(entries.iter().filter(|entry| is_kept(entry)).count(), 3, "{entries:?}");
 }
