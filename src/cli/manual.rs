@@ -348,8 +348,8 @@ const CONFIGURATION_FILES: &[(&str, &str)] = &[
     ),
     (
         "$XDG_DATA_HOME/provender/locks/",
-        "Empty files that keep two runs from changing one root module at the same time. You can delete them \
-         whenever `provender` is not running.",
+        "Empty files that keep two runs from installing the modules of one root module at the same time. You \
+         can delete them whenever `provender` is not running.",
     ),
 ];
 
