@@ -8,6 +8,7 @@
 //! - `package_pattern`: [`PackagePattern`], which stands for many packages of one registry.
 //! - `package_id`: [`PackageId`]. `archive_name` decides which file names belong to it.
 //! - `hostname`, `platform`, `oci_repository`: the other parts of a package's location.
+//! - `source_path`: [`SourcePath`], the one reading of a source's path for all rules.
 //! - `tool`: [`Tool`], which selects the rules of Terraform or OpenTofu.
 
 mod archive_name;
@@ -25,6 +26,7 @@ mod path_pattern;
 mod per_tool;
 mod platform;
 mod provider;
+mod source_path;
 mod tool;
 
 pub use dir_pattern::DirPattern;
@@ -53,4 +55,5 @@ pub use provider::{
     ProviderAddr, ProviderAddrError, ProviderPattern, ProviderPatternError, ProviderRequest,
     ProviderSource,
 };
+pub use source_path::SourcePath;
 pub use tool::Tool;

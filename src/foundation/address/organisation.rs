@@ -8,6 +8,7 @@
 use url::Url;
 
 use crate::address::module::{Getter, ModuleSource};
+use crate::address::source_path::SourcePath;
 
 /// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket
 /// Server.
@@ -43,14 +44,15 @@ pub struct Organisation {
 }
 
 impl Organisation {
-    /// The owner of the repository at `url`; `None` on the local disk.
+    /// The owner of the repository at `url`; `None` on the local disk, and if the path is ambiguous.
     pub fn from_repository(url: &Url) -> Option<Self> {
         if url.scheme() == "file" {
             return None;
         }
         let host = url.host_str()?.to_ascii_lowercase();
 
-        let directories = organisation_segments(url);
+        let path = SourcePath::from_git_url(url)?;
+        let directories = organisation_segments(path.segments());
         let start = directories.iter().rposition(|name| PROTOCOL_PREFIXES.contains(&name.as_str()));
         let start = start.map(|at| at + 1).filter(|start| *start < directories.len());
         let path = directories[start.unwrap_or_default()..].join("/");
@@ -92,24 +94,23 @@ impl Organisation {
         is_same_server && self.host == other.host && self.path == other.path
     }
 
-    /// The path of the repository at `url` up to its organisation, such as `/scm/acme`.
+    /// The decoded path of the repository at `url` up to its organisation, such as `/scm/acme`.
+    /// Empty if the path is ambiguous.
     pub fn url_path(url: &Url) -> String {
-        organisation_segments(url).iter().flat_map(|segment| ["/", segment]).collect()
+        let Some(path) = SourcePath::from_git_url(url) else { return String::new() };
+        organisation_segments(path.segments()).iter().flat_map(|segment| ["/", segment]).collect()
     }
 }
 
-/// The path segments of `url` up to and including the organisation, in lower case, e.g. `scm` and
-/// `acme`. The repository's name is never included.
-fn organisation_segments(url: &Url) -> Vec<String> {
-    let segments = url.path().split('/').filter(|segment| !segment.is_empty());
-    let mut segments: Vec<String> = segments.map(str::to_lowercase).collect();
-    segments.pop();
+/// The segments of a repository's path up to and including the organisation, e.g. `scm` and `acme`.
+/// The repository's name is never included.
+pub(super) fn organisation_segments(segments: &[String]) -> &[String] {
+    let Some((_, directories)) = segments.split_last() else { return &[] };
 
     let is_prefix =
         |name: &str| PROTOCOL_PREFIXES.contains(&name) || SHARED_PREFIXES.contains(&name);
-    let prefixes = segments.iter().take_while(|segment| is_prefix(segment)).count();
-    segments.truncate(prefixes + 1);
-    segments
+    let prefixes = directories.iter().take_while(|segment| is_prefix(segment)).count();
+    directories.get(..=prefixes).unwrap_or(directories)
 }
 
 #[cfg(test)]
@@ -125,6 +126,8 @@ mod tests {
             ("http://h/acme/app.git", "https://h/acme/net", true),
             ("https://h/app.git", "https://h/net.git", true),
             ("https://h/app.git", "https://h/private/net.git", false),
+            ("https://h/app.git", "https://h/private%2Fnet.git", false),
+            ("https://h/acme/app.git", "https://h/%61cme/net", true),
             ("https://h/acme/app.git", "https://h/acme-secret/net", false),
             ("https://h/acme/app.git", "https://h/acme/../other/net", false),
             ("https://h/acme/app.git", "https://o/acme/net", false),
@@ -160,6 +163,13 @@ mod tests {
             let [caller_owner, callee_owner] = [caller, callee]
                 .map(|url| Organisation::from_repository(&url.parse().unwrap()).unwrap());
             assert_eq!(caller_owner.includes(&callee_owner), expected, "{caller} calls {callee}");
+        }
+    }
+
+    #[test]
+    fn ambiguous_path_has_no_organisation() {
+        for url in ["https://h/acme/..;/other/net", "ssh://h/acme/net?a=/../../other/net"] {
+            assert_eq!(Organisation::from_repository(&url.parse().unwrap()), None, "{url}");
         }
     }
 }

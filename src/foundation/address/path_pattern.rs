@@ -1,13 +1,16 @@
 //! Patterns that select packages of any kind by their host and path.
 //!
 //! An untrusted source may be written to look like an allowed one. So patterns are matched against
-//! the host and path that would be requested, after escapes and `..` are resolved. A source that
-//! URL parsers read in different ways is ambiguous: only `**` is certain to match it.
+//! the host and the [`SourcePath`] that would be requested. A source that URL parsers or servers
+//! read in different ways is ambiguous: only `**` is certain to match it.
 
 use globset::{GlobBuilder, GlobMatcher};
-use url::Url;
+use url::{Host, Url};
 
-use crate::address::go_url::{split_query, unescape};
+use crate::address::go_url::split_query;
+use crate::address::module::split_forced_getter;
+use crate::address::organisation::organisation_segments;
+use crate::address::source_path::SourcePath;
 
 /// Aliases of git hosts. Each row has the alias, the main host, and a leading path segment that
 /// only the alias uses.
@@ -79,11 +82,9 @@ impl PathPattern {
             return self.matches(package);
         }
 
-        let url = to_url(package);
-        let origin = url.match_indices('/').nth(2).map_or(&*url, |(end, _)| &url[..end]);
         let hosts = self.0.glob().glob().split('/').next().unwrap_or_default();
 
-        match (package_name(origin), GlobBuilder::new(hosts).build()) {
+        match (package_host(package), GlobBuilder::new(hosts).build()) {
             (Some(host), Ok(hosts)) => hosts.compile_matcher().is_match(host),
             (None, _) | (_, Err(_)) => true,
         }
@@ -104,48 +105,87 @@ impl PartialEq for PathPattern {
 impl Eq for PathPattern {}
 
 /// `HOST/PATH` in lower case, which all spellings of a package share. It has no getter, scheme,
-/// login, port, query or `.git`. A path on this machine has the host `localhost`.
+/// login, port, query or `.git`. `None` if the package's address is ambiguous.
 fn package_name(package: &str) -> Option<String> {
-    let (address, _) = split_query(package);
-    if address.contains('\\') || package.contains(char::is_control) {
+    // URL parsers read a backslash as a slash, but git and the tools do not.
+    if split_query(package).0.contains('\\') {
         return None;
     }
 
-    let url = Url::parse(&to_url(package)).ok()?;
-    let host = url.host_str().unwrap_or("localhost").trim_end_matches('.').to_lowercase();
-    let path = String::from_utf8(unescape(url.path())?).ok()?.to_lowercase();
+    let url = to_url(package)?;
+    let is_git = split_forced_getter(package).0.unwrap_or(url.scheme()) == "git";
+    let path = if is_git { SourcePath::from_git_url(&url)? } else { SourcePath::from_url(&url)? };
+    let mut parts = path.segments().to_vec();
 
-    let mut parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
-    if path.contains('\\') || parts.iter().any(|part| [".", ".."].contains(part)) {
+    let host = host_name(&url)?;
+    if let Some((_, _, prefix)) = HOST_ALIASES.iter().find(|(alias, ..)| *alias == host) {
+        parts.drain(..usize::from(parts.first().is_some_and(|first| first == prefix)));
+    }
+    remove_azure_segment(&mut parts);
+
+    parts.insert(0, main_host(host));
+    Some(parts.join("/"))
+}
+
+/// The host in [`package_name`], which is often known even if the path is ambiguous.
+fn package_host(package: &str) -> Option<String> {
+    // The first three parts are the scheme, the gap in `//`, and the login with the host.
+    if package.split('/').take(3).any(|part| part.contains('\\')) {
         return None;
     }
 
-    let mut host = host.as_str();
-    if let Some((_, main, prefix)) = HOST_ALIASES.iter().find(|(alias, ..)| *alias == host) {
-        host = main;
-        parts.drain(..usize::from(parts.first() == Some(prefix)));
+    host_name(&to_url(package)?).map(main_host)
+}
+
+/// The decoded host in lower case, without a final dot. A path on this machine has the host
+/// `localhost`.
+fn host_name(url: &Url) -> Option<String> {
+    // For a scheme such as `ssh`, the URL keeps its host as it was written, but git decodes it.
+    let host = Host::parse(url.host_str().unwrap_or("localhost")).ok()?;
+    Some(host.to_string().trim_end_matches('.').to_owned())
+}
+
+/// The host for which `host` is an alias, or else `host`.
+fn main_host(host: String) -> String {
+    let alias = HOST_ALIASES.iter().find(|(alias, ..)| *alias == host);
+    alias.map_or(host, |(_, main, _)| (*main).to_owned())
+}
+
+/// Removes the `_git` that Azure DevOps has before a repository's name, but only in its https URLs.
+/// In any other position, `_git` is the name of an owner or of a directory.
+fn remove_azure_segment(parts: &mut Vec<String>) {
+    let Some(index) = parts.iter().position(|part| part == "_git") else { return };
+
+    // A pattern may have `**` after the name.
+    let precedes_name = match &parts[index + 1..] {
+        [_] => true,
+        [_, rest] => rest == "**",
+        _ => false,
+    };
+    if precedes_name && index >= organisation_segments(parts).len() {
+        parts.remove(index);
     }
-
-    // Azure DevOps has `_git` only in its https URLs.
-    parts.retain(|part| !["_git", ".git"].contains(part));
-    parts.insert(0, host);
-
-    let name = parts.join("/");
-    Some(name.strip_suffix(".git").unwrap_or(&name).to_owned())
 }
 
 /// Removes the getter, and gives `USER@HOST:PATH` and `HOST/PATH` a scheme.
-fn to_url(package: &str) -> String {
-    let is_getter = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    let address = match package.split_once("::") {
-        Some((getter, rest)) if is_getter(getter) => rest,
-        Some(_) | None => package,
-    };
+fn to_url(package: &str) -> Option<Url> {
+    // URL parsers drop tabs and line breaks, which other programs keep.
+    if package.contains(char::is_control) {
+        return None;
+    }
+
+    // A request also goes to the host of `https:/HOST`. But `HOST:PORT/PATH` only seems to have a
+    // scheme, and then lacks a host.
+    let (_, address) = split_forced_getter(package);
+    let url = Url::parse(address).ok();
+    if url.as_ref().is_some_and(Url::has_authority) {
+        return url;
+    }
 
     match address.split_once(':') {
-        Some((_, rest)) if rest.starts_with("//") => address.to_owned(),
-        Some((host, path)) if host.contains('@') => format!("ssh://{host}/{path}"),
-        Some(_) | None => format!("https://{address}"),
+        Some((_, rest)) if rest.starts_with("//") => None,
+        Some((host, path)) if host.contains('@') => format!("ssh://{host}/{path}").parse().ok(),
+        Some(_) | None => format!("https://{address}").parse().ok(),
     }
 }
 
@@ -192,6 +232,12 @@ mod tests {
             ("example.com/**", "example.com:8443/acme/net", true),
             ("dev.azure.com/o/p/r/**", "git::ssh://git@ssh.dev.azure.com/v3/o/p/r", true),
             ("dev.azure.com/o/p/r/**", "git::https://o@dev.azure.com/o/p/_git/r", true),
+            ("dev.azure.com/o/p/_git/r/**", "git::ssh://git@ssh.dev.azure.com/v3/o/p/r", true),
+            ("dev.azure.com/o/r/**", "git::https://dev.azure.com/o/_git/r", true),
+            ("example.com/a/b/**", "git::https://example.com/a/_git/b/c", false),
+            ("example.com/scm/a/**", "git::https://example.com/scm/_git/a", false),
+            ("example.com/**", "https:/example.com/a.zip", true),
+            ("example.com/**", "git::ssh://git@%65xample.com./a", true),
         ] {
             assert_eq!(matches(pattern, package), expected, "{pattern} {package}");
         }
@@ -203,6 +249,10 @@ mod tests {
             "git::https://github.com/acme/../evil/a",
             "git::https://github.com/acme/..%2Fevil/a",
             "git::ssh://git@github.com/acme/%2e%2e/evil/a",
+            "git::ssh://git@github.com/acme/a?b=/../../evil/a",
+            "git::https://github.com/_git/acme",
+            "git::https://github.com/.git/acme/a",
+            "https://github.com/acme/..;/evil/a.zip",
             "git::https://github.com@evil.test/acme/a",
             "git::https://github.com.evil.test/acme/a",
             "git::https://evil.test/github.com/acme/a",
@@ -218,6 +268,8 @@ mod tests {
         for (pattern, package, expected) in [
             ("example.com/a/**", "https://example.com/b/..%2Fa/c.zip", true),
             ("*.com/a/**", "https://example.com/b\\c.zip", true),
+            ("example.com/a/**", "https:/example.com/b/..;/a/c.zip", true),
+            ("github.com/a/**", "git::ssh://ssh.github.com/b/c?d=/../../a/c", true),
             ("**/c.zip", "https://example.com/%ff", true),
             ("other.test/**", "https://example.com/b\\c.zip", false),
             ("other.test/**", "https://example.com\\@other.test/c.zip", true),

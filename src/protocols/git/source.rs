@@ -150,7 +150,8 @@ impl GitSource {
         let ssh_key = take("sshkey").map(|ssh_key| decode_ssh_key(&ssh_key)).transpose()?;
 
         let rest = encode_pairs(&pairs);
-        check_no_brackets(&rest)?;
+        // Over ssh, git sends the rest of the query as a part of the path.
+        check_path(&rest, false)?;
         // Git would read the query as a part of the host.
         if !rest.is_empty() && address.matches('/').count() < 3 {
             return Err(GitError::bad_source("its URL has a query but no path"));
@@ -356,14 +357,7 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     let rest = if is_http { rest.trim_start_matches('/') } else { rest };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
 
-    // Refuse segments that start or end with `..`. An `insteadOf` rule that ends inside a segment
-    // could turn `acme..` into `..`, and so use the user's login for an organisation that was not
-    // allowed (promise 6).
-    let may_ascend = |part: &str| part.starts_with("..") || part.ends_with("..");
-    if !is_local && percent_decode(path)?.split(['/', '\\']).any(may_ascend) {
-        return Err(GitError::bad_source("its path contains `..`; write the path without it"));
-    }
-    check_no_brackets(path)?;
+    check_path(path, is_local)?;
     if !(is_local || is_http || is_safe_ssh_authority(&percent_decode(authority)?)) {
         return Err(GitError::bad_source(
             "its user or host contains characters that ssh could interpret as commands",
@@ -419,10 +413,21 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     Ok((url, Some(credentials)))
 }
 
-/// Fails if `part` contains `@[`. Over ssh, git reads the text after it as the host, even in a path
-/// or query, and the user's `insteadOf` can turn any URL into an ssh one.
-fn check_no_brackets(part: &str) -> Result<(), GitError> {
-    if percent_decode(part)?.contains("@[") {
+/// Fails if git could read `path`, or the query after it, as the address of another repository.
+fn check_path(path: &str, is_local: bool) -> Result<(), GitError> {
+    let path = percent_decode(path)?;
+
+    // Refuse segments that start or end with `..`. An `insteadOf` rule that ends inside a segment
+    // could turn `acme..` into `..`, and so use the user's login for an organisation that was not
+    // allowed (promise 6).
+    let may_ascend = |part: &str| part.starts_with("..") || part.ends_with("..");
+    if !is_local && path.split(['/', '\\']).any(may_ascend) {
+        return Err(GitError::bad_source("its path contains `..`; write the path without it"));
+    }
+
+    // Over ssh, git reads the text after `@[` as the host, and the user's `insteadOf` can turn any
+    // URL into an ssh one.
+    if path.contains("@[") {
         return Err(GitError::bad_source(
             "its path contains `@[`, which git would read as the start of a host",
         ));

@@ -27,7 +27,7 @@ use std::str::FromStr;
 use parking_lot::Mutex;
 use url::Url;
 
-use provender_foundation::address::{SourceAuthor, unescape};
+use provender_foundation::address::{SourceAuthor, SourcePath};
 
 /// The networks and credentials that a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -80,8 +80,8 @@ pub struct AllowedHost {
     host: String,
     /// `None` for all ports.
     port: Option<u16>,
-    /// The segments of the allowed path prefix; empty if the whole server is allowed.
-    path: Vec<String>,
+    /// The allowed path prefix; empty if the whole server is allowed.
+    path: SourcePath,
 }
 
 impl FromStr for AllowedHost {
@@ -106,31 +106,19 @@ impl AllowedHost {
         // A URL drops the default port of its scheme, so port 443 only shows with http.
         let port = url.port().or(with_scheme("http")?.port());
 
-        Some(Self { host: url.host_str()?.to_owned(), port, path: segments(&url)? })
+        Some(Self { host: url.host_str()?.to_owned(), port, path: SourcePath::from_url(&url)? })
     }
 
-    fn contains(&self, url: &Url) -> bool {
+    /// Whether this entry covers the server of `url`, and `path` on it. An ambiguous path is
+    /// `None`, and needs an entry for the whole server.
+    fn contains(&self, url: &Url, path: Option<&SourcePath>) -> bool {
         let port = url.port_or_known_default().or(url.scheme().contains("ssh").then_some(22));
+        let segments = path.map(SourcePath::segments).unwrap_or_default();
+
         url.host_str().is_some_and(|host| host.eq_ignore_ascii_case(&self.host))
             && self.port.is_none_or(|allowed_port| Some(allowed_port) == port)
-            && (self.path.is_empty()
-                || segments(url).is_some_and(|path| path.starts_with(&self.path)))
+            && segments.starts_with(self.path.segments())
     }
-}
-
-/// The decoded segments of a path in lower case, without `.git`. `None` if a server may interpret a
-/// segment as `..`.
-fn segments(url: &Url) -> Option<Vec<String>> {
-    let path = String::from_utf8(unescape(url.path())?).ok()?.to_lowercase();
-
-    let mut names = Vec::new();
-    for segment in path.split(['/', '\\']).filter(|segment| !segment.is_empty()) {
-        if segment.starts_with("..") {
-            return None;
-        }
-        names.push(segment.strip_suffix(".git").unwrap_or(segment).to_owned());
-    }
-    Some(names)
 }
 
 /// The values of `--allow-host`.
@@ -156,7 +144,12 @@ impl AllowedHosts {
 
     /// Whether any entry covers the host, port and path of `url`.
     pub(crate) fn contains(&self, url: &Url) -> bool {
-        self.0.iter().any(|allowed| allowed.contains(url))
+        self.0.iter().any(|allowed| allowed.contains(url, SourcePath::from_url(url).as_ref()))
+    }
+
+    /// Like [`Self::contains`], for a URL that git will read.
+    fn contains_repository(&self, url: &Url) -> bool {
+        self.0.iter().any(|allowed| allowed.contains(url, SourcePath::from_git_url(url).as_ref()))
     }
 }
 
@@ -256,9 +249,9 @@ impl AccessRules {
         match self.purpose {
             DownloadPurpose::LocalUse => true,
             DownloadPurpose::Mirror => {
-                specified_by == SpecifiedBy::User || self.allowed.contains(url)
+                specified_by == SpecifiedBy::User || self.allowed.contains_repository(url)
             }
-            DownloadPurpose::MirrorOnRequest => self.allowed.contains(url),
+            DownloadPurpose::MirrorOnRequest => self.allowed.contains_repository(url),
         }
     }
 
@@ -354,9 +347,13 @@ mod tests {
             ("git.corp/acme", "https://git.corp/acme-secret/net.git", false),
             ("git.corp/acme", "https://git.corp/acme/../other/net.git", false),
             ("git.corp/acme", "https://git.corp/acme/..%2Fother/net.zip", false),
+            ("git.corp/acme", "https://git.corp/acme.git/net.zip", false),
+            ("git.corp/acme", "https://git.corp/acme/a;/net.zip", false),
+            ("git.corp", "https://git.corp/acme/a;/net.zip", true),
             ("git.corp/acme", "https://git.corp/", false),
         ] {
-            assert_eq!(allowed(text).contains(&url.parse().unwrap()), expected, "{text} {url}");
+            let hosts = AllowedHosts::from_iter([allowed(text)]);
+            assert_eq!(hosts.contains(&url.parse().unwrap()), expected, "{text} {url}");
         }
 
         for text in ["", "https://git.corp", "git@git.corp", "git.corp?x", "git.corp:x"] {

@@ -252,7 +252,7 @@ impl ReleaseRules {
         self.check_uncertain(PartlyKnownSource::Url(package)).map_err(|error| {
             error
                 .context("the URL of the source is ambiguous")
-                .hint("write it without `\\`, `..`, control characters and invalid escapes")
+                .hint("write it without `\\`, `..`, `;`, double escapes and unusual characters; for git, also without unknown query keys")
         })
     }
 

@@ -27,6 +27,7 @@ pub use getter::Getter;
 pub use package_subdir::{OutsidePackageError, PackageSubdir};
 pub use pattern::ModulePattern;
 pub use registry::ModuleAddr;
+pub(super) use remote::split_forced_getter;
 pub use remote::{RefusedLocation, RemoteModule};
 pub use repository::{short_repository, short_source};
 pub use request::ModuleRequest;

@@ -217,7 +217,7 @@ impl fmt::Display for RemoteModule {
 }
 
 /// Splits `GETTER::REST`. The getter is compared later, with its case (facts/modules 1.4).
-fn split_forced_getter(text: &str) -> (Option<&str>, &str) {
+pub(crate) fn split_forced_getter(text: &str) -> (Option<&str>, &str) {
     match text.split_once("::") {
         Some((getter, rest))
             if !getter.is_empty()

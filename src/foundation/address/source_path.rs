@@ -1,0 +1,146 @@
+//! [`SourcePath`]: the path of a source, as `--allow-host`, organisations and the patterns of the
+//! project file compare it.
+//!
+//! A third party may spell a path so that a check sees one owner and the server another, as in
+//! `acme/..;/other` for Tomcat, or `acme/..%5Cother` for IIS. Servers have too many such rules to
+//! list them. So a path has a name only if each of its characters is known to mean itself. Any other
+//! path is *ambiguous*: it matches no allowance, and every denial that it could match (promise 6).
+
+use percent_encoding::percent_decode_str;
+use unicode_normalization::is_nfkc;
+use url::Url;
+
+use crate::address::go_url::{query_pairs, unescape};
+
+/// The characters of a segment, besides letters and digits.
+const PUNCTUATION: &str = " !$%&'()*+,-.:=@[]_{}~\u{2013}\u{2014}";
+
+/// The query keys of a git source that the tools use themselves, and do not pass on to git
+/// (facts/modules 1.6).
+const GIT_QUERY_KEYS: [&str; 5] = ["archive", "checksum", "depth", "ref", "sshkey"];
+
+/// The decoded segments of a path, in lower case and without a final `.git`. None is empty.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SourcePath(Vec<String>);
+
+impl SourcePath {
+    /// The path of a request for `url`; `None` if it is ambiguous.
+    ///
+    /// `%2F` separates segments, too, because GitLab's API spells the path of a project that way.
+    pub fn from_url(url: &Url) -> Option<Self> {
+        let path = String::from_utf8(unescape(url.path())?).ok()?;
+        let mut segments = path.split('/').filter(|segment| !segment.is_empty());
+        if !segments.all(is_unambiguous) {
+            return None;
+        }
+
+        // Git finds a repository as `NAME`, `NAME.git` and `NAME/.git`.
+        let path = path.trim_end_matches('/').to_lowercase();
+        let path = path.strip_suffix(".git").unwrap_or(&path);
+
+        let segments = path.split('/').filter(|segment| !segment.is_empty());
+        Some(Self(segments.map(str::to_owned).collect()))
+    }
+
+    /// The path of the git repository at `url`; `None` if it is ambiguous.
+    ///
+    /// Over ssh, git sends a query or a fragment as a part of the path, and the user's `insteadOf`
+    /// can turn any URL into one for ssh. So either makes the path ambiguous, except for the keys
+    /// that git never gets, such as `ref`.
+    pub fn from_git_url(url: &Url) -> Option<Self> {
+        let pairs = query_pairs(url.query().unwrap_or_default())?;
+        let has_query = pairs.iter().any(|(key, _)| !GIT_QUERY_KEYS.contains(&key.as_str()));
+        if has_query || url.fragment().is_some() {
+            return None;
+        }
+
+        Self::from_url(url)
+    }
+
+    /// The segments, the outermost first.
+    pub fn segments(&self) -> &[String] {
+        &self.0
+    }
+}
+
+/// Whether all servers take the decoded `segment` for this one name.
+fn is_unambiguous(segment: &str) -> bool {
+    let has_known_characters =
+        segment.chars().all(|c| c.is_alphanumeric() || PUNCTUATION.contains(c));
+
+    // Some servers decode a path twice, and some read a letter such as `ａ` as `a`.
+    let is_normalized = percent_decode_str(segment).eq(segment.bytes()) && is_nfkc(segment);
+
+    // This rules out `.` and `..`, and also the dots and spaces that Windows removes from a name.
+    let has_plain_ends =
+        segment.trim() == segment && !segment.starts_with("..") && !segment.ends_with('.');
+
+    has_known_characters && is_normalized && has_plain_ends
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn name(path: Option<SourcePath>) -> Option<String> {
+        path.map(|path| path.segments().join("|"))
+    }
+
+    #[test]
+    fn honest_paths_have_a_name() {
+        for (path, expected) in [
+            ("", ""),
+            ("Acme//VPC.git/", "acme|vpc"),
+            ("acme/vpc/.git", "acme|vpc"),
+            ("acme.git/vpc", "acme.git|vpc"),
+            ("acme/My%20Project%20(old)/_git/vpc", "acme|my project (old)|_git|vpc"),
+            ("projects/acme%2Fvpc/archive.zip", "projects|acme|vpc|archive.zip"),
+            ("~ada/vpc@1.0.0+build,2.zip", "~ada|vpc@1.0.0+build,2.zip"),
+            ("v2/acme/blobs/sha256:0a", "v2|acme|blobs|sha256:0a"),
+            ("Büro/基盤/100%25.zip", "büro|基盤|100%.zip"),
+        ] {
+            let url = format!("https://example.com/{path}").parse().unwrap();
+            assert_eq!(name(SourcePath::from_url(&url)).as_deref(), Some(expected), "{path}");
+        }
+    }
+
+    #[test]
+    fn paths_that_servers_read_in_different_ways_have_no_name() {
+        for segment in [
+            "..%2F",
+            "..;",
+            "a;b",
+            "a%5Cb",
+            "..%20",
+            "a.",
+            "%20a",
+            "%252e%252e",
+            "a%3F",
+            "a%23",
+            "a%00",
+            "a%0A",
+            "%ff",
+            "%zz",
+            "\u{ff0e}\u{ff0e}",
+            "\u{ff41}",
+            "\u{212a}",
+            "a\u{ad}",
+        ] {
+            let url = format!("https://example.com/acme/{segment}/vpc").parse().unwrap();
+            assert_eq!(SourcePath::from_url(&url), None, "{segment}");
+        }
+    }
+
+    #[test]
+    fn query_that_git_would_get_makes_the_path_ambiguous() {
+        for (rest, expected) in [
+            ("?ref=a/../b&depth=1&sshkey=AAA", Some("acme|vpc")),
+            ("?a=/../../other", None),
+            ("?ref=v1&a", None),
+            ("#/other", None),
+        ] {
+            let url = format!("ssh://example.com/acme/vpc{rest}").parse().unwrap();
+            assert_eq!(name(SourcePath::from_git_url(&url)).as_deref(), expected, "{rest}");
+        }
+    }
+}
