@@ -79,6 +79,14 @@ impl Hostname {
         BACKEND_ALIASES.into_iter().flat_map(str::parse)
     }
 
+    /// The same name without its final dot; `None` if it has none. Both names lead to one server,
+    /// but the tools keep them apart (facts/providers 1.3).
+    pub fn without_final_dot(&self) -> Option<Self> {
+        let (name, port) = split_port(&self.display);
+        let name = name.strip_suffix('.')?;
+        format!("{name}:{}", port.unwrap_or("443")).parse().ok()
+    }
+
     /// The port, unless it is 443 or not given.
     pub fn port(&self) -> Option<u16> {
         self.port

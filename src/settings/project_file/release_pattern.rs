@@ -64,19 +64,28 @@ impl ReleasePattern {
         }
     }
 
-    /// Whether the address matches, whatever the version.
+    /// Whether the address matches, whatever the version, and with or without a final dot in its
+    /// host.
     pub fn names_provider(&self, addr: &ProviderAddr) -> bool {
         match self {
-            Self::Provider(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
+            Self::Provider(pattern, _) => {
+                let alias =
+                    addr.hostname().without_final_dot().map(|host| addr.with_hostname(&host));
+                alias.iter().chain([addr]).any(|name| pattern.any(|pattern| pattern.matches(name)))
+            }
             Self::Path(pattern) => pattern.matches(&addr.to_string()),
             Self::Module(..) => false,
         }
     }
 
-    /// Whether the address matches, whatever the version.
+    /// Like [`Self::names_provider`], for a registry module.
     pub fn names_module(&self, addr: &ModuleAddr) -> bool {
         match self {
-            Self::Module(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
+            Self::Module(pattern, _) => {
+                let alias =
+                    addr.hostname().without_final_dot().map(|host| addr.with_hostname(&host));
+                alias.iter().chain([addr]).any(|name| pattern.any(|pattern| pattern.matches(name)))
+            }
             Self::Path(pattern) => pattern.matches(&addr.to_string()),
             Self::Provider(..) => false,
         }

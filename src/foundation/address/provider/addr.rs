@@ -182,13 +182,15 @@ impl ProviderAddr {
     #[must_use]
     pub fn resolve_alias(&self, backend_host: Option<&Hostname>) -> Self {
         match backend_host {
-            Some(host) if self.0.hostname.is_backend_alias() => Self::from_normalized_parts(
-                host.clone(),
-                self.0.namespace.clone(),
-                self.0.ty.clone(),
-            ),
+            Some(host) if self.0.hostname.is_backend_alias() => self.with_hostname(host),
             Some(_) | None => self.clone(),
         }
+    }
+
+    /// The provider with the same namespace and type in another registry.
+    #[must_use]
+    pub fn with_hostname(&self, hostname: &Hostname) -> Self {
+        Self::from_normalized_parts(hostname.clone(), self.0.namespace.clone(), self.0.ty.clone())
     }
 
     /// The address for messages, without the host if it is the default one of `tool`
