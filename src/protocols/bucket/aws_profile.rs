@@ -17,6 +17,7 @@ use provender_foundation::fs;
 use provender_settings::{Environment, environment, home_dir};
 
 use crate::bucket::aws_container::ContainerSettings;
+use crate::bucket::location::fits_in_host;
 
 /// The region of AWS hostnames that name none, such as `s3.amazonaws.com`.
 pub(super) const DEFAULT_REGION: &str = "us-east-1";
@@ -180,7 +181,7 @@ pub fn has_aws_credential_variables(environment: &Environment) -> bool {
 /// region `s3`, the token service would get the hostname of a bucket that anyone may own.
 pub(crate) fn is_valid_aws_region(text: &str) -> bool {
     let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-    is_plain && !text.to_ascii_lowercase().starts_with("s3")
+    is_plain && fits_in_host(text) && !text.to_ascii_lowercase().starts_with("s3")
 }
 
 fn region_variable(environment: &Environment) -> Option<&str> {

@@ -11,7 +11,7 @@ use object_store::azure::MicrosoftAzureBuilder;
 use object_store::gcp::GoogleCloudStorageBuilder;
 use object_store::path::Path as Key;
 use object_store::{ObjectStore, RetryConfig};
-use url::Url;
+use url::{Host, Url};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
@@ -48,7 +48,7 @@ pub enum BucketLocationError {
     /// as an https URL.
     #[error("`{0}` is not the URL of a bucket")]
     UnsupportedScheme(String),
-    #[error("`{0}` has no bucket name")]
+    #[error("`{0}` has no bucket name of letters, digits, `.`, `_` and `-`")]
     InvalidBucketName(String),
     #[error("`{0}` has a path that is not valid in a bucket")]
     InvalidPath(String),
@@ -183,7 +183,12 @@ impl FromStr for BucketLocation {
         let kind = kind.ok_or_else(unsupported)?;
 
         let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
-        if !is_bucket_name(bucket) {
+        // Azure's own containers, such as `$web` for a website, start with a dollar sign.
+        let name = match kind {
+            BucketKind::Azure => bucket.strip_prefix('$').unwrap_or(bucket),
+            BucketKind::S3 | BucketKind::Google => bucket,
+        };
+        if !is_bucket_name(name) {
             return Err(BucketLocationError::InvalidBucketName(text.to_owned()));
         }
         let prefix =
@@ -193,9 +198,17 @@ impl FromStr for BucketLocation {
     }
 }
 
-/// Whether `text` is safe as the bucket name in a request URL.
+/// Whether `text` means the same bucket in the host of a URL and in its path. The access rules read
+/// the name in one place, and the request may have it in the other (promise 6).
 pub(crate) fn is_bucket_name(text: &str) -> bool {
-    !text.is_empty() && !text.contains(['?', '#', '@', ':', '%'])
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
+    text.bytes().all(is_allowed) && !text.trim_matches('.').is_empty() && fits_in_host(text)
+}
+
+/// Whether a host name may start with `labels`. The library panics on a URL that does not parse,
+/// such as one with invalid Punycode.
+pub(super) fn fits_in_host(labels: &str) -> bool {
+    Host::parse(&format!("{labels}.example")).is_ok()
 }
 
 /// Formats the location as a URL without a final slash.
@@ -337,6 +350,7 @@ mod tests {
             ("s3://my.mirror_1/a/b c/", "s3://my.mirror_1/a/b c"),
             ("gs://mirror/a", "gs://mirror/a"),
             ("az://mirror/a", "az://mirror/a"),
+            ("az://$web/a", "az://$web/a"),
         ] {
             assert_eq!(text.parse::<BucketLocation>().unwrap().to_string(), printed);
         }
@@ -369,6 +383,10 @@ mod tests {
             "s3:///a",
             "s3://",
             "s3://key:secret@mirror/a",
+            "s3://mirror\\..\\other/a",
+            "s3://../a",
+            "s3://xn--a/a",
+            "s3://$web/a",
             "s3://mirror/a/../b",
             "s3://mirror/a//b",
         ] {

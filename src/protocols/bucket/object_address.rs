@@ -4,8 +4,9 @@
 //! The host of an `s3::` address is either Amazon's, and then names region and bucket in one of
 //! several ways, or any other server with the same protocol.
 //!
-//! Attack: *a region that is a part of another URL*, since the library puts it into the name of the
-//! server that gives out credentials. Only letters, digits and hyphens are accepted.
+//! Attack: *a part of the address that leads to another server or bucket than the checks see*. The
+//! library puts the region into the name of the server that gives out credentials, and the bucket
+//! into a host or a path. So each part has a list of the characters that it may have.
 
 use object_store::path::Path as Key;
 use url::Url;
@@ -108,12 +109,16 @@ impl ObjectAddress {
     fn parse_gcs(url: &Url) -> Result<Self, Diagnostic> {
         let labels = url.host_str().and_then(|host| host.strip_suffix(GOOGLE_DOMAIN));
         let mut parts = url.path().splitn(5, '/').skip(1);
-        let (Some("storage"), Some(_), Some(bucket), Some(path)) =
+        let (Some("storage"), Some(api_version), Some(bucket), Some(path)) =
             (parts.next(), parts.next(), parts.next(), parts.next())
         else {
             return Err(bad_url(GCS_FORM_HINT));
         };
-        if labels.is_none_or(|labels| labels.contains('.')) {
+
+        // No request has the version of the API, but patterns would read `v1%2Facme` as a bucket.
+        let is_version = api_version.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        if api_version.is_empty() || !is_version || labels.is_none_or(|labels| labels.contains('.'))
+        {
             return Err(bad_url(GCS_FORM_HINT));
         }
 
@@ -219,7 +224,11 @@ fn parse_aws_host(host: &str) -> Result<Option<AwsHost<'_>>, Diagnostic> {
         // `s3` or as an empty region.
         ["s3", _] | [_, "s3"] => return Err(bad_url(AWS_FORM_HINT)),
         [bucket, label] => (Some(bucket), region(label)),
-        [bucket, _, region] => (Some(bucket), region.to_owned()),
+        // The tools take any service for S3. Then the name of somebody's API Gateway would also be
+        // that of a bucket, which anyone may create.
+        [bucket, service, region] if service.split('-').next() == Some("s3") => {
+            (Some(bucket), region.to_owned())
+        }
         _ => return Err(bad_url(AWS_FORM_HINT)),
     };
 
@@ -249,8 +258,12 @@ fn bucket_location(
     parts: Option<(&str, &str)>,
     hint: &str,
 ) -> Result<BucketLocation, Diagnostic> {
-    let parts = parts.filter(|(bucket, _)| is_bucket_name(bucket));
     let (bucket, path) = parts.ok_or_else(|| bad_url(hint))?;
+    if !is_bucket_name(bucket) {
+        let error = "its bucket needs a name of letters, digits, `.`, `_` and `-`";
+        return Err(ErrorKind::Local.error(error).hint(hint));
+    }
+
     let prefix = Key::from_url_path(path).map_err(|_| {
         ErrorKind::Local.error("its path has an empty part, `.` or `..`, or is not UTF-8")
     })?;
@@ -258,7 +271,7 @@ fn bucket_location(
 }
 
 fn bad_url(hint: &str) -> Diagnostic {
-    ErrorKind::Local.error("the tools find no bucket and path in its URL").hint(hint)
+    ErrorKind::Local.error("its URL does not name a bucket and a path").hint(hint)
 }
 
 #[cfg(test)]
@@ -308,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_that_the_tools_cannot_fetch_are_refused() {
+    fn malformed_and_disguised_addresses_are_refused() {
         for source in [
             "s3::https://minio.example/mods",
             "s3::https://s3.amazonaws.com/mods",
@@ -321,6 +334,10 @@ mod tests {
             "s3::https://minio.example/mods/a?region=x.evil.example/",
             "s3::https://minio.example/mods%2F..%2Fb/a",
             "s3::https://minio.example/u:p@host/a",
+            "s3::s3://s3.amazonaws.com/mods.s3.amazonaws.com\\..\\state/a",
+            "s3::https://id.execute-api.us-east-1.amazonaws.com/a",
+            "s3::https://minio.example/mods/a?region=xn--a",
+            "gcs::https://www.googleapis.com/storage/v1%2Fmods/other/a",
             "s3::https://minio.example/mods/a%2F%2Fb",
             "s3::https://minio.example/mods/a%2F..%2Fb",
             &format!("s3::https://minio.example/mods/{}", "a".repeat(MAX_URL_LEN)),
