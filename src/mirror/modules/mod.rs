@@ -18,8 +18,9 @@ mod writer;
 
 pub(crate) use download::{fetch_release, repair_module};
 pub use download::{release_identity, release_subdir};
+pub(crate) use reader::archive_id;
 pub(crate) use reader::{MirrorModuleReader, unpack_package};
-pub use reader::{archive_id, stored_package};
+pub use reader::{stored_package, url_archive_id};
 pub(crate) use run::{MirroredModules, ModuleMirrorRun, OfferedVersions};
 pub use writer::mirror_release;
 

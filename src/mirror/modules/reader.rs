@@ -43,9 +43,16 @@ const IGNORED_KEYS: [&str; 7] = [
     "aws_access_token",
 ];
 
-/// The catalog of a source that is not a repository. The user in `url` counts, since another user
-/// may get another package, but the password does not.
-pub fn archive_id(url: &str) -> Option<CatalogId> {
+/// The catalog of a source that is not a repository; `None` if its URL is not valid.
+pub(crate) fn archive_id(source: &RemoteModule) -> Option<CatalogId> {
+    url_archive_id(&source.getter(), source.url())
+}
+
+/// The catalog of the package that `getter` fetches from `url`; `None` if the URL is not valid.
+///
+/// The getter counts, since `s3::` may lead to another server than the one in the URL. So does the
+/// user, who may get another package than others do. The password does not count.
+pub fn url_archive_id(getter: &Getter, url: &str) -> Option<CatalogId> {
     let mut url = Url::parse(url).ok()?;
     let mut pairs = query_pairs(url.query().unwrap_or_default())?;
     pairs.retain(|(key, _)| !IGNORED_KEYS.contains(&key.as_str()));
@@ -53,7 +60,10 @@ pub fn archive_id(url: &str) -> Option<CatalogId> {
 
     url.set_query(Some(&*encode_pairs(&pairs)).filter(|query| !query.is_empty()));
     url.set_password(None).ok()?;
-    Some(CatalogId::Archive(Sha256Digest::compute(url.as_str().as_bytes())))
+
+    // The getters `http` and `https` are one.
+    let name = if getter.is_http() { url.to_string() } else { format!("{getter}::{url}") };
+    Some(CatalogId::Archive(Sha256Digest::compute(name.as_bytes())))
 }
 
 /// Gets the packages of remote sources from a mirror instead of their servers.
@@ -84,7 +94,7 @@ impl MirrorModuleReader {
             return self.check_out(GitSource::from_module(module)?.with_locked(locked), dest).await;
         }
 
-        let id = archive_id(source.url()).ok_or_else(source_errors::bad_url)?;
+        let id = archive_id(source).ok_or_else(source_errors::bad_url)?;
         let catalog = self.mirror.read(&id).await?.catalog;
         self.require_listed(&catalog, &source.redacted().to_string())?;
         let (package, file) = stored_package(&catalog, &EntryId::Source)
@@ -269,6 +279,8 @@ fn stored_format(path: &Path, declared: Option<ModuleFormat>) -> Result<ModuleFo
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::Tool;
+
     use super::*;
 
     #[test]
@@ -279,9 +291,11 @@ mod tests {
             ("https://you@h.example/m?a=1&b=2", false),
             ("https://me@h.example/m?a=1&b=3", false),
             ("http://me@h.example/m?a=1&b=2", false),
+            ("http::https://me@h.example/m?a=1&b=2", true),
+            ("s3::https://me@h.example/m?a=1&b=2", false),
         ] {
-            let id = archive_id("https://me@h.example/m?a=1&b=2");
-            assert_eq!(archive_id(other) == id, is_same, "{other}");
+            let id = |text| archive_id(&RemoteModule::parse(text, Tool::Tofu).unwrap()).unwrap();
+            assert_eq!(id(other) == id("https://me@h.example/m?a=1&b=2"), is_same, "{other}");
         }
     }
 }

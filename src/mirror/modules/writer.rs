@@ -100,10 +100,9 @@ impl<'w> MirrorModuleWriter<'w> {
             ModulePackage::Remote(module) if module.module.getter() == Getter::Git => {
                 return self.store_repository(module, expected).await;
             }
-            ModulePackage::Remote(module) => (
-                archive_id(module.module.url()).ok_or_else(source_errors::bad_url)?,
-                EntryId::Source,
-            ),
+            ModulePackage::Remote(module) => {
+                (archive_id(&module.module).ok_or_else(source_errors::bad_url)?, EntryId::Source)
+            }
         };
 
         let snapshot = self

@@ -122,8 +122,8 @@ impl ModuleMirror for MirrorModules {
                 let catalog = self.sources(downloader).await?.read_repository(&id, source).await?;
                 Ok(!catalog.is_empty())
             }
-            CatalogSource::Archive(url) => {
-                let id = archive_id(url).ok_or_else(source_errors::bad_url)?;
+            CatalogSource::Archive(source) => {
+                let id = archive_id(source).ok_or_else(source_errors::bad_url)?;
                 Ok(!self.reader.catalog(&id).await?.is_empty())
             }
         }

@@ -75,9 +75,7 @@ impl<'a> CandidateEntries<'a> {
                 let (id, _) = source_id(&GitSource::from_module(&source).ok()?).ok()?;
                 Some(Self::Exact(id, EntryId::Source))
             }
-            ModuleSource::Remote(source) => {
-                Some(Self::Exact(archive_id(source.url())?, EntryId::Source))
-            }
+            ModuleSource::Remote(source) => Some(Self::Exact(archive_id(source)?, EntryId::Source)),
         }
     }
 

@@ -6,7 +6,7 @@ use std::fmt;
 use async_trait::async_trait;
 use jiff::Timestamp;
 
-use provender_foundation::address::{ModuleAddr, PackageSubdir};
+use provender_foundation::address::{ModuleAddr, PackageSubdir, RemoteModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
@@ -30,8 +30,8 @@ pub struct MirroredRelease {
 pub enum CatalogSource<'a> {
     Registry(&'a ModuleAddr),
     Repository(&'a GitSource),
-    /// The URL of any other source.
-    Archive(&'a str),
+    /// Any other source.
+    Archive(&'a RemoteModule),
 }
 
 /// What a resolver does with a module for which its mirror has no catalog.

@@ -11,7 +11,8 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use url::Url;
 
-use provender_mirror::modules::archive_id;
+use provender_foundation::address::Getter;
+use provender_mirror::modules::url_archive_id;
 use provender_mirror::{CatalogId, EntryContents, EntryId};
 
 use crate::error::RequestError;
@@ -30,7 +31,7 @@ pub(crate) async fn get(
 ) -> Result<Response, RequestError> {
     let base = requested_origin(request)?;
     let target = uri.path_and_query().and_then(|target| target.as_str().strip_prefix('/'));
-    let id = target.and_then(|target| archive_id(&format!("{base}{target}")));
+    let id = target.and_then(|target| url_archive_id(&Getter::Https, &format!("{base}{target}")));
     let id = id.ok_or_else(RequestError::not_found)?;
 
     let catalog = &state.catalogs.get(&id).await?.catalog;

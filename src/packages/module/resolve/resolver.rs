@@ -164,7 +164,7 @@ impl ModuleResolver {
         if module.module.getter() == Getter::Git {
             self.falls_back(CatalogSource::Repository(&GitSource::from_module(module)?)).await
         } else {
-            self.falls_back(CatalogSource::Archive(module.module.url())).await
+            self.falls_back(CatalogSource::Archive(&module.module)).await
         }
     }
 
