@@ -11,7 +11,6 @@
 //!   a size limit.
 //! - *An error that repeats the credentials of the request*: they are masked.
 
-use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -25,7 +24,7 @@ use object_store::client::{
 };
 use reqwest::header::HeaderMap;
 use reqwest::{Method, Response, StatusCode};
-use url::{Host, Url};
+use url::Url;
 
 use provender_foundation::secret::{RedactedUrl, Secret};
 use provender_foundation::task::WaitGuard;
@@ -33,7 +32,7 @@ use provender_foundation::task::WaitGuard;
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
     AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, ProxyUrl, SpecifiedBy,
-    TransportErrorKind, is_https_or_loopback, name_proxy, receive_with_timeout,
+    TransportErrorKind, is_https_or_loopback, is_metadata_url, name_proxy, receive_with_timeout,
 };
 
 /// The timeout for a request to an instance metadata endpoint. It is short, because the endpoint
@@ -127,7 +126,7 @@ impl Service {
         check_metadata_access(client, &url)?;
 
         let size = body.content_length() as u64;
-        let timeout = if is_metadata_endpoint(&url) {
+        let timeout = if is_metadata_url(&url) {
             METADATA_TIMEOUT
         } else {
             client.timeouts().response_head + Duration::from_secs(size / MIN_UPLOAD_BYTES_PER_SEC)
@@ -145,7 +144,7 @@ impl Service {
         let pending = pending.body(reqwest::Body::wrap(body)).send();
         let response =
             match receive_with_timeout(pending, &url, TransportErrorKind::Stalled, timeout).await {
-                Err(error) if is_metadata_endpoint(&url) => {
+                Err(error) if is_metadata_url(&url) => {
                     tracing::info!(
                         "no credentials from `{}`: {}",
                         RedactedUrl::new(&url),
@@ -159,7 +158,7 @@ impl Service {
         let status = response.status();
         let headers = response.headers().clone();
         tracing::info!("{} from `{}`", status.as_u16(), RedactedUrl::new(&url));
-        if is_metadata_endpoint(&url) && !status.is_success() {
+        if is_metadata_url(&url) && !status.is_success() {
             return Err(HttpError::NoBucketCredentials.into());
         }
         if status.is_redirection() {
@@ -242,19 +241,10 @@ fn is_listing(url: &Url) -> bool {
 
 /// Refuses a request to a metadata endpoint for a bucket that a third party chose.
 pub(super) fn check_metadata_access(client: &Client, url: &Url) -> Result<(), HttpError> {
-    if is_metadata_endpoint(url) && client.specified_by() == SpecifiedBy::ThirdParty {
+    if is_metadata_url(url) && client.specified_by() == SpecifiedBy::ThirdParty {
         return Err(HttpError::NoBucketCredentials);
     }
     Ok(())
-}
-
-/// Whether the host is a cloud's instance metadata service, which hands out credentials.
-fn is_metadata_endpoint(url: &Url) -> bool {
-    match url.host() {
-        Some(Host::Ipv4(address)) => Ipv4Addr::is_link_local(&address),
-        Some(Host::Domain(name)) => name == "metadata.google.internal" || name == "metadata",
-        Some(Host::Ipv6(_)) | None => false,
-    }
 }
 
 /// The body of an object, which fails if the server sends nothing for `stall_timeout`.

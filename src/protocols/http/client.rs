@@ -18,7 +18,8 @@ use crate::http::error::HttpError;
 use crate::http::options::{BasicCredentials, ClientOptions};
 use crate::http::origin;
 use crate::http::private_network::{
-    PublicResolver, is_metadata_ip, is_private_ip, is_public_download_url, resolve_host,
+    PublicResolver, is_metadata_ip, is_metadata_url, is_private_ip, is_public_download_url,
+    resolve_host,
 };
 use crate::http::proxy::ProxyUrl;
 use crate::http::retry::rate_limiter::{HostRateLimiters, RateLimiter};
@@ -253,6 +254,11 @@ impl Client {
         // them, or may point them at its private gateway.
         if is_public_download_url(url) {
             return Ok((AccessLevel::PrivateNetwork, Vec::new()));
+        }
+
+        // A proxy may know the name of a metadata service even if this machine does not.
+        if is_metadata_url(url) {
+            return Err(HttpError::MetadataService { url: RedactedUrl::new(url) });
         }
 
         let ips = self.resolve_with_timeout(url).await?;

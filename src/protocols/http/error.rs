@@ -14,7 +14,7 @@ use provender_foundation::secret::RedactedUrl;
 
 use crate::http::access::host_and_port;
 use crate::http::download::renewal::may_be_expired;
-use crate::http::private_network::is_metadata_host;
+use crate::http::private_network::is_metadata_url;
 use crate::http::response_details::{RequestedResource, ResponseDetails};
 use crate::http::retry::policy::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
@@ -214,7 +214,7 @@ const METADATA_HINT: &str =
 /// The hint on how to allow requests to a host that a third party chose. A metadata service gets a
 /// warning instead, because every module could then read the credentials of this machine.
 pub(crate) fn allow_host_hint(host: &str) -> String {
-    if is_metadata_host(host) {
+    if Url::parse(&format!("http://{host}")).is_ok_and(|url| is_metadata_url(&url)) {
         return METADATA_HINT.to_owned();
     }
 

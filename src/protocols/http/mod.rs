@@ -79,6 +79,7 @@ pub use options::{BasicCredentials, ClientIdentity, ClientOptions};
 pub use origin::is_safe_reference;
 pub(crate) use origin::is_same_origin;
 pub use post::PostRequest;
+pub(crate) use private_network::is_metadata_url;
 pub use private_network::{is_private_ip, resolve_host};
 pub use proxy::{Proxies, ProxyUrl};
 pub use request_body::RequestBody;

@@ -17,6 +17,16 @@ const PUBLIC_DOWNLOAD_HOSTS: [&str; 5] = [
     "releases.hashicorp.com",
 ];
 
+/// The names of the metadata services of Amazon, Google and Tencent.
+const METADATA_HOSTS: [&str; 6] = [
+    "instance-data",
+    "instance-data.ec2.internal",
+    "metadata",
+    "metadata.goog",
+    "metadata.google.internal",
+    "metadata.tencentyun.com",
+];
+
 /// Whether `url` is on a well-known download host, which counts as public even if it resolves to a
 /// private address. No package author controls these names, and TLS verifies the server, so they
 /// cannot lead to private files (promise 6).
@@ -116,13 +126,15 @@ pub(crate) fn is_metadata_ip(address: &IpAddr) -> bool {
     }
 }
 
-/// Like [`is_metadata_ip`] for `HOST[:PORT]`, without a lookup.
-pub(super) fn is_metadata_host(host: &str) -> bool {
-    Url::parse(&format!("http://{host}")).is_ok_and(|url| match url.host() {
-        Some(Host::Ipv4(address)) => is_metadata_ip(&address.into()),
-        Some(Host::Ipv6(address)) => is_metadata_ip(&address.into()),
-        name => name == Some(Host::Domain("metadata.google.internal")),
-    })
+/// Like [`is_metadata_ip`] for the host of `url`, without a lookup.
+pub(crate) fn is_metadata_url(url: &Url) -> bool {
+    // For a scheme such as `ssh`, the URL keeps its host as it was written.
+    match url.host_str().map(Host::parse) {
+        Some(Ok(Host::Ipv4(address))) => is_metadata_ip(&address.into()),
+        Some(Ok(Host::Ipv6(address))) => is_metadata_ip(&address.into()),
+        Some(Ok(Host::Domain(name))) => METADATA_HOSTS.contains(&name.trim_end_matches('.')),
+        Some(Err(_)) | None => false,
+    }
 }
 
 /// The IPv4 address inside an IPv4-mapped, NAT64 or 6to4 address. Other addresses are returned
@@ -245,6 +257,22 @@ mod tests {
             ("https://github.com@example.test/", false),
         ] {
             assert_eq!(is_public_download_url(&url.parse().unwrap()), expected, "{url}");
+        }
+    }
+
+    #[test]
+    fn metadata_services_are_known_in_every_spelling() {
+        for (url, expected) in [
+            ("http://169.254.169.254/", true),
+            ("ssh://git@0xa9fea9fe/a", true),
+            ("http://[fd00:ec2::254]/", true),
+            ("https://METADATA:8080/", true),
+            ("ssh://git@%6detadata.google.internal./a", true),
+            ("http://instance-data/", true),
+            ("https://metadata.example.com/", false),
+            ("https://10.0.0.1/", false),
+        ] {
+            assert_eq!(is_metadata_url(&url.parse().unwrap()), expected, "{url}");
         }
     }
 
