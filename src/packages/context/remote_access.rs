@@ -55,7 +55,7 @@ impl RemoteAccess {
             Arc::new(OciCredentialStore::new(config.oci, &self.environment))
         });
 
-        OciClient::new(http.clone(), self.retry(), Arc::clone(logins))
+        OciClient::new(http, self.retry(), Arc::clone(logins))
     }
 
     /// The retry policy for package downloads, as the environment sets it.

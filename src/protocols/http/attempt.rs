@@ -13,7 +13,7 @@ use provender_foundation::secret::{RedactedUrl, Secret};
 use provender_foundation::task::WaitGuard;
 
 use crate::http::access::{SpecifiedBy, host_and_port};
-use crate::http::basic_auth::url_secrets;
+use crate::http::basic_auth::{url_secrets, without_userinfo};
 use crate::http::client::{Client, Pool};
 use crate::http::encoding::GzipDecoder;
 use crate::http::error::HttpError;
@@ -262,7 +262,7 @@ pub(crate) async fn send_following_redirects(
         let response = send(request, &http_client, &url, bearer, timeout).await;
         let response = name_proxy(response, client, &url).await?;
 
-        let Some(target) = redirect_location(&response, &url, &request.method)? else {
+        let Some(mut target) = redirect_location(&response, &url, &request.method)? else {
             let mut stream = ResponseStream::new(response, url, specified_by);
             stream.details.is_redirected = !origin::is_same_origin(request.url, &stream.url);
             stream.details.proxy = client.proxy_for(&stream.url).cloned();
@@ -292,6 +292,13 @@ pub(crate) async fn send_following_redirects(
             // Once dropped, the token is never sent again, even if a later redirect leads back to
             // its host.
             bearer = None;
+        } else if client.leaves_allowed_paths(&url, &target) {
+            bearer = None;
+            // A relative target inherits the login in `url`. That is right only for the source's own
+            // login, which its author knows anyway (promise 6).
+            if client.is_machine_login(&target) {
+                target = without_userinfo(&target);
+            }
         }
         url = target;
     }

@@ -23,6 +23,13 @@ pub(crate) fn set_userinfo(url: &mut Url, name: &str, password: &Secret) {
     let _ = url.set_password(Some(&password.expose().replace('%', "%25")));
 }
 
+/// The same URL without a user name and password.
+pub(super) fn without_userinfo(url: &Url) -> Url {
+    let mut anonymous = url.clone();
+    set_userinfo(&mut anonymous, "", &Secret::new(""));
+    anonymous
+}
+
 /// The password in a URL, and the encoded login that is sent for it.
 pub(crate) fn url_secrets(url: &Url) -> Vec<Secret> {
     if !has_userinfo(url) {
@@ -80,14 +87,23 @@ impl Client {
             return SentAuthentication::Nothing;
         }
 
-        let mut anonymous = url.clone();
-        set_userinfo(&mut anonymous, "", &Secret::new(""));
-        let from_netrc = with_credentials(&anonymous, self.netrc_credentials(), AccessLevel::Full);
-
         SentAuthentication::Login(match self.netrc_name() {
-            Some(file) if from_netrc == *url => format!("`{file}`"),
+            Some(file) if self.is_netrc_login(url) => format!("`{file}`"),
             Some(_) | None => "the address".to_owned(),
         })
+    }
+
+    /// Whether `url` has the login that `.netrc` has for it.
+    pub(super) fn is_netrc_login(&self, url: &Url) -> bool {
+        let anonymous = without_userinfo(url);
+        let from_netrc = with_credentials(&anonymous, self.netrc_credentials(), AccessLevel::Full);
+        has_userinfo(url) && from_netrc == *url
+    }
+
+    /// Whether a redirect from `url` to `target` leaves the paths for which the user has allowed
+    /// this machine's logins.
+    pub(super) fn leaves_allowed_paths(&self, url: &Url, target: &Url) -> bool {
+        self.denies_credentials(target) && !self.denies_credentials(url)
     }
 
     /// Adds the login for its host to `url`, for requests that are part of a download.

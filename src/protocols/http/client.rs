@@ -46,6 +46,8 @@ pub struct Client {
     receiver: Option<Arc<Url>>,
     /// Whether downloads use [`ClientOptions::netrc_credentials`].
     uses_netrc: bool,
+    /// Whether the logins in the URLs of the requests are this machine's, and not a source's own.
+    has_machine_logins: bool,
     /// The access level that every request has, whatever the rules say about its URL.
     min_access: AccessLevel,
 }
@@ -173,6 +175,7 @@ impl Client {
             specified_by: SpecifiedBy::User,
             receiver: None,
             uses_netrc: true,
+            has_machine_logins: false,
             min_access: AccessLevel::PublicNetwork,
         })
     }
@@ -217,6 +220,17 @@ impl Client {
     #[must_use]
     pub fn without_netrc(&self) -> Self {
         Self { uses_netrc: false, ..self.clone() }
+    }
+
+    /// The same client for a caller that puts this machine's logins into its URLs.
+    #[must_use]
+    pub(crate) fn with_machine_logins(&self) -> Self {
+        Self { has_machine_logins: true, ..self.clone() }
+    }
+
+    /// Whether the login in `url` is one of this machine, and not a part of a module's source.
+    pub(super) fn is_machine_login(&self, url: &Url) -> bool {
+        self.has_machine_logins || self.is_netrc_login(url)
     }
 
     /// Who chose the URLs of the requests.

@@ -13,6 +13,7 @@
 //! | attack | defence |
 //! |---|---|
 //! | a redirect carries the token to another host | the token is dropped when scheme, host or port changes, and stays dropped |
+//! | a redirect leaves the path of `--allow-host` on the same server | the token and this machine's login are dropped, too |
 //! | a response contains a URL that only this machine can reach, or that needs this machine's login | what a request may use depends on who chose its URL (see `access`) |
 //! | a redirect leads from https to plain http | refused, unless it stays on its host |
 //! | a redirect leads to `file:` or another scheme | refused |

@@ -104,7 +104,8 @@ pub(crate) async fn authorize(
             unknown_issuer.map_or(Ok(code), |issuer| {
                 let host = login.host;
                 let error = format!("the login response comes from the issuer `{issuer}`, which `{host}` does not list for its logins");
-                Err(ErrorKind::Authentication.error(error).hint(manual_token_hint(host)))
+                let hint = "if that is another name of your server, use that name for `login.v1` in the `host` block of your CLI configuration";
+                Err(ErrorKind::Authentication.error(error).hint(hint).hint(manual_token_hint(host)))
             })
         }
         Callback::Error(refusal) => {

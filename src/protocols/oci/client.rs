@@ -81,8 +81,8 @@ pub(super) struct OciRequest<'a> {
 
 impl OciClient {
     /// Creates a client with no cached authorizations. Makes no request.
-    pub fn new(http: Client, retry: RetryPolicy, credentials: Arc<OciCredentialStore>) -> Self {
-        Self { http, retry, credentials, auth_cache: Arc::default() }
+    pub fn new(http: &Client, retry: RetryPolicy, credentials: Arc<OciCredentialStore>) -> Self {
+        Self { http: http.with_machine_logins(), retry, credentials, auth_cache: Arc::default() }
     }
 
     /// A client for repositories that `specified_by` chose. It shares cached authorizations only if
