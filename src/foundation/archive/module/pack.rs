@@ -8,6 +8,8 @@
 //!   itself, and entries and bytes are limited.
 //! - *Names that would change when they are unpacked* (not UTF-8, backslashes, line feeds):
 //!   refused.
+//! - *A file that hides from the hash under a name like `.git`*: only `.git` itself is left out,
+//!   and other names for it are refused.
 
 use std::collections::BTreeMap;
 use std::io::{self, Seek, Write};
@@ -17,6 +19,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use crate::address::contains_git_dir;
+use crate::archive::module::files::GIT_DIR_NAME;
 use crate::archive::module::limits::ModuleLimits;
 use crate::diagnostic::{Diagnostic, ErrorKind};
 use crate::fs::{ConfinedPath, DiskError, SafePath, open_file};
@@ -244,9 +247,9 @@ impl<'f> FileCollector<'f> {
                 continue;
             }
 
-            let file_name = validate_name(&entry.file_name().to_string_lossy(), entry.path())?;
+            validate_name(&entry.file_name().to_string_lossy(), entry.path())?;
             let name = format!("{prefix}{}", crate::fs::to_slash_string(entry.relative_path()));
-            if contains_git_dir(&file_name) || !self.collect_entry(entry.path(), &name)? {
+            if entry.file_name() == GIT_DIR_NAME || !self.collect_entry(entry.path(), &name)? {
                 entries.exclude(&entry);
             } else if entry.file_type().is_symlink() {
                 self.collect_dir(entry.path(), &format!("{name}/"))?;
@@ -349,17 +352,24 @@ fn canonicalize(dir: &Path) -> Result<PathBuf, DiskError> {
     crate::fs::canonicalize(dir).map_err(DiskError::wrap("read", dir))
 }
 
-fn validate_name(name: &str, path: &Path) -> Result<String, Diagnostic> {
+/// Fails if a download would refuse a file with this `name`, the last part of `path`.
+fn validate_name(name: &str, path: &Path) -> Result<(), Diagnostic> {
     let is_utf8 = path.file_name().and_then(|name| name.to_str()) == Some(name);
-    // The zip writer takes only UTF-8, and Windows reads a backslash as a separator.
-    if !is_utf8 || name.contains('\\') || SafePath::from_entry(name.as_bytes()).is_err() {
-        let name = name.escape_debug();
-        let message =
-            format!("the module has a file `{name}`, whose name is not allowed in an archive");
-        return Err(ErrorKind::Verification.error(message));
-    }
 
-    Ok(name.to_owned())
+    // The zip writer takes only UTF-8, and Windows reads a backslash as a separator.
+    let problem =
+        if !is_utf8 || name.contains('\\') || SafePath::from_entry(name.as_bytes()).is_err() {
+            "is not allowed in an archive"
+        } else if name != GIT_DIR_NAME && contains_git_dir(name) {
+            // Such a file cannot be skipped like `.git`, because the tools may read it (promise 4).
+            "is another name for `.git` on some systems"
+        } else {
+            return Ok(());
+        };
+
+    let name = name.escape_debug();
+    let message = format!("the module has a file `{name}`, whose name {problem}");
+    Err(ErrorKind::Verification.error(message))
 }
 
 #[cfg(test)]

@@ -54,6 +54,25 @@ fn verify_registry_detects_a_module_planted_by_a_pull_request() {
 }
 
 #[test]
+fn file_that_is_named_like_the_git_directory_cannot_hide_from_the_hash() {
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    run_lock(&fixture, &[]).expect_code(0);
+    let dir = fixture.cx.work_dir().join(".terraform/modules/far");
+
+    for name in ["\u{200c}.git:x.tf", "git~1:x.tf", "GIT~1"] {
+        fixture.install(["--locked"]).expect_code(0);
+        fs::write(dir.join(name), "resource \"terraform_data\" \"added\" {}").unwrap();
+        // A package with a link is listed in another way than one without.
+        symlink("main.tf", dir.join(".git.")).unwrap();
+
+        fixture.run(["verify"]).expect_code(exit_code::VERIFICATION);
+
+        fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
+    }
+}
+
+#[test]
 fn module_lock_that_does_not_match_the_calls_is_reported() {
     let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", remote_module_call());
