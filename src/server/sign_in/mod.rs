@@ -159,7 +159,9 @@ impl SignIn {
         let login = state.content;
         let code = issuer_code(request);
         match &login.client {
-            LoginClient::Tool(listener) => tool::redirect_with_code(self, &login, listener, code),
+            LoginClient::Tool(listener) => {
+                tool::redirect_with_code(self, base, &login, listener, code)
+            }
             LoginClient::Browser(next) => {
                 browser::finish(self, base, &login, next, code, request).await
             }

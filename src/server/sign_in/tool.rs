@@ -91,13 +91,18 @@ pub(super) async fn authorize(
     let login = PendingLogin { callback: SignInRoute::Callback.url(base), challenge, client };
     let response = sign_in.redirect_to_issuer(&login).await;
 
-    Ok(response.unwrap_or_else(|error| redirect_with_code(sign_in, &login, &listener, Err(error))))
+    Ok(response
+        .unwrap_or_else(|error| redirect_with_code(sign_in, base, &login, &listener, Err(error))))
 }
 
 /// Redirects to the tool's listener. A failed login also gets a code, which then fails at `token`,
 /// because the tools ignore an error in a redirect and keep waiting (facts/login 2.5).
+///
+/// The redirect names this server in `iss` (RFC 9207). A hostile host can send the browser here from
+/// its own login page, and the client must not give the code to that host (promise 5).
 pub(super) fn redirect_with_code(
     sign_in: &SignIn,
+    base: &BaseUrl,
     login: &PendingLogin,
     listener: &Listener,
     result: Result<String, SignInError>,
@@ -113,6 +118,7 @@ pub(super) fn redirect_with_code(
     let query = form_urlencoded::Serializer::new(String::new())
         .append_pair("code", code.expose())
         .append_pair("state", &listener.state)
+        .append_pair("iss", base.as_url().as_str())
         .finish();
     Redirect::to(&format!("{}?{query}", redirect_uri(listener.port))).into_response()
 }

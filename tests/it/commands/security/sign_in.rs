@@ -63,6 +63,17 @@ fn each_token_works_only_for_its_purpose() {
     }
 }
 
+/// A hostile host can send the browser to the server. The client then sees whose code it has got.
+#[test]
+fn redirect_to_the_tool_names_the_server_as_its_issuer() {
+    let (fixture, _issuer) = mirror_with_issuer();
+    let server = serve_mirror(&fixture, &[]);
+
+    let url = location_header(&open_url(&server, &begin_login(&server), &[]));
+
+    assert_eq!(query_parameter(&url, "iss"), server.url);
+}
+
 #[test]
 fn signed_in_user_cannot_publish() {
     let (fixture, _issuer) = mirror_with_issuer();
