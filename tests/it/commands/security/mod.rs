@@ -1,6 +1,8 @@
 //! The promises of `SECURITY.md`, one file for each promise that has code.
 
 #[cfg(unix)]
+mod addresses;
+#[cfg(unix)]
 mod commands;
 #[cfg(unix)]
 mod interruptions;
