@@ -213,15 +213,19 @@ impl Printer {
 
     /// Prints the JSON document on stdout, with secrets masked.
     pub(crate) fn json(&self, report: &impl Serialize) {
-        match serde_json::to_string_pretty(report) {
-            Ok(document) => self.write_stdout(&format!("{}\n", sanitize_json(&document))),
-            Err(error) => self.record_write_error(error.into()),
-        }
+        self.write_json(serde_json::to_string_pretty(report));
     }
 
     /// Prints a JSON value as one line on stdout, with secrets masked.
-    pub(crate) fn json_line(&self, value: &serde_json::Value) {
-        self.write_stdout(&format!("{}\n", sanitize_json(&value.to_string())));
+    pub(crate) fn json_line(&self, value: &impl Serialize) {
+        self.write_json(serde_json::to_string(value));
+    }
+
+    fn write_json(&self, document: serde_json::Result<String>) {
+        match document {
+            Ok(document) => self.write_stdout(&format!("{}\n", sanitize_json(&document))),
+            Err(error) => self.record_write_error(error.into()),
+        }
     }
 
     /// Prints the summary of a run on stdout, unless `-q` or another format than text is given.

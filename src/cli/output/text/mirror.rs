@@ -151,7 +151,7 @@ impl Report for ExportReport {
 impl Report for ReceiptReport {
     fn print_text(&self, printer: &Printer) {
         if let Some(receipt) = &self.receipt {
-            printer.document(&receipt.render());
+            printer.json_line(receipt);
         }
 
         if let Some(file) = &self.file {

@@ -160,6 +160,18 @@ fn foreign_mirrors_forge_no_output() {
 }
 
 #[test]
+fn receipt_forges_no_output() {
+    let fixture = Fixture::standard();
+    let mirror = "##vso[task.setvariable variable=x]y";
+    fixture.run(["mirror", &format!("{HOST}/acme/net"), "--to", mirror]).expect_code(0);
+
+    let outcome = fixture.run(["mirror", "receipt", "--mirror", mirror]).expect_code(0);
+
+    assert_not_forged(&outcome);
+    assert!(outcome.json()["mirror"].as_str().unwrap().ends_with(mirror), "{outcome}");
+}
+
+#[test]
 fn arguments_forge_no_output() {
     let fixture = Fixture::standard();
     let forged: String = serde_json::from_str(&format!("\"{FORGED}\"")).unwrap();
