@@ -47,12 +47,16 @@ pub(super) fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
 fn phrases(text: &str) -> impl Iterator<Item = &str> {
     let mut remaining = text.matches('`').count();
     let mut is_in_literal = false;
+    let mut previous = None;
 
     text.split(move |c| {
         if c == '`' {
             remaining -= 1;
-            is_in_literal = !is_in_literal && remaining > 0;
+            // A backtick after a space always opens a literal. Otherwise a backtick in a name could
+            // make a command wrap, and a shell would run its second line (promise 1).
+            is_in_literal = (!is_in_literal || previous == Some(' ')) && remaining > 0;
         }
+        previous = Some(c);
         c == ' ' && !is_in_literal
     })
 }
@@ -76,6 +80,7 @@ mod tests {
             ("run `git gc && git add --all`", "run\n  `git gc && git add --all`"),
             ("see aaaaaaaaaabbbbbbbbbbcc x", "see\n  aaaaaaaaaabbbbbbbbbbcc\n  x"),
             ("add `exclude = [\"a b\", \"c d\"]`", "add\n  `exclude = [\"a b\", \"c d\"]`"),
+            ("in `a`b` run `git add x y z`", "in\n  `a`b` run `git add x y z`"),
             ("one ` two three four five", "one ` two three four\n  five"),
             ("one two three four ::error::x", "one two three four\n  \\u{3a}:error::x"),
         ] {
