@@ -6,7 +6,7 @@ use std::ffi::OsString;
 
 use clap::{Args, Command, CommandFactory};
 
-use provender_foundation::diagnostic::{Hint, hint, shell_word};
+use provender_foundation::diagnostic::{Hint, ShellWords, hint, shell};
 
 use crate::args::GlobalArgs;
 use crate::commands::{MirrorArgs, mirror_address_hint};
@@ -189,7 +189,7 @@ fn other_command_hint(name: &str) -> Option<&'static str> {
 pub(crate) fn other_option_hint(option: &str, args: &[OsString]) -> Option<Hint> {
     match option {
         "--version" | "-V" => match versioned_address(option, args) {
-            Some(address) => Some(hint!("write the version after the address: `{address}`")),
+            Some(address) => Some(hint!("write the version after the address: {address}")),
             None => other_command_hint("version").map(Hint::from),
         },
         "--frozen" | "--frozen-lockfile" => Some(hint!(
@@ -199,9 +199,9 @@ pub(crate) fn other_option_hint(option: &str, args: &[OsString]) -> Option<Hint>
     }
 }
 
-/// Joins the first address in `args` and the value of `option` to `ADDRESS@VERSION`, quoted for a
-/// shell. `None` if either is missing.
-fn versioned_address(option: &str, args: &[OsString]) -> Option<String> {
+/// Joins the first address in `args` and the value of `option` to `ADDRESS@VERSION`. `None` if
+/// either is missing.
+fn versioned_address(option: &str, args: &[OsString]) -> Option<ShellWords> {
     let mut words = args.iter().map(arg_to_string);
     let mut others = Vec::new();
     let mut version = None;
@@ -222,7 +222,7 @@ fn versioned_address(option: &str, args: &[OsString]) -> Option<String> {
         ["address", "addresses", "operands", "release"].into_iter().find_map(first_value)?;
 
     let address = operand.split_once('@').map_or(operand, |(address, _)| address);
-    Some(shell_word(&format!("{address}@{version}")))
+    Some(shell::value(format!("{address}@{version}")))
 }
 
 /// The hint for a long option with one hyphen, e.g. `-upgrade`.
@@ -239,7 +239,7 @@ fn single_hyphen_hint(args: &[OsString]) -> Option<String> {
 
     // The value of a variable may be a secret.
     let option = if option.starts_with("-var=") { "-var=NAME=VALUE" } else { &option };
-    Some(format!("use two hyphens: `-{option}`"))
+    Some(format!("use two hyphens: {}", shell::typed_option(&format!("-{option}"))))
 }
 
 fn has_option(command: &Command, name: &str) -> bool {

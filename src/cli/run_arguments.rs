@@ -3,21 +3,21 @@
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{ToolChoiceOrigin, VariableArg};
-use provender_foundation::diagnostic::shell_word;
+use provender_foundation::diagnostic::{ShellWords, shell};
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::{Recursion, RunContext, RunOptions, SourceArg};
 use provender_project::Invocation;
 use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
 
-use crate::output::{MirrorRole, RunArguments, RunSource, option, parse_http_url};
+use crate::output::{MirrorRole, RunArguments, RunSource, parse_http_url};
 
 /// The arguments that are specific to the running subcommand. A hint repeats them if it suggests
 /// that subcommand again.
 #[derive(Default)]
 pub(crate) struct HintArguments {
     subcommand: &'static str,
-    words: Vec<String>,
+    words: Vec<ShellWords>,
     platforms: Vec<String>,
     /// The directories of `mirror --root`, which `RunOptions::roots` may lack.
     roots: Vec<PathBuf>,
@@ -31,7 +31,7 @@ impl HintArguments {
         addresses: &[String],
         platforms: &[String],
     ) -> Self {
-        let words = addresses.iter().map(|address| shell_word(address)).collect();
+        let words = addresses.iter().map(shell::value).collect();
         Self { subcommand, words, platforms: platforms.to_vec(), ..Self::default() }
     }
 
@@ -48,13 +48,13 @@ impl HintArguments {
         Self { is_mirrored_by_roots, ..self }
     }
 
-    pub(crate) fn flag(mut self, flag: &str, is_set: bool) -> Self {
-        self.words.extend(is_set.then(|| flag.to_owned()));
+    pub(crate) fn flag(mut self, flag: &'static str, is_set: bool) -> Self {
+        self.words.extend(is_set.then(|| shell::literal(flag)));
         self
     }
 
-    pub(crate) fn values(mut self, name: &str, values: &[String]) -> Self {
-        self.words.extend(values.iter().map(|value| option(name, value)));
+    pub(crate) fn values(mut self, name: &'static str, values: &[String]) -> Self {
+        self.words.extend(values.iter().map(|value| shell::option(name, value)));
         self
     }
 }
@@ -99,7 +99,8 @@ pub(crate) fn run_arguments(
     }
 
     let project_platforms = context.project.platforms().into_iter().flatten();
-    let min_age = options.min_age.map(|age| format!("--min-age {}s", age.as_secs()));
+    let min_age =
+        options.min_age.map(|age| shell::option("--min-age", format!("{}s", age.as_secs())));
     RunArguments {
         subcommand: own.subcommand,
         own: own.words.iter().cloned().chain(min_age).collect(),
@@ -114,35 +115,35 @@ pub(crate) fn run_arguments(
     }
 }
 
-fn chdir_option(options: &RunOptions<'_>, start: &Path) -> Option<String> {
-    options.chdir.filter(|dir| *dir != start).map(|dir| path_option("chdir", dir, start))
+fn chdir_option(options: &RunOptions<'_>, start: &Path) -> Option<ShellWords> {
+    options.chdir.filter(|dir| *dir != start).map(|dir| path_option("--chdir", dir, start))
 }
 
 /// `--tool`, if the user has named one that the project file does not.
-fn tool_option(context: &RunContext<'_>) -> Option<String> {
+fn tool_option(context: &RunContext<'_>) -> Option<ShellWords> {
     let choice = &context.settings.default_tool;
     let is_named =
         choice.chosen_by == ToolChoiceOrigin::User && context.settings.second_tool.is_none();
     let is_configured = context.project.tool().is_some_and(|(tool, _)| tool == choice.tool);
 
-    (is_named && !is_configured).then(|| option("tool", choice.tool.name()))
+    (is_named && !is_configured).then(|| shell::option("--tool", choice.tool.name()))
 }
 
 /// Omits `--config` if `PROVENDER_CONFIG` points outside the project, because other machines lack
 /// that file.
-fn config_option(options: &RunOptions<'_>, context: &RunContext<'_>) -> Option<String> {
+fn config_option(options: &RunOptions<'_>, context: &RunContext<'_>) -> Option<ShellWords> {
     let dir = options.dir();
     if let Some(file) = options.config {
-        return Some(path_option("config", file, &dir));
+        return Some(path_option("--config", file, &dir));
     }
 
     let file = options.working_dir.join(context.environment.non_empty(PROVENDER_CONFIG)?);
-    file.starts_with(&dir).then(|| path_option("config", &file, &dir))
+    file.starts_with(&dir).then(|| path_option("--config", &file, &dir))
 }
 
-fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<String> {
+fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<ShellWords> {
     let files = options.variables.iter().filter_map(|variable| match variable {
-        VariableArg::File(file) => Some(path_option("var-file", file, &options.dir())),
+        VariableArg::File(file) => Some(path_option("--var-file", file, &options.dir())),
         VariableArg::Value { .. } => None,
     });
 
@@ -152,32 +153,32 @@ fn variable_options(options: &RunOptions<'_>, context: &RunContext<'_>) -> Vec<S
 
     // Drop a mistaken `NAME=VALUE`, which names no variable and may hold a secret.
     let names = names.filter(|name| !name.contains('='));
-    files.chain(names.map(|name| option("allow-env", name))).collect()
+    files.chain(names.map(|name| shell::option("--allow-env", name))).collect()
 }
 
 fn selection_options(
     own: &HintArguments,
     options: &RunOptions<'_>,
     context: &RunContext<'_>,
-) -> Vec<String> {
+) -> Vec<ShellWords> {
     let mut words = Vec::new();
     if context.settings.is_recursive {
-        words.push("--recursive".to_owned());
+        words.push(shell::literal("--recursive"));
     } else if options.recursion == Recursion::Off && context.project.is_recursive() {
-        words.push("--no-recursive".to_owned());
+        words.push(shell::literal("--no-recursive"));
     }
 
-    words.extend(options.excluded.iter().map(|pattern| option("exclude", &pattern.to_string())));
+    words.extend(options.excluded.iter().map(|pattern| shell::option("--exclude", pattern)));
 
     let roots = if own.roots.is_empty() { options.roots } else { own.roots.as_slice() };
-    words.extend(roots.iter().map(|root| path_option("root", root, &options.dir())));
+    words.extend(roots.iter().map(|root| path_option("--root", root, &options.dir())));
     words
 }
 
 /// Formats `--NAME PATH`. The path is relative to `base` if possible, since another machine may
 /// have the checkout elsewhere.
-fn path_option(name: &str, path: &Path, base: &Path) -> String {
+fn path_option(name: &'static str, path: &Path, base: &Path) -> ShellWords {
     let path = to_slash_string(path.strip_prefix(base).unwrap_or(path));
     let path = path.strip_prefix("./").unwrap_or(&path);
-    option(name, if path.is_empty() { "." } else { path })
+    shell::option(name, if path.is_empty() { "." } else { path })
 }

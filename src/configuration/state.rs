@@ -24,7 +24,7 @@ use serde::de::IgnoredAny;
 use unicode_normalization::UnicodeNormalization as _;
 
 use provender_foundation::address::{ProviderAddr, ProviderSource, Tool, clean_path};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, ReadRoot, ReadRootError};
 use provender_foundation::json;
@@ -344,9 +344,10 @@ fn parse_provider_addresses(
             Some(_) => {
                 if warnings.len() < MAX_WARNINGS {
                     warnings.push(format!(
-                        "`{}` has the legacy provider address `{}`; replace it with `{tool} state replace-provider`",
+                        "`{}` has the legacy provider address `{}`; replace it with {}",
                         path.user_display(),
-                        text.escape_default()
+                        text.escape_default(),
+                        shell::literal(tool.name()).literal("state replace-provider")
                     ));
                 }
             }

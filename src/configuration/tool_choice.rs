@@ -13,7 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::diagnostic::{UserDisplay, shell};
 use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_settings::{
@@ -151,8 +151,10 @@ impl ToolChoice {
 
         let other = self.tool.other();
         Some(format!(
-            "assuming `{}`; for `{other}`, use `--tool {other}` or set `PROVENDER_TOOL={other}`",
-            self.tool
+            "assuming `{}`; for `{other}`, use {} or set {}",
+            self.tool,
+            shell::option("--tool", other),
+            shell::variable("PROVENDER_TOOL", other)
         ))
     }
 

@@ -20,7 +20,7 @@ use provender_configuration::lockfile::{
 };
 use provender_configuration::{RootModule, ToolChoice, UnresolvedPart};
 use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 use provender_packages::report::{WriteMode, pluralize};
 
 use crate::resolve::LoadedLocks;
@@ -220,10 +220,12 @@ fn is_borrowed(root: &RootModule) -> bool {
 fn refusal_error(choice: &ToolChoice) -> Diagnostic {
     let ToolChoice { tool, cause, .. } = choice;
     let other = tool.other();
+    let keep = shell::option("--tool", other);
+    let change = shell::option("--tool", tool);
 
     ErrorKind::Difference
         .error(format!("the lock files have entries for `{other}`, but {cause} suggests `{tool}`"))
-        .hint(format!("keep them with `--tool {other}`, or move them with `--tool {tool}`"))
+        .hint(format!("keep them with {keep}, or move them with {change}"))
         .hint("to choose for one directory, or for the whole team, set `tool` in a `provender.hcl`")
 }
 
@@ -231,8 +233,8 @@ fn refusal_error(choice: &ToolChoice) -> Diagnostic {
 /// tool leaves that state, and may have selected other providers.
 fn module_lock_refusal_error(choice: &ToolChoice) -> Diagnostic {
     refusal_error(choice).hint(format!(
-        "only `{MODULE_LOCK_NAME}` has such entries; if `{} init` has run by mistake, restore `{LOCK_FILE_NAME}` from git",
-        choice.tool
+        "only `{MODULE_LOCK_NAME}` has such entries; if {} has run by mistake, restore `{LOCK_FILE_NAME}` from git",
+        shell::literal(choice.tool.name()).literal("init")
     ))
 }
 
@@ -242,9 +244,12 @@ fn unread_error(tool: Tool, unresolved: &UnresolvedConfig) -> Diagnostic {
 
     if let Some(part) = unresolved.unit_parts.first() {
         let hint = match sufficient_allow_env(&unresolved.unit_parts) {
-            Some(option) => format!("add `{option}`"),
+            Some(option) => format!("add {option}"),
             None => format!(
-                "move it with `provender exec -- terragrunt run --tf-path {tool} -- init` in the unit"
+                "move it with {} in the unit",
+                shell::literal("provender exec -- terragrunt run")
+                    .option("--tf-path", tool)
+                    .literal("-- init")
             ),
         };
         let cause = ErrorKind::Difference.error(format!("cannot compute {part}"));
@@ -254,10 +259,10 @@ fn unread_error(tool: Tool, unresolved: &UnresolvedConfig) -> Diagnostic {
     let sources = unresolved.unknown_sources.iter().map(|call| call.error.clone());
     let mut causes = sources.chain(unresolved.parts.iter().map(UnresolvedPart::to_diagnostic));
     match (causes.next(), unresolved.calls.first()) {
-        (Some(cause), _) => cause
-            .context(message)
-            .with_kind(ErrorKind::Difference)
-            .hint(format!("`{tool} init` can move it, but may select other versions")),
+        (Some(cause), _) => cause.context(message).with_kind(ErrorKind::Difference).hint(format!(
+            "{} can move it, but may select other versions",
+            shell::literal(tool.name()).literal("init")
+        )),
         (None, Some(key)) => ErrorKind::Difference
             .error(format!("module `{key}` was not read"))
             .context(message)

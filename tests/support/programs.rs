@@ -36,15 +36,25 @@ pub fn search_dirs() -> Vec<PathBuf> {
 /// The path of the program `name` in [`search_dirs`]. If it is missing or unusable, reports that
 /// tests are skipped.
 pub fn find(name: &str) -> Option<PathBuf> {
-    let found = search_dirs()
-        .into_iter()
-        .map(|directory| directory.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
-        .find(|file| file.is_file());
-
+    let found = search(name);
     if found.is_none() {
         report_missing(name, &format!("`{name}` on PATH"));
     }
     found.filter(|program| is_usable(name, program))
+}
+
+/// Like [`find`], for a program that our CI need not have either.
+pub fn find_optional(name: &str) -> Option<PathBuf> {
+    let found = search(name);
+    if found.is_none() {
+        report_skipped(&format!("`{name}` on PATH"));
+    }
+    found
+}
+
+fn search(name: &str) -> Option<PathBuf> {
+    let file = format!("{name}{}", env::consts::EXE_SUFFIX);
+    search_dirs().into_iter().map(|directory| directory.join(&file)).find(|path| path.is_file())
 }
 
 /// The program that the environment variable names. If it is unset or unusable, reports that tests

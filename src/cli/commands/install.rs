@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint, shell,
+};
 use provender_packages::context::parse_platforms;
 use provender_packages::provider::LockMode;
 use provender_project::{
@@ -184,12 +186,13 @@ impl InstallArgs {
                 .hint(hint!("run ", lock, ", then ", Suggestion::Install)));
         }
 
-        Err(ErrorKind::Usage
-            .error(format!("`install {}` needs a target directory", self.addresses.join(" ")))
-            .hint(hint!("add `--dir DIR`").and(hint!(
+        let command = shell::literal("install").append(self.addresses.iter().map(shell::value));
+        Err(ErrorKind::Usage.error(format!("{command} needs a target directory")).hint(
+            hint!("add `--dir DIR`").and(hint!(
                 "without an address, ",
                 Suggestion::Install,
                 " installs what the root module needs"
-            ))))
+            )),
+        ))
     }
 }

@@ -59,7 +59,7 @@ impl UpgradeArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
             own: HintArguments::new("upgrade", &self.addresses, &self.platform)
-                .values("except", &self.except)
+                .values("--except", &self.except)
                 .flag("--major", self.major),
             expiry: self.expiry,
             platforms: &self.platform,

@@ -8,8 +8,8 @@ use parking_lot::RwLock;
 use url::Url;
 
 use provender_foundation::diagnostic::{
-    Hint, LockGoal, LockSuggestion, MirrorAddition, Suggestion, Suggestions, UpgradeTarget,
-    is_printable_word, shell_word,
+    Hint, LockGoal, LockSuggestion, MirrorAddition, ShellWords, Suggestion, Suggestions,
+    UpgradeTarget, shell,
 };
 use provender_foundation::secret::register_path_tokens;
 
@@ -24,9 +24,9 @@ pub(crate) struct RunArguments {
     /// The name of the running subcommand, e.g. `lock`.
     pub(crate) subcommand: &'static str,
     /// The arguments that only this subcommand takes, such as addresses, but not `--check`.
-    pub(crate) own: Vec<String>,
+    pub(crate) own: Vec<ShellWords>,
     /// The options that every command for root modules takes, such as `--chdir DIR`.
-    pub(crate) common: Vec<String>,
+    pub(crate) common: Vec<ShellWords>,
     pub(crate) source: RunSource,
     /// The names of the options whose values may be secrets. The user has to add them.
     pub(crate) secret_options: Vec<&'static str>,
@@ -38,7 +38,7 @@ pub(crate) struct RunArguments {
     /// that `direct` keeps from `mirror`.
     pub(crate) is_mirrored_by_roots: bool,
     /// The options that select the root modules of the run.
-    pub(crate) selection: Vec<String>,
+    pub(crate) selection: Vec<ShellWords>,
     /// How many root modules `--recursive` and `--root` have selected; 0 without these options.
     pub(crate) root_count: usize,
 }
@@ -82,16 +82,16 @@ impl RunArguments {
 
     fn command(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> String {
         let (subcommand, arguments) = spell(suggestion);
+        let program = shell::literal("provender").literal(subcommand);
         let takes_roots = matches!(
             subcommand,
             "install" | "lock" | "providers lock" | "tree" | "upgrade" | "verify"
         );
         if !takes_roots && *suggestion != Suggestion::MirrorAllPlatforms {
-            return format!("`provender {subcommand} {}`", arguments.join(" "));
+            return program.append(arguments).to_string();
         }
 
-        let mut words = vec![subcommand.to_owned()];
-        words.extend(self.root_options(suggestion, roots));
+        let mut words = self.root_options(suggestion, roots);
         if is_repair(suggestion) && subcommand == self.subcommand {
             words.extend(self.own.iter().filter(|word| !arguments.contains(word)).cloned());
         }
@@ -100,7 +100,7 @@ impl RunArguments {
         words.extend(self.common.iter().cloned());
 
         let source = self.source.for_suggestion(suggestion);
-        let providers_only = flag("providers-only");
+        let providers_only = shell::literal("--providers-only");
         if matches!(source, HintSource::ProviderMirror(_)) && !words.contains(&providers_only) {
             words.push(providers_only);
         }
@@ -108,17 +108,17 @@ impl RunArguments {
         let mut secret_options = self.secret_options.clone();
         match source {
             HintSource::Configured => {}
-            HintSource::NoMirror => words.push(flag("no-mirror")),
+            HintSource::NoMirror => words.push(shell::literal("--no-mirror")),
             HintSource::Mirror(location) | HintSource::ProviderMirror(location) => {
                 if is_printable_mirror(location) {
-                    words.push(option("mirror", location));
+                    words.push(shell::option("--mirror", location));
                 } else {
                     secret_options.insert(0, "--mirror");
                 }
             }
         }
 
-        let command = format!("`provender {}`", words.join(" "));
+        let command = program.append(words).to_string();
         if secret_options.is_empty() {
             return command;
         }
@@ -130,8 +130,10 @@ impl RunArguments {
     /// It names the root modules if it can. Unlike the list of packages that this run has missed,
     /// they also cover other platforms, and whatever a missing module requires.
     fn mirror_command(&self, additions: &[&MirrorAddition]) -> String {
-        let packages: Option<BTreeSet<_>> =
-            additions.iter().map(|addition| addition.package.as_deref().map(shell_word)).collect();
+        let packages: Option<BTreeSet<_>> = additions
+            .iter()
+            .map(|addition| addition.package.as_deref().map(shell::value))
+            .collect();
 
         let mut words = Vec::new();
         let mut platforms = BTreeSet::new();
@@ -151,19 +153,24 @@ impl RunArguments {
             }
         }
 
-        let platforms: Vec<&str> = platforms.into_iter().map(String::as_str).collect();
-        words
-            .extend((!platforms.is_empty()).then(|| format!("--platform {}", platforms.join(","))));
+        words.extend(platform_list(platforms));
 
         // Nothing can be added through a web server. Only its operator knows its storage.
         let mirror = additions[0].mirror.as_str();
-        words.push(option("to", if parse_http_url(mirror).is_some() { "MIRROR" } else { mirror }));
-        format!("`provender mirror {}`", words.join(" "))
+        words.push(shell::option(
+            "--to",
+            if parse_http_url(mirror).is_some() { "MIRROR" } else { mirror },
+        ));
+        shell::literal("provender mirror").append(words).to_string()
     }
 
     /// The options that select the root modules of the run for `mirror`, which has no default.
-    fn mirror_selection(&self) -> Vec<String> {
-        if self.root_count == 0 { vec![option("root", ".")] } else { self.selection.clone() }
+    fn mirror_selection(&self) -> Vec<ShellWords> {
+        if self.root_count == 0 {
+            vec![shell::option("--root", ".")]
+        } else {
+            self.selection.clone()
+        }
     }
 
     /// The platforms that `mirror` has to be told for root modules. Without any, it takes those of
@@ -185,38 +192,37 @@ impl RunArguments {
     /// The options that select root modules in a suggested command. These are the run's own
     /// options, unless the command would then change root modules outside `roots`. A shim has no
     /// such options, so its hints name the Terragrunt unit with `--root`.
-    fn root_options(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> Vec<String> {
+    fn root_options(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> Vec<ShellWords> {
         // The error does not know which root module locks the package, so the user has to choose.
         let upgrades = matches!(suggestion, Suggestion::Lock(lock) if !lock.upgrades.is_empty());
         if upgrades && roots.is_empty() && self.root_count > 1 {
-            return vec![option("root", "DIR")];
+            return vec![shell::option("--root", "DIR")];
         }
 
         // Without a selection, `mirror` would take the packages of the project file instead.
         if *suggestion == Suggestion::MirrorAllPlatforms && self.selection.is_empty() {
-            return vec![flag("recursive")];
+            return vec![shell::literal("--recursive")];
         }
 
         let changes_others = changes_valid_locks(suggestion) && roots.len() != self.root_count;
 
         if !roots.is_empty() && (changes_others || self.root_count == 0) {
-            roots.iter().map(|root| option("root", root)).collect()
+            roots.iter().map(|root| shell::option("--root", root)).collect()
         } else {
             self.selection.clone()
         }
     }
 
-    fn platform_option(&self, suggestion: &Suggestion) -> Option<String> {
+    fn platform_option(&self, suggestion: &Suggestion) -> Option<ShellWords> {
         let mut platforms = BTreeSet::new();
         if let Suggestion::Lock(lock) = suggestion {
-            platforms.extend(lock.platforms.iter().map(String::as_str));
+            platforms.extend(&lock.platforms);
         }
         if is_repair(suggestion) {
-            platforms.extend(self.platforms.iter().map(String::as_str));
+            platforms.extend(&self.platforms);
         }
 
-        let platforms: Vec<&str> = platforms.into_iter().collect();
-        (!platforms.is_empty()).then(|| format!("--platform {}", platforms.join(",")))
+        platform_list(platforms)
     }
 }
 
@@ -234,8 +240,8 @@ fn is_repair(suggestion: &Suggestion) -> bool {
 
 /// Whether a hint can show the mirror's `location` without revealing a secret.
 fn is_printable_mirror(location: &str) -> bool {
-    is_printable_word(location)
-        && parse_http_url(location).is_none_or(|url| is_printable_word(url.as_str()))
+    shell::is_printable(location)
+        && parse_http_url(location).is_none_or(|url| shell::is_printable(url.as_str()))
 }
 
 /// The URL of the mirror at `location`, if it is on a web server.
@@ -259,72 +265,71 @@ fn changes_valid_locks(suggestion: &Suggestion) -> bool {
 }
 
 /// The subcommand, and the arguments that do not depend on the run.
-fn spell(suggestion: &Suggestion) -> (&'static str, Vec<String>) {
+fn spell(suggestion: &Suggestion) -> (&'static str, Vec<ShellWords>) {
     match suggestion {
         Suggestion::Lock(lock) => ("lock", lock_arguments(lock)),
         Suggestion::LockFromMirror { provider, platform, mirror_option } => {
-            let (name, location) = mirror_option.split_once('=').unwrap_or_default();
-            let mirror = format!("{name}={}", shell_word(location));
-            let platform = format!("-platform={platform}");
-            ("providers lock", vec![mirror, platform, shell_word(provider)])
+            let platform = shell::option("-platform", platform);
+            ("providers lock", vec![mirror_option.clone(), platform, shell::value(provider)])
         }
         Suggestion::Install | Suggestion::InstallMissing => ("install", vec![]),
-        Suggestion::InstallModules => ("install", vec![flag("modules-only")]),
-        Suggestion::ReinstallModules => ("install", vec![flag("modules-only"), flag("upgrade")]),
-        Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
-        Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell_word(package)]),
-        Suggestion::VerifyPublished | Suggestion::VerifyWithoutMirror => {
-            ("verify", vec![flag("registry")])
+        Suggestion::InstallModules => ("install", vec![shell::literal("--modules-only")]),
+        Suggestion::ReinstallModules => {
+            ("install", vec![shell::literal("--modules-only"), shell::literal("--upgrade")])
         }
-        Suggestion::RepairInstalled => ("verify", vec![flag("fix")]),
+        Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
+        Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell::value(package)]),
+        Suggestion::VerifyPublished | Suggestion::VerifyWithoutMirror => {
+            ("verify", vec![shell::literal("--registry")])
+        }
+        Suggestion::RepairInstalled => ("verify", vec![shell::literal("--fix")]),
         Suggestion::ShowTree => ("tree", vec![]),
-        Suggestion::ShowDependents(package) => ("tree", vec![option("invert", package)]),
-        Suggestion::ListVersions(package) => ("versions", vec![shell_word(package)]),
-        Suggestion::Explain(provider) => ("explain", vec![shell_word(provider)]),
-        Suggestion::LogIn(host) => ("login", vec![shell_word(host)]),
-        Suggestion::StoreToken(host) => ("login", vec![shell_word(host), flag("token-stdin")]),
+        Suggestion::ShowDependents(package) => ("tree", vec![shell::option("--invert", package)]),
+        Suggestion::ListVersions(package) => ("versions", vec![shell::value(package)]),
+        Suggestion::Explain(provider) => ("explain", vec![shell::value(provider)]),
+        Suggestion::LogIn(host) => ("login", vec![shell::value(host)]),
+        Suggestion::StoreToken(host) => {
+            ("login", vec![shell::value(host), shell::literal("--token-stdin")])
+        }
         // `RunArguments::mirror_command` spells the arguments for all additions together.
         Suggestion::AddToMirror(_) => ("mirror", vec![]),
         Suggestion::MirrorAllPlatforms => {
-            ("mirror", vec![option("platform", "all"), option("to", "MIRROR")])
+            ("mirror", vec![shell::option("--platform", "all"), shell::option("--to", "MIRROR")])
         }
         Suggestion::StoreRules { file, mirror } => {
-            ("mirror", vec![option("config", file), option("to", mirror)])
+            ("mirror", vec![shell::option("--config", file), shell::option("--to", mirror)])
         }
-        Suggestion::ListMirror(mirror) => ("mirror list", vec![option("mirror", mirror)]),
+        Suggestion::ListMirror(mirror) => ("mirror list", vec![shell::option("--mirror", mirror)]),
         Suggestion::VerifyMirror { mirror, fix } => {
-            let mut words = vec![shell_word(mirror)];
-            words.extend(fix.then(|| flag("fix")));
+            let mut words = vec![shell::value(mirror)];
+            words.extend(fix.then(|| shell::literal("--fix")));
             ("mirror verify", words)
         }
         Suggestion::RepairMirror(mirror) => {
-            ("mirror verify", vec![option("mirror", mirror), flag("fix")])
+            ("mirror verify", vec![shell::option("--mirror", mirror), shell::literal("--fix")])
         }
     }
 }
 
-fn lock_arguments(lock: &LockSuggestion) -> Vec<String> {
+fn lock_arguments(lock: &LockSuggestion) -> Vec<ShellWords> {
     let mut words = Vec::new();
     if let LockGoal::Only(addresses) = &lock.goal {
-        words.extend(addresses.iter().map(|address| shell_word(address)));
+        words.extend(addresses.iter().map(shell::value));
     }
     if lock.goal == LockGoal::Newest || !lock.upgrades.is_empty() {
-        words.push(flag("upgrade"));
-        words.extend(lock.upgrades.iter().map(|target| shell_word(&target.name)));
+        words.push(shell::literal("--upgrade"));
+        words.extend(lock.upgrades.iter().map(|target| shell::value(&target.name)));
     }
 
-    words.extend(lock.allows_downgrade.then(|| flag("allow-downgrade")));
-    words.extend(lock.prunes.then(|| flag("prune")));
+    words.extend(lock.allows_downgrade.then(|| shell::literal("--allow-downgrade")));
+    words.extend(lock.prunes.then(|| shell::literal("--prune")));
     words
 }
 
-fn flag(name: &str) -> String {
-    format!("--{name}")
-}
-
-/// An option and its quoted value.
-pub(crate) fn option(name: &str, value: &str) -> String {
-    format!("--{name} {}", shell_word(value))
+/// `--platform` with all of `platforms`; `None` if there are none.
+fn platform_list(platforms: BTreeSet<&String>) -> Option<ShellWords> {
+    let platforms: Vec<&str> = platforms.into_iter().map(String::as_str).collect();
+    (!platforms.is_empty()).then(|| shell::option("--platform", platforms.join(",")))
 }
 
 /// Combines the suggestions to lock into one, unless that would upgrade or prune a package in a
@@ -376,7 +381,7 @@ mod tests {
 
     /// The text of `hint` in a recursive run over three root modules.
     fn text(hint: &Hint) -> String {
-        let selection = vec![flag("recursive")];
+        let selection = vec![shell::literal("--recursive")];
         let run = RunArguments { selection, root_count: 3, ..RunArguments::default() };
         hint.render(|suggestions| run.commands(suggestions))
     }
@@ -393,7 +398,7 @@ mod tests {
             (prune(), "a b", "lock --root a --root b --prune"),
             (prune(), "a b c", "lock --recursive --prune"),
             (Suggestion::lock_newest(), "a", "lock --root a --upgrade"),
-            (Suggestion::Upgrade(None), "-a it's", r"upgrade --root ./-a --root 'it'\''s'"),
+            (Suggestion::Upgrade(None), "-a it's", r#"upgrade --root='-a' --root "it's""#),
             (Suggestion::ListVersions("a/b".to_owned()), "a", "versions a/b"),
         ] {
             let hint = Hint::default().command(suggestion).for_roots(roots.split(' '));
@@ -403,7 +408,7 @@ mod tests {
 
     #[test]
     fn command_for_the_registries_drops_only_the_mirror() {
-        let common = vec![option("chdir", "a")];
+        let common = vec![shell::option("--chdir", "a")];
         let source = RunSource { mirror: Some("m".to_owned()), ..RunSource::default() };
         let run = RunArguments { common, source, ..RunArguments::default() };
 

@@ -34,7 +34,7 @@ mod wrap;
 pub(crate) use abbreviation::{Abbreviations, format_list, format_roots};
 pub(crate) use dialog::TerminalDialog;
 pub(crate) use hint_source::{MirrorRole, RunSource};
-pub(crate) use hints::{RunArguments, hint_text, option, parse_http_url};
+pub(crate) use hints::{RunArguments, hint_text, parse_http_url};
 pub(crate) use json::SbomReport;
 pub(crate) use lines::{Lines, is_safe_line};
 pub(crate) use logger::install_logger;

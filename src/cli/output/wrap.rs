@@ -68,7 +68,7 @@ pub(super) fn length(text: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::shell_word;
+    use provender_foundation::diagnostic::shell;
 
     use super::*;
 
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn usual_values_are_quoted_in_commands() {
         for value in ["my app (old)", "R&D", "git::https://h.test/a.git//b?ref=v1&depth=1"] {
-            let text = format!("`provender mirror {}`", shell_word(value));
+            let text = shell::literal("provender mirror").value(value).to_string();
             assert_eq!(message_lines("", &text, None), [format!("`provender mirror '{value}'`")]);
         }
     }
@@ -105,8 +105,8 @@ mod tests {
         let extend = |start: String| parts.map(|part| format!("{start}{part}"));
 
         for value in extend(String::new()).into_iter().flat_map(extend).flat_map(extend) {
-            let command = format!("provender mirror {}", shell_word(&value));
-            let text = format!("`{command}` or `{command} {}`", shell_word("b=\";id;#"));
+            let command = shell::literal("provender mirror").value(&value);
+            let text = format!("{command} or {}", command.clone().value("b=;id;#").value("' ;id"));
             assert_eq!(text.matches('`').count(), 4, "{text}");
 
             for width in [None, Some(20)] {

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, UserDisplay, shell_word,
+    Classification, Classify, Diagnostic, ErrorKind, UserDisplay, shell,
 };
 use provender_foundation::fs::DiskError;
 
@@ -16,7 +16,7 @@ pub enum SkippedDirectory {
     Unreadable(DiskError),
     /// Configuration that is only reachable through a symlink. Treating it as a root module could
     /// write files outside the searched directory (promise 2).
-    #[error("the link `{link}` to configuration in `{}` is not followed; if that is a root module, use `--chdir {link}`", target.user_display())]
+    #[error("the link `{link}` to configuration in `{}` is not followed; if that is a root module, use {}", target.user_display(), shell::option("--chdir", link))]
     Linked {
         /// The path of the symlink, relative to the searched directory.
         link: String,
@@ -85,7 +85,9 @@ pub fn stale_stacks_error(dirs: &[&Path]) -> Option<Diagnostic> {
     };
     let hint = match &names[..] {
         [name] if name != "." => {
-            format!("run `terragrunt stack generate --working-dir {}` first", shell_word(name))
+            let generate =
+                shell::literal("terragrunt stack generate").option("--working-dir", name);
+            format!("run {generate} first")
         }
         _ => GENERATE_HINT.to_owned(),
     };

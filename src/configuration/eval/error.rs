@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::diagnostic::{UserDisplay, shell};
 
 /// The maximum length of each text in an error.
 const MAX_QUOTED_CHARS: usize = 500;
@@ -257,8 +257,8 @@ impl EvalError {
                 variable,
                 is_root: true,
             } => format!(
-                "set it with `--var {0}=VALUE`, with `--var-file FILE` or in `terraform.tfvars`",
-                variable.escape_debug()
+                "set it with {}, with `--var-file FILE` or in `terraform.tfvars`",
+                shell::option("--var", format!("{variable}=VALUE"))
             ),
             Self::NoValue { variable, .. } => format!(
                 "add the argument `{}` to the module call",
@@ -271,10 +271,11 @@ impl EvalError {
                 Tool::Tofu => "remove `const = false` from its declaration".to_owned(),
             },
             Self::Restricted(ValueRestriction::Environment { .. }) => {
-                format!("allow it with `--tool {tool}` or `PROVENDER_TOOL={tool}`")
+                let option = shell::option("--tool", tool);
+                format!("allow it with {option} or {}", shell::variable("PROVENDER_TOOL", tool))
             }
             Self::Restricted(ValueRestriction::NotAllowed { variable }) => {
-                format!("allow it with `--allow-env {}`", variable.escape_debug())
+                format!("allow it with {}", shell::option("--allow-env", variable))
             }
             Self::Restricted(ValueRestriction::UnitInputs) => {
                 "set it with `--var NAME=VALUE`".to_owned()

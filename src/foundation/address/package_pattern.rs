@@ -6,7 +6,7 @@ use crate::address::hostname::Hostname;
 use crate::address::module::{ModuleAddr, ModulePattern, invalid_constraint, parse_constraint};
 use crate::address::provider::{ProviderAddr, ProviderPattern, WILDCARD};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Diagnostic, ErrorKind};
+use crate::diagnostic::{Diagnostic, ErrorKind, shell};
 use crate::version::{ModuleConstraints, VersionConstraints};
 
 /// The last part of a pattern for both providers and modules.
@@ -61,7 +61,7 @@ impl PackagePattern {
         // A pattern with `**` has a host, so the tool does not matter.
         let pattern = format!("{prefix}/{ANY_PACKAGE}");
         let is_valid = Self::parse(&pattern, Tool::Terraform).is_ok();
-        is_valid.then(|| format!("for all its packages, write `'{pattern}'`"))
+        is_valid.then(|| format!("for all its packages, write {}", shell::value(pattern)))
     }
 
     /// Parses an address with `*` for whole parts, `HOST/**` or `HOST/NAMESPACE/**`. Only the first

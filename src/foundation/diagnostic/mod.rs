@@ -7,6 +7,7 @@
 //! `value` has [`Diagnostic`], `error_kind` has [`ErrorKind`], `hint` has the `hint!` macro, and
 //! `source_text` finds the line of a file that an error shows. `user_path` shortens paths.
 //! `suggestion` has the commands in hints, and `reason` says which errors have one cause.
+//! [`shell`] quotes the values in every command and option that a message shows.
 
 mod causes;
 mod classify;
@@ -14,7 +15,7 @@ mod error_kind;
 mod hint;
 mod problems;
 mod reason;
-mod shell;
+pub mod shell;
 mod source_text;
 mod suggestion;
 mod user_path;
@@ -26,7 +27,7 @@ pub use error_kind::ErrorKind;
 pub use hint::{Hint, LoggedHint, Suggestions, hint};
 pub use problems::{Problem, Problems};
 pub use reason::{Reason, ReasonDetail, ReasonKind, RequestFailure};
-pub use shell::{is_printable_word, shell_word};
+pub use shell::ShellWords;
 pub use source_text::{Position, Snippet, SourceText};
 pub use suggestion::{LockGoal, LockSuggestion, MirrorAddition, Suggestion, UpgradeTarget};
 pub use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use crate::diagnostic::ShellWords;
+
 /// A command that a hint suggests. The code that creates an error says which work is needed. `cli`
 /// spells the command, and adds the directory, the root modules and the source of the run.
 ///
@@ -14,7 +16,7 @@ pub enum Suggestion {
     LockFromMirror {
         provider: String,
         platform: String,
-        mirror_option: String,
+        mirror_option: ShellWords,
     },
     Install,
     InstallModules,

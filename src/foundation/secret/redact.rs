@@ -118,14 +118,14 @@ pub fn may_have_secrets(url: &str) -> bool {
     redact_url(url).0 != url
 }
 
-/// Whether [`redact`] leaves `word` unchanged in single quotes, whatever words follow it.
-pub(crate) fn is_unmasked_in_quotes(word: &str) -> bool {
-    let quoted = format!("'{word}'");
+/// Whether [`redact`] leaves `word` unchanged between two of `quote`, whatever words follow it.
+pub(crate) fn is_unmasked_in_quotes(word: &str, quote: char) -> bool {
+    let quoted = format!("{quote}{word}{quote}");
 
     // A URL in the word must end at the closing quote. Otherwise, masking the URL could remove the
-    // quote.
+    // quote. `url_length` finds only a single quote before the backtick that ends a command.
     let ends_at_quote = next_url(&quoted).is_none_or(|(start, _)| {
-        !word.contains(['\'', '"', '`']) && quote_before(&quoted[..start]).is_some()
+        !word.contains(['\'', '"', '`']) && quote_before(&quoted[..start]) == Some('\'')
     });
     ends_at_quote && redact(&quoted) == quoted
 }

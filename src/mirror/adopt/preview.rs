@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::ready;
 use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, shell};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::report::pluralize;
@@ -99,13 +99,13 @@ impl Mirror {
     /// Warns about each provider with packages that only its index files list, for a server that
     /// does not adopt them.
     pub async fn warn_about_unadopted(&self) {
-        let location = self.backend().location();
+        let adopt = shell::literal("provender mirror").option("--to", self.backend().location());
         let (scans, _) = self.scan_all().await;
 
         for scan in scans.iter().filter(|scan| scan.has_packages()) {
             let packages = pluralize(scan.packages().count(), "provider package");
             tracing::warn!(
-                "not serving {packages} of `{}` that another program has added; run `provender mirror --to {location}` to adopt such packages",
+                "not serving {packages} of `{}` that another program has added; run {adopt} to adopt such packages",
                 scan.addr
             );
         }

@@ -10,7 +10,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, MirrorAddition, hint, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, MirrorAddition, hint, shell};
 use provender_foundation::fs::{canonicalize, sha256_file};
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
@@ -178,9 +178,10 @@ impl SourceMirror {
         let misplaced = archives.iter().filter(|archive| !archive.matches_index());
         let versions: BTreeSet<_> = misplaced.map(|archive| archive.id.version.clone()).collect();
         if !versions.is_empty() {
-            let mirror = shell_word(&self.backend().location());
+            let repair =
+                shell::literal("provender mirror").option("--to", self.backend().location());
             let problem = misplaced_hashes::describe(&catalog, &versions);
-            tracing::warn!("{problem}; `provender mirror --to {mirror}` repairs it");
+            tracing::warn!("{problem}; {repair} repairs it");
         }
 
         Ok(catalog)

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, shell};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
@@ -110,10 +110,8 @@ impl<'a> HashesByVersion<'a> {
                 );
                 errors.push(ErrorKind::Verification.error(message).hint(check).hint(REPLACE_HINT));
             } else {
-                tracing::warn!(
-                    "{problem}; `{} init` with that lock file will reject the package",
-                    tool.name()
-                );
+                let init = shell::literal(tool.name()).literal("init");
+                tracing::warn!("{problem}; {init} with that lock file will reject the package");
             }
         }
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use serde::Deserialize;
 
 use provender_foundation::address::ProviderAddr;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _, shell};
 use provender_foundation::fs::{file_names, read_capped};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
@@ -139,12 +139,14 @@ impl DistDirectory {
 
     fn unsigned(&self, problem: &str) -> Diagnostic {
         let dir = self.dir.user_display();
-        let prefix = self.prefix();
+        let sums = format!("{}_SHA256SUMS", self.prefix());
+        let hash = shell::literal("shasum -a 256 *.zip >").value(&sums);
+        let sign = shell::literal("gpg --detach-sign").value(&sums);
 
         invalid(format!("the tools refuse unsigned providers, and {problem}"))
             .hint("if you have no key, create one with `gpg --quick-generate-key EMAIL rsa4096 sign never`")
-            .hint(format!("in `{dir}`, run `shasum -a 256 *.zip > {prefix}_SHA256SUMS`"))
-            .hint(format!("sign that with `gpg --detach-sign {prefix}_SHA256SUMS`"))
+            .hint(format!("in `{dir}`, run {hash}"))
+            .hint(format!("sign that with {sign}"))
             .hint(EXPORT_HINT)
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use parking_lot::Mutex;
 
 use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 use provender_foundation::task::WaitGuard;
 use provender_packages::context::{Clients, RunContext};
 use provender_packages::report::pluralize;
@@ -320,7 +320,7 @@ fn no_match_hint(pattern: &PackagePattern, written: &PackagePattern) -> String {
     if is_public(host) {
         return check;
     }
-    format!(
-        "{check}; if the packages are private and you have no token, run `provender login {host}`"
-    )
+
+    let login = shell::literal("provender login").value(host);
+    format!("{check}; if the packages are private and you have no token, run {login}")
 }

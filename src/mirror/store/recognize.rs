@@ -5,7 +5,7 @@ use std::slice;
 
 use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, shell_word,
+    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, shell,
 };
 use provender_foundation::fs::{self, WalkLimits};
 use provender_packages::context::{MirrorAccess, RunContext};
@@ -37,11 +37,11 @@ pub async fn destination_from_paths<'a>(
         "it is neither an empty directory nor a mirror".to_owned()
     };
 
-    let word = shell_word(path);
+    let [lock, root, to] = ["--lock", "--root", "--to"].map(|name| shell::option(name, path));
     let hint = if dir.is_file() {
-        hint!("use `--lock {word}` for a lock file, or `--root DIR` for a root module")
+        hint!("use {lock} for a lock file, or `--root DIR` for a root module")
     } else {
-        hint!("use `--root {word}` for a root module, or `--to {word}` for the mirror")
+        hint!("use {root} for a root module, or {to} for the mirror")
     };
     Err(ErrorKind::Usage.error(format!("`{path}` is not an address, and {reason}")).hint(hint))
 }

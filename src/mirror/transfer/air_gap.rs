@@ -8,7 +8,7 @@ use std::path::Path;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
 use provender_foundation::fs::{ConfinedPath, Durability, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
@@ -204,9 +204,10 @@ fn warn_about_lacking(omitted: &OmittedPackages, receipt: &ReceiptLabel, locatio
     };
 
     let packages = pluralize(lacking.packages.len(), "package");
-    let mirror = shell_word(location);
+    let command =
+        shell::literal("provender mirror receipt receipt.json").option("--mirror", location);
     tracing::warn!(
-        "the mirror lacks {packages} that the export leaves out because of {receipt}; import the earlier export that is missing, then this one again; otherwise export without `--since`, or with a new receipt from `provender mirror receipt receipt.json --mirror {mirror}`"
+        "the mirror lacks {packages} that the export leaves out because of {receipt}; import the earlier export that is missing, then this one again; otherwise export without `--since`, or with a new receipt from {command}"
     );
 }
 

@@ -1,6 +1,6 @@
 //! `mirror copy`: adds the packages of one mirror to another.
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 use provender_packages::context::{MirrorLocation, RunContext};
 
 use crate::add::unrecorded::warn_about_unrecorded_rules;
@@ -71,8 +71,11 @@ fn source_location<'c>(context: &'c RunContext<'_>) -> Result<&'c MirrorLocation
         None => "HOST",
     };
 
+    let command = shell::literal("provender mirror")
+        .value(format!("{host}/**"))
+        .literal("--all-versions --to DEST");
     Err(ErrorKind::Usage
         .error("only a directory, a bucket or an OCI registry can be copied as a whole")
-        .hint(format!("for a server's own releases, run `provender mirror '{host}/**' --all-versions --to DEST`"))
+        .hint(format!("for a server's own releases, run {command}"))
         .hint("or name the providers: `provender mirror hashicorp/aws --from URL --to DEST`"))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use provender_foundation::diagnostic::{Diagnostic, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, shell};
 
 use crate::catalog::{ModuleRelease, ProviderRelease, Repository};
 use crate::policy::is_old_enough;
@@ -224,10 +224,11 @@ fn add_status(catalog: &mut Catalog, entry: &Entry) {
 /// nothing, because the destination may have the only copy.
 pub(super) fn deletion_advice(catalog: &Catalog, id: &EntryId, destination: &str) -> String {
     let release = format!("{}@{}", catalog.name(), id.version().unwrap_or_default());
-    let arguments = format!("{} --mirror {}", shell_word(&release), shell_word(destination));
+    let delete =
+        shell::literal("provender mirror delete").value(&release).option("--mirror", destination);
 
     format!(
-        "`{release}` is deleted in the source mirror, but `{destination}` still has it; to delete it there, run `provender mirror delete {arguments}`"
+        "`{release}` is deleted in the source mirror, but `{destination}` still has it; to delete it there, run {delete}"
     )
 }
 

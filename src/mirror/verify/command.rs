@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint, shell_word, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint, shell, with_causes};
 use provender_foundation::secret::RedactedUrl;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{FetchRules, MirrorAccess, MirrorLocation};
@@ -104,11 +104,12 @@ fn suggest_network_mirror(
             && let Some(PackageId { addr, version, platform }) = finding.package()
             && let Some(url) = sources.network_mirror_for(&addr)
         {
-            let from = shell_word(&RedactedUrl::new(url).to_string());
-            let to = shell_word(&location.to_string());
-            finding.hint = Some(hint!(
-                "run `provender mirror {addr}@{version} --platform {platform} --from {from} --to {to}`; `--fix` asks the registry"
-            ));
+            let command = shell::literal("provender mirror")
+                .value(format!("{addr}@{version}"))
+                .option("--platform", platform)
+                .option("--from", RedactedUrl::new(url))
+                .option("--to", location);
+            finding.hint = Some(hint!("run {command}; `--fix` asks the registry"));
         }
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use provender_configuration::plugin_dirs;
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::archive::ModuleLimits;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ShellWords};
 use provender_foundation::fs::ConfinedPath;
 use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
 use provender_protocols::http::{AccessRules, AllowedHosts, Client, RetryPolicy};
@@ -36,7 +36,7 @@ pub struct Clients {
     pub http: Client,
     pub source: Box<dyn PackageSource>,
     /// How `providers lock` selects the mirror of `source`, e.g. `-fs-mirror=DIR`, if that is known.
-    pub mirror_option: Option<String>,
+    pub mirror_option: Option<ShellWords>,
     /// Providers under development, which are not installed.
     pub dev_overrides: BTreeMap<ProviderAddr, DevOverride>,
     /// The tools' plugin cache, if configured.

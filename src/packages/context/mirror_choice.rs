@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
 use provender_foundation::fs::ResolvedPath;
 use provender_settings::{DirectSources, find_repository_root, home_dir, temp_dir};
 
@@ -47,10 +47,10 @@ impl RunContext<'_> {
             && !self.is_in_repository(file.parent().unwrap_or(file), &location)
         {
             let name = file.user_display();
-            let file = file.display();
+            let option = shell::option("--config", file.display());
             return Err(ErrorKind::Usage
                 .error(format!("`{name}` names the mirror `{location}`, which is outside its repository, so it is only read"))
-                .hint(format!("to write there, name the mirror in the command or in `PROVENDER_MIRROR`, or pass `--config {file}`")));
+                .hint(format!("to write there, name the mirror in the command or in `PROVENDER_MIRROR`, or pass {option}")));
         }
 
         Ok(Some(location))
@@ -120,11 +120,12 @@ impl RunContext<'_> {
         &self,
         given: Option<&str>,
         access: MirrorAccess,
-        option: &str,
+        option: &'static str,
     ) -> Result<MirrorLocation, Diagnostic> {
         self.mirror_location(given, access)?.ok_or_else(|| {
-            ErrorKind::Usage.error("no mirror is specified").hint(format!(
-                "pass `{option} MIRROR`, set `PROVENDER_MIRROR`, or add `mirror = \"MIRROR\"` to `provender.hcl`"
+            let option = shell::option(option, "MIRROR");
+ErrorKind::Usage.error("no mirror is specified").hint(format!(
+                "pass {option}, set `PROVENDER_MIRROR`, or add `mirror = \"MIRROR\"` to `provender.hcl`"
             ))
         })
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use url::Url;
 
 use provender_foundation::address::{Hostname, ProviderAddr, RepositoryTemplate, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ShellWords, UserDisplay, shell};
 use provender_foundation::secret::RedactedUrl;
 use provender_protocols::credentials::Credentials;
 use provender_protocols::git::UrlRewrites;
@@ -242,24 +242,24 @@ impl PackageSources {
 
     /// The option of `providers lock` that selects the mirror of these sources, for hints. `None`
     /// unless exactly one mirror is configured.
-    pub(super) fn mirror_option(&self) -> Option<String> {
+    pub(super) fn mirror_option(&self) -> Option<ShellWords> {
         if let SourceKind::Mirror(location, _) = &self.kind {
             let is_dir = matches!(location, MirrorLocation::Dir(_));
             let name = if is_dir { "-fs-mirror" } else { "-net-mirror" };
-            return Some(format!("{name}={location}"));
+            return Some(shell::option(name, location));
         }
 
         let mut options =
             self.installation()?.methods.iter().filter_map(|method| match &method.kind {
                 InstallationMethodKind::Direct => None,
                 InstallationMethodKind::FilesystemMirror { path } => {
-                    Some(format!("-fs-mirror={}", path.display()))
+                    Some(shell::option("-fs-mirror", path.display()))
                 }
                 InstallationMethodKind::NetworkMirror { url, .. } => {
-                    Some(format!("-net-mirror={}", RedactedUrl::new(url)))
+                    Some(shell::option("-net-mirror", RedactedUrl::new(url)))
                 }
                 InstallationMethodKind::OciMirror { template } => {
-                    Some(format!("-oci-mirror={template}"))
+                    Some(shell::option("-oci-mirror", template))
                 }
             });
         let first = options.next();
@@ -278,8 +278,8 @@ impl PackageSources {
             DownloadPurpose::LocalUse if self.kind_without_mirror.uses_installation_methods() => {
                 "leave out `--no-mirror`".to_owned()
             }
-            DownloadPurpose::LocalUse => format!("pass `--mirror {url}`"),
-            DownloadPurpose::Mirror => format!("pass `--from {url}` to `mirror`"),
+            DownloadPurpose::LocalUse => format!("pass {}", shell::option("--mirror", url)),
+            DownloadPurpose::Mirror => format!("pass {} to `mirror`", shell::option("--from", url)),
             DownloadPurpose::MirrorOnRequest => return None,
         };
         Some(format!("this command asks the registry; to use your network mirror, {remedy}"))
@@ -416,7 +416,7 @@ impl PackageSources {
         const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
 
         let link = |dir: &PathBuf| ChainedSource {
-            name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
+            name: format!("{} in {VARIABLES}", shell::option("-plugin-dir", dir.display())),
             filter: SourceFilter::PluginDir,
             source: self.mirrors.directory(self, self.dir.join(dir)),
             trust: self.dir_trust(&self.dir.join(dir)),

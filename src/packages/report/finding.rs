@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{ErrorKind, Hint, LockSuggestion, Suggestion, hint};
+use provender_foundation::diagnostic::{ErrorKind, Hint, LockSuggestion, Suggestion, hint, shell};
 use provender_foundation::version::Version;
 
 use crate::report::reasons::update_locks_hint;
@@ -196,8 +196,12 @@ impl FindingKind {
 }
 
 fn changed_key_hint(subject: &FindingSubject) -> Hint {
+    let command = shell::literal("provender mirror")
+        .value(subject.to_argument())
+        .literal("--accept-new-keys");
+
     hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ")
-        .item(format!("`provender mirror {} --accept-new-keys`", subject.to_argument()))
+        .item(command.to_string())
         .text(" and the same `--mirror` and `--keys`")
 }
 

@@ -5,6 +5,7 @@ use std::iter;
 use std::path::Path;
 use std::process::ExitStatus;
 
+use provender_foundation::diagnostic::shell;
 use provender_settings::{Environment, environment};
 
 use crate::exec::command::ExecRequest;
@@ -29,9 +30,10 @@ pub(super) fn warn_about_tool_variables(environment: &Environment, dir: &Path) -
     for name in TOOL_VARIABLES {
         let program = environment.non_empty(name).map(Path::new);
         if let Some(tool) = program.and_then(|program| tool_without_shim(program, dir)) {
+            let assignment = shell::variable(name, tool);
             tracing::warn!(
                 "`{name}` bypasses the shims, so the cache, the mirror, the module lock and the \
-                 release policy do not apply; set `{name}={tool}`, and put its directory on `PATH`"
+                 release policy do not apply; set {assignment}, and put its directory on `PATH`"
             );
             has_warned = true;
         }

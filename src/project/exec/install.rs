@@ -9,7 +9,7 @@ use provender_configuration::{
     find_backend_host,
 };
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, Suggestion, hint, with_causes,
+    Diagnostic, ErrorKind, Hint, Suggestion, hint, shell, with_causes,
 };
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
@@ -436,9 +436,9 @@ impl<'a> CallInstaller<'a> {
             if self.leaves_providers(&required)
                 || (leaves_modules && !self.has_tool_downloads(unresolved))
             {
-                let hint = format!(
-                    "run `{tool} init` once without `exec`, to install what is not understood"
-                );
+                let init = shell::literal(tool.name()).literal("init");
+                let hint =
+                    format!("run {init} once without `exec`, to install what is not understood");
                 return NextStep::Stop(vec![restriction.error(tool).hint(hint)]);
             }
             if leaves_modules {

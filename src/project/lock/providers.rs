@@ -19,7 +19,7 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, LockSuggestion, Suggestion, hint, with_causes,
+    Diagnostic, ErrorKind, Hint, LockSuggestion, Suggestion, hint, shell, with_causes,
 };
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
@@ -628,10 +628,11 @@ fn check_coverage(
 
 /// The error for a mirror's package that the locked checksums exclude (promise 3).
 fn contradiction_error(state: &LockingState<'_>, id: &PackageId) -> Diagnostic {
+    let mirror_option = state.root.mirror_option.cloned();
     let command = Suggestion::LockFromMirror {
         provider: id.addr.to_string(),
         platform: id.platform.to_string(),
-        mirror_option: state.root.mirror_option.unwrap_or("-fs-mirror=DIR").to_owned(),
+        mirror_option: mirror_option.unwrap_or_else(|| shell::literal("-fs-mirror=DIR")),
     };
 
     let error = ErrorKind::Verification

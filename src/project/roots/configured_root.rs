@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{Platform, ProviderAddr};
+use provender_foundation::diagnostic::ShellWords;
 use provender_packages::context::{Clients, DevOverride};
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{PackageSource, PluginCache, ProviderDownloader};
@@ -39,7 +40,7 @@ pub struct ConfiguredRoot<'s> {
     /// Lists the versions of providers, and locates their packages.
     pub source: &'s dyn PackageSource,
     /// How `providers lock` selects the mirror of `source`, for hints.
-    pub mirror_option: Option<&'s str>,
+    pub mirror_option: Option<&'s ShellWords>,
     /// Selects and locates the packages of its module calls.
     pub module_resolver: &'s ModuleResolver,
     /// Providers under development. They are not installed, and their locks stay.
@@ -62,7 +63,7 @@ impl<'s> ConfiguredRoot<'s> {
             project_platforms: None,
             source_id: SourceId::default(),
             source: &*clients.source,
-            mirror_option: clients.mirror_option.as_deref(),
+            mirror_option: clients.mirror_option.as_ref(),
             module_resolver: &clients.modules,
             dev_overrides: &clients.dev_overrides,
             plugin_cache: clients.plugin_cache.as_ref(),

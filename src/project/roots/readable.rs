@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{DiscoveredRootModule, DiscoveredRootModules, RootModuleSearchError};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, shell};
 use provender_foundation::fs::{normalize_path, real_path, to_slash_string};
 use provender_packages::context::RunContext;
 use provender_settings::PROJECT_FILE_NAME;
@@ -143,6 +143,6 @@ async fn search_target(
         let link = to_slash_string(link);
         error
             .context(format!("cannot search the link `{link}`"))
-            .hint_first(format!("to skip it, pass `--exclude {link}`"))
+            .hint_first(format!("to skip it, pass {}", shell::option("--exclude", link)))
     })
 }

@@ -8,9 +8,7 @@ use provender_configuration::{
     GenerationStatus, RootModuleSearchError, ToolChoice, generating_stacks, stack_generation,
     stale_stacks_error,
 };
-use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell_word,
-};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext, not_a_directory};
@@ -125,11 +123,11 @@ pub fn reject_directories(
 
 /// The hint for a directory in the place of an address.
 pub fn directory_hint(dir: &str, is_recursive: bool) -> Hint {
-    let dir = shell_word(dir);
+    let [chdir, root] = ["--chdir", "--root"].map(|name| shell::option(name, dir));
     if is_recursive {
-        hint!("use `--chdir {dir}` to search only there, or `--root {dir}` without `--recursive`")
+        hint!("use {chdir} to search only there, or {root} without `--recursive`")
     } else {
-        hint!("use `--root {dir}` to work on the root module there")
+        hint!("use {root} to work on the root module there")
     }
 }
 
@@ -369,7 +367,8 @@ pub(super) async fn discover_directories(
     // another directory.
     for pattern in &context.settings.exclude_option {
         if discovered.unmatched.contains(pattern) {
-            context.note(&format!("note: `--exclude {pattern}` matches no directory"));
+            let option = shell::option("--exclude", pattern);
+            context.note(&format!("note: {option} matches no directory"));
         }
     }
 

@@ -4,9 +4,7 @@
 //! reads (promise 3). A repository with both tools therefore needs one run for each.
 
 use provender_configuration::{ToolChoice, ToolChoiceOrigin};
-use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell_word,
-};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell};
 use provender_packages::context::RunContext;
 use provender_packages::report::Summary;
 
@@ -68,11 +66,12 @@ fn find_other_tool(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) -> Optio
     }
 
     let cause = evidence.text(format_args!(", but `--tool` or `PROVENDER_TOOL` selects `{named}`"));
+    let own_tool = shell::option("--tool", own);
     let hint = cause.and(match name {
         Some(name) => hint!("leave it out with ")
-            .item(format!("`--exclude {}`", shell_word(name)))
-            .text(format_args!(", and check it in a second run with `--tool {own}`")),
-        None => hint!("check it with `--tool {own}`"),
+            .item(shell::option("--exclude", name).to_string())
+            .text(format_args!(", and check it in a second run with {own_tool}")),
+        None => hint!("check it with {own_tool}"),
     });
     Some(ToolMismatch { hint, replaces_lock: name.is_some() && project.tool().is_some() })
 }

@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, UnitSource, UnresolvedUnitPart};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, ShellWords, Suggestion, UserDisplay, hint, shell,
+};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
 
@@ -54,7 +56,7 @@ pub(crate) fn unverifiable_module_error(
     parts: &[UnresolvedUnitPart],
 ) -> Option<Diagnostic> {
     let hint = match sufficient_allow_env(parts) {
-        Some(option) => format!("add `{option}`"),
+        Some(option) => format!("add {option}"),
         None => "use only values that are known without running Terragrunt, or skip the unit with `--exclude GLOB`".to_owned(),
     };
     let error =
@@ -66,7 +68,7 @@ pub(crate) fn unverifiable_module_error(
 pub(crate) fn unknown_source_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
     let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
     let hint = match sufficient_allow_env(parts) {
-        Some(option) => format!("add `{option}`"),
+        Some(option) => format!("add {option}"),
         None => uncomputed_source_hint(parts),
     };
 
@@ -80,7 +82,7 @@ pub(crate) fn unknown_source_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
 pub(crate) fn uncomputed_source_hint(parts: &[UnresolvedUnitPart]) -> String {
     match parts.iter().find_map(UnresolvedUnitPart::variable) {
         Some(name) => {
-            format!("set `PROVENDER_ALLOW_ENV={}`, or add that name to it", name.escape_debug())
+            format!("set {}, or add that name to it", shell::variable("PROVENDER_ALLOW_ENV", name))
         }
         None => {
             "in the source, use only values that are known without running Terragrunt".to_owned()
@@ -92,25 +94,23 @@ pub(crate) fn uncomputed_source_hint(parts: &[UnresolvedUnitPart]) -> String {
 /// option, so that the user keeps the rest of the command.
 fn missing_lock_hint(parts: &[UnresolvedUnitPart]) -> String {
     match sufficient_allow_env(parts) {
-        Some(option) => format!("add `{option}`"),
+        Some(option) => format!("add {option}"),
         None => TERRAGRUNT_LOCK_HINT.to_owned(),
     }
 }
 
 /// The option that allows the variables which `parts` need; `None` if they need none.
-fn allow_env(parts: &[UnresolvedUnitPart]) -> Option<String> {
-    let variables = parts.iter().filter_map(UnresolvedUnitPart::variable);
-    let variables: BTreeSet<String> =
-        variables.map(|name| name.escape_debug().to_string()).collect();
+fn allow_env(parts: &[UnresolvedUnitPart]) -> Option<ShellWords> {
+    let variables: BTreeSet<_> = parts.iter().filter_map(UnresolvedUnitPart::variable).collect();
     if variables.is_empty() {
         return None;
     }
 
-    Some(format!("--allow-env {}", Vec::from_iter(variables).join(",")))
+    Some(shell::option("--allow-env", Vec::from_iter(variables).join(",")))
 }
 
 /// Like [`allow_env`], but `None` if any part is unknown for another reason.
-pub(crate) fn sufficient_allow_env(parts: &[UnresolvedUnitPart]) -> Option<String> {
+pub(crate) fn sufficient_allow_env(parts: &[UnresolvedUnitPart]) -> Option<ShellWords> {
     if parts.iter().all(|part| part.variable().is_some()) { allow_env(parts) } else { None }
 }
 
@@ -132,7 +132,7 @@ pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModu
 
     if let Some(description) = locked.describe() {
         let hint = match allow_env(&locked.parts) {
-            Some(option) => format!("allow variables with `{option}`"),
+            Some(option) => format!("allow variables with {option}"),
             None => "`-v` shows all reasons".to_owned(),
         };
         tracing::warn!("using the lock file for {description}; {hint}");

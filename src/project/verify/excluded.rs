@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorScope, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorScope, shell};
 use provender_foundation::fs::to_slash_string;
 use provender_packages::context::RunContext;
 use provender_packages::report::VerifyReport;
@@ -36,10 +36,8 @@ pub(super) fn note_excluded_failures(
     }
 
     if !dirs.is_empty() {
-        let dirs = shell_word(&Vec::from_iter(dirs).join(","));
-        context.note(&format!(
-            "note: {REASON}; to skip what you never apply, pass `--exclude {dirs}`"
-        ));
+        let option = shell::option("--exclude", Vec::from_iter(dirs).join(","));
+        context.note(&format!("note: {REASON}; to skip what you never apply, pass {option}"));
     }
 }
 

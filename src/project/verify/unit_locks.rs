@@ -11,7 +11,7 @@ use provender_configuration::{
     GENERATED_UNITS_DIR, RootModule, STACK_LOCKS_DIR, UnitSource, has_unit_file, is_working_copy,
 };
 use provender_foundation::address::DirPattern;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
 use provender_foundation::fs::{self, ReadRoot, WalkLimits};
 use provender_settings::is_linked_worktree;
 
@@ -103,5 +103,5 @@ pub(super) fn missing_unit_error(dir: &str) -> Diagnostic {
             "cannot verify the module lock in `{dir}`, because its unit is not generated"
         ))
         .hint("generate the unit, or delete its lock files if it is gone")
-        .hint(format!("if another job verifies it, add `--exclude {dir}`"))
+        .hint(format!("if another job verifies it, add {}", shell::option("--exclude", dir)))
 }

@@ -9,7 +9,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use url::Url;
 
-use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::diagnostic::{ErrorKind, shell};
 use provender_foundation::process::is_terminal_shared;
 use provender_foundation::secret::{RedactedUrl, Secret};
 use provender_foundation::task::WaitGuard;
@@ -257,10 +257,10 @@ impl GitClient {
             return Ok(());
         }
 
-        let host = host_and_port(url).unwrap_or_default();
+        let option = shell::option("--allow-host", host_and_port(url).unwrap_or_default());
         let url = RedactedUrl::new(url);
         let error = format!("mirroring `{url}` needs git 2.37 or newer, found {version}");
-        let hint = format!("update git, or pass `--allow-host {host}` if you trust that host");
+        let hint = format!("update git, or pass {option} if you trust that host");
         Err(ErrorKind::Local.error(error).hint(hint).into())
     }
 

@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use url::Url;
 
 use provender_foundation::address::short_repository;
-use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::diagnostic::{ErrorKind, shell};
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempDir, WalkLimits, walk};
 use provender_foundation::process::{
     ProcessTree, acquire_terminal, is_terminal_shared, without_terminal,
@@ -298,20 +298,18 @@ impl GitWorkspace {
     }
 
     fn stall_error(&self, subcommand_name: &str) -> GitError {
+        let git = shell::literal("git").value(subcommand_name);
         let seconds = self.stall_timeout.as_secs();
         let unit = if seconds == 1 { "second" } else { "seconds" };
 
         if self.trace().helpers().is_running() {
-            let error = format!(
-                "stopped `git {subcommand_name}`: its credential helper gave no login for {seconds} {unit}"
-            );
+            let error =
+                format!("stopped {git}: its credential helper gave no login for {seconds} {unit}");
             let hint = "run the command in a terminal, or raise the limit with `PROVENDER_STALL_TIMEOUT=5m`";
             return ErrorKind::Authentication.error(error).hint(hint).into();
         }
 
-        let error = format!(
-            "stopped `git {subcommand_name}`: the server sent nothing for {seconds} {unit}"
-        );
+        let error = format!("stopped {git}: the server sent nothing for {seconds} {unit}");
         ErrorKind::Remote.error(error).hint(STALL_HINT).into()
     }
 
@@ -482,8 +480,8 @@ impl GitWorkspace {
         }
 
         if message.contains(FOREIGN_URL_MARKER) {
-            let error =
-                format!("stopped `git {subcommand_name}`: the server sent it to another address");
+            let git = shell::literal("git").value(&subcommand_name);
+            let error = format!("stopped {git}: the server sent it to another address");
             let hint = "this redirect is suspicious; report it to the server's operator";
             return ErrorKind::Verification.error(error).hint(hint).into();
         }

@@ -9,7 +9,7 @@ use url::Url;
 
 use provender_foundation::address::Organisation;
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, RequestFailure, UserDisplay,
+    Classification, Classify, Diagnostic, ErrorKind, RequestFailure, UserDisplay, shell,
 };
 use provender_foundation::fs::DiskError;
 
@@ -46,7 +46,7 @@ pub enum GitError {
     #[error("the package must be downloaded, but `--offline` forbids that")]
     Offline,
     /// Git exited with an error.
-    #[error("`git {subcommand}` failed: {stderr}")]
+    #[error("{} failed: {stderr}", shell::literal("git").value(subcommand))]
     Failed {
         subcommand: String,
         /// The end of git's messages as one line, with secrets redacted.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::diagnostic::{ErrorKind, shell};
 use provender_foundation::process::{
     TerminalGuard, has_terminal_open, is_terminal_shared, write_to_terminal,
 };
@@ -67,7 +67,8 @@ impl PromptMonitor<'_> {
             }
 
             if prompt_start.elapsed() > PROMPT_TIMEOUT.max(self.workspace.stall_timeout) {
-                let error = format!("stopped `git {subcommand}`: the login did not finish");
+                let git = shell::literal("git").value(subcommand);
+                let error = format!("stopped {git}: the login did not finish");
                 let hint = "try again and answer the prompt; if you did, check the server";
                 return Err(ErrorKind::Authentication.error(error).hint(hint).into());
             }

@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
 use provender_foundation::address::unescape;
+use provender_foundation::diagnostic::shell;
 use provender_foundation::secret::Secret;
 
 use crate::http::access::{AccessLevel, host_and_port};
@@ -63,7 +64,8 @@ fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel)
     if access < AccessLevel::HostCredentials {
         if let (Some(_), Some(host)) = (matching, authority) {
             tracing::warn!(
-                "not sending the login for `{host}`, because you did not name this URL yourself; if its contents may become public, allow it with `--allow-host {host}`"
+                "not sending the login for `{host}`, because you did not name this URL yourself; if its contents may become public, allow it with {}",
+                shell::option("--allow-host", &host)
             );
         }
         return url;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use url::Url;
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, RequestFailure, UserDisplay,
+    Classification, Classify, Diagnostic, ErrorKind, RequestFailure, UserDisplay, shell,
 };
 use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
@@ -219,7 +219,8 @@ pub(crate) fn allow_host_hint(host: &str) -> String {
     }
 
     format!(
-        "if you trust it, pass `--allow-host {host}` (with `mirror`, all its users can then read what comes from there)"
+        "if you trust it, pass {} (with `mirror`, all its users can then read what comes from there)",
+        shell::option("--allow-host", host)
     )
 }
 

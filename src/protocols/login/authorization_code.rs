@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, shell};
 use provender_foundation::secret::Secret;
 use provender_settings::Environment;
 
@@ -155,8 +155,10 @@ fn explain_pasting(dialog: &Arc<dyn LoginDialog>, port: u16, is_opened: bool) {
         );
     }
 
+    let tunnel =
+        shell::literal("ssh -L").value(format!("{port}:127.0.0.1:{port}")).literal("MACHINE");
     dialog.note(&format!(
-        "if the browser is on another machine, first run `ssh -L {port}:127.0.0.1:{port} MACHINE` there, or paste \
+        "if the browser is on another machine, first run {tunnel} there, or paste \
          the address that the browser ends up at; it starts with `{}`",
         redirect_uri(port)
     ));

@@ -5,7 +5,7 @@ use url::Url;
 
 use provender_foundation::address::{OciNameError, OciRepository};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, Hint, hint,
+    Classification, Classify, Diagnostic, ErrorKind, Hint, hint, shell,
 };
 use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
@@ -127,14 +127,14 @@ fn refusal_hints(details: &ResponseDetails) -> Vec<Hint> {
             .hints(RequestedResource::Document);
     }
 
-    let host = &details.host;
+    let login = shell::literal("docker login").value(&details.host);
     vec![match &details.sent {
         SentAuthentication::Login(source) => hint!(
             "the login from {source} needs permission to read the repository, and to write and delete for a mirror"
         ),
-        SentAuthentication::Nothing | SentAuthentication::Token => hint!(
-            "no login was sent; check the repository's name, and that you have run `docker login {host}`"
-        ),
+        SentAuthentication::Nothing | SentAuthentication::Token => {
+            hint!("no login was sent; check the repository's name, and that you have run {login}")
+        }
     }]
 }
 

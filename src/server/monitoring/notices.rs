@@ -11,6 +11,7 @@ use jiff::Timestamp;
 use lru::LruCache;
 use parking_lot::Mutex;
 
+use provender_foundation::diagnostic::{ShellWords, shell};
 use provender_foundation::secret::sanitize_server_text;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 
@@ -232,7 +233,7 @@ fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
         (Some(version), None) => (
             "the publisher has replaced this version, and the mirror serves the original"
                 .to_owned(),
-            replace_remedy(&format!("{name}@{version}")),
+            replace_remedy(shell::value(format!("{name}@{version}"))),
         ),
         (None, Some(_)) => (
             "the repository was withdrawn, or is private or blocked, and the mirror still serves it".to_owned(),
@@ -246,7 +247,7 @@ fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
                 "the origin has moved or deleted {}, and the mirror keeps the old tags",
                 join_names(&tags)
             );
-            (problem, replace_remedy("--root DIR"))
+            (problem, replace_remedy(shell::literal("--root DIR")))
         }
     };
 
@@ -255,10 +256,10 @@ fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
 }
 
 /// Advises how to accept changed content. `arguments` select the package for `provender mirror`.
-pub(crate) fn replace_remedy(arguments: &str) -> String {
-    format!(
-        "ask the publisher why; to accept other content, run `provender mirror {arguments} --to MIRROR --replace`"
-    )
+pub(crate) fn replace_remedy(arguments: ShellWords) -> String {
+    let command =
+        shell::literal("provender mirror").append([arguments]).literal("--to MIRROR --replace");
+    format!("ask the publisher why; to accept other content, run {command}")
 }
 
 fn join_names(names: &[String]) -> String {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, with_causes};
 use provender_mirror::catalog::UpstreamChanges;
 use provender_mirror::{Catalog, CatalogId, EntryId};
 
@@ -126,7 +126,7 @@ impl UpstreamMonitor {
             let is_known =
                 self.catalog.get(entry).is_some() || self.catalog.evicted(entry).is_some();
             let remedy = if is_known {
-                replace_remedy(&format!("{}@{version}", self.catalog.name()))
+                replace_remedy(shell::value(format!("{}@{version}", self.catalog.name())))
             } else {
                 "tell the publisher the cause, which is in the log".to_owned()
             };

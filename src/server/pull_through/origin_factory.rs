@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, shell};
 use provender_packages::context::{FetchRules, PackageSources, RunContext, SentCredentials};
 use provender_packages::module::{ModuleDownloader, ModuleResolver};
 use provender_packages::provider::{OriginPolicy, OriginSource};
@@ -114,9 +114,9 @@ fn warn_about_ignored_config(
         let is_allowed = context.settings.allowed_hosts.names_host(&host.url("/"));
 
         if !is_allowed && sources.credentials.configured_token(host).is_some() {
+            let option = shell::option("--allow-host", host);
             tracing::warn!(
-                "ignoring the token for `{host}`: pass `--allow-host {host}` to let every \
-                 client read what it opens"
+                "ignoring the token for `{host}`: pass {option} to let every client read what it opens"
             );
         }
     }

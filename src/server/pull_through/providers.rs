@@ -9,7 +9,7 @@ use futures_util::FutureExt as _;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Classify as _, Diagnostic, Hint};
+use provender_foundation::diagnostic::{Classify as _, Diagnostic, Hint, shell};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
 use provender_mirror::index::FileUrls as _;
@@ -356,9 +356,11 @@ impl<'a> Provider<'a> {
         let remedy = if !matches!(untrusted, TrustError::NewKey { .. }) {
             untrusted.hints().iter().filter_map(Hint::plain_text).collect()
         } else if trust.named.fingerprints(addr).is_empty() {
-            format!(
-                "{confirm}, then run `provender mirror {addr}@{version} --platform {platform} --to MIRROR --accept-new-keys`"
-            )
+            let command = shell::literal("provender mirror")
+                .value(format!("{addr}@{version}"))
+                .option("--platform", platform)
+                .literal("--to MIRROR --accept-new-keys");
+            format!("{confirm}, then run {command}")
         } else {
             format!("{confirm}, then add it to the file that `--keys` names")
         };

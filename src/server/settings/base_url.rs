@@ -6,8 +6,10 @@ use std::str::FromStr;
 
 use url::Url;
 
-/// An `http` or `https` URL that ends with `/`. It needs no escaping in a shell, or in the quoted
-/// strings of HCL, git and nginx.
+use provender_foundation::diagnostic::{ShellWords, shell};
+
+/// An `http` or `https` URL that ends with `/`. It needs no escaping in the quoted strings of HCL,
+/// git and nginx.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct BaseUrl(Url);
 
@@ -34,6 +36,11 @@ impl BaseUrl {
     /// The parsed URL, whose path ends with `/`.
     pub fn as_url(&self) -> &Url {
         &self.0
+    }
+
+    /// The command with which a client installs from this server.
+    pub(crate) fn install_command(&self) -> ShellWords {
+        shell::literal("provender install").option("--mirror", self)
     }
 
     pub(crate) fn is_https(&self) -> bool {

@@ -40,7 +40,8 @@ impl ClientSettings {
         let mut lines = vec!["# These providers have versions that are not signed:\n".to_owned()];
         lines.extend(self.unsigned.iter().map(|addr| format!("#   {addr}\n")));
         lines.push(format!(
-            "# If `init` does not find or refuses one, run `provender install --mirror {url}`.\n"
+            "# If `init` does not find or refuses one, run {}.\n",
+            url.install_command()
         ));
 
         // A network mirror needs https (facts/providers 8.1).
@@ -83,10 +84,11 @@ fn host_block(host: &Hostname, url: &BaseUrl) -> String {
 
 /// Says how to get the packages of a host that has no `host` block.
 fn direct_host_comment(host: &Hostname, offers: &str, url: &BaseUrl) -> String {
+    let install = url.install_command();
     format!(
         "# {host} {offers} other services, such as remote state or login.\n\
          # Redirecting it would hide them, so `init` asks it directly, with your own token.\n\
-         # To take its packages from the mirror, run `provender install --mirror {url}`.\n\
+         # To take its packages from the mirror, run {install}.\n\
          # If you need none of those services, get this file with `?include={host}`\n\
          # (`--include` for `provender mirror settings`).\n"
     )

@@ -4,6 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::shell;
 use provender_foundation::secret::Secret;
 use provender_protocols::registry::mirror_host;
 
@@ -86,9 +87,12 @@ fn provider_cache_comment(url: &BaseUrl) -> Option<String> {
 /// The comment that replaces the server's own `credentials` block, because the tools refuse `login`
 /// for a host that has such a block.
 fn login_comment(host: &Hostname) -> String {
+    let login = shell::literal("terraform login").value(host);
+    let store = shell::literal("provender login").value(host).literal("--token-stdin");
+
     format!(
-        "# A token for the server itself would block `terraform login {host}`.\n\
-         # Log in, or store a fixed token with `provender login {host} --token-stdin`.\n"
+        "# A token for the server itself would block {login}.\n\
+         # Log in, or store a fixed token with {store}.\n"
     )
 }
 

@@ -1,10 +1,15 @@
 //! The commands that set up a client of `provender serve`.
 
+use std::sync::LazyLock;
+
+use provender_foundation::diagnostic::shell;
 use provender_settings::CliConfig;
 
 use crate::access::AccessControl;
 use crate::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 
+static CLI_CONFIG_FILE: LazyLock<String> =
+    LazyLock::new(|| format!("~/.terraform.d/{}", CliConfig::SERVER_SETTINGS_NAME));
 const GIT_CONFIG_FILE: &str = "~/.terraform.d/provender.gitconfig";
 
 /// Where the tools clone modules, and where Terragrunt clones the sources of units and of stacks.
@@ -37,21 +42,23 @@ impl<'u> ClientSetup<'u> {
     pub(crate) fn login_step(&self) -> Option<SetupStep> {
         self.has_sign_in.then(|| SetupStep {
             title: "Sign in with `terraform`, `tofu` or `provender`",
-            commands: format!("terraform login {}", self.url.as_url().authority()),
+            commands: shell::literal("terraform login")
+                .value(self.url.as_url().authority())
+                .into_line(),
         })
     }
 
     pub(crate) fn tools_step(&self) -> SetupStep {
-        let file = format!("~/.terraform.d/{}", CliConfig::SERVER_SETTINGS_NAME);
-        let download = self.download(CLI_CONFIG_PATH, &file);
+        let download = self.download(CLI_CONFIG_PATH, &CLI_CONFIG_FILE);
 
         if self.has_sign_in {
             let host = self.url.as_url().authority();
+            let print_token = shell::literal("provender auth token").value(host).into_line();
             SetupStep {
                 title: "To make `terraform` and `tofu` also take other registries' packages from here, run",
                 commands: format!(
                     "mkdir -p ~/.terraform.d && chmod 700 ~/.terraform.d\n\
-                     TOKEN=$(provender auth token {host})\n{download}"
+                     TOKEN=$({print_token})\n{download}"
                 ),
             }
         } else if self.requires_token {
@@ -74,7 +81,11 @@ impl<'u> ClientSetup<'u> {
     pub(crate) fn git_step(&self) -> SetupStep {
         let mut commands = vec![self.download(GIT_CONFIG_PATH, GIT_CONFIG_FILE)];
         commands.extend(DOWNLOAD_DIRS.map(|dir| {
-            format!("git config --global --add 'includeIf.gitdir:{dir}.path' {GIT_CONFIG_FILE}")
+            let key = format!("includeIf.gitdir:{dir}.path");
+            shell::literal("git config --global --add")
+                .value(key)
+                .literal(GIT_CONFIG_FILE)
+                .into_line()
         }));
 
         SetupStep {
@@ -92,7 +103,7 @@ impl<'u> ClientSetup<'u> {
             "`provender` needs no settings"
         };
 
-        SetupStep { title, commands: format!("provender install --mirror {}", self.url) }
+        SetupStep { title, commands: self.url.install_command().into_line() }
     }
 
     /// The steps as plain text. The clients of a server that `pulls` usually reach git hosts
@@ -109,9 +120,10 @@ impl<'u> ClientSetup<'u> {
         paragraphs.join("\n")
     }
 
-    fn download(&self, path: &str, file: &str) -> String {
-        let login = if self.requires_token { r#" -u "token:$TOKEN""# } else { "" };
-        format!("curl -fsS{login} {}{path} -o {file}", self.url)
+    fn download(&self, path: &str, file: &'static str) -> String {
+        let login = self.requires_token.then(|| shell::literal(r#"-u "token:$TOKEN""#));
+        let curl = shell::literal("curl -fsS").append(login).value(format!("{}{path}", self.url));
+        curl.literal("-o").literal(file).into_line()
     }
 }
 

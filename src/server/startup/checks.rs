@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, shell, with_causes};
 use provender_mirror::{CatalogId, Entry, Mirror};
 use provender_packages::context::RunContext;
 use provender_protocols::git::GitClient;
@@ -83,8 +83,9 @@ pub(super) async fn check_own_hosts(mirror: &Mirror, url: &BaseUrl) -> Result<()
     }
 
     for host in others {
+        let option = shell::option("--public-url", format!("https://{host}"));
         tracing::warn!(
-            "own releases are stored under `{host}`, but this server is `{own}`, so clients find them only with its settings; to serve them as `{host}`, pass `--public-url https://{host}`"
+            "own releases are stored under `{host}`, but this server is `{own}`, so clients find them only with its settings; to serve them as `{host}`, pass {option}"
         );
     }
     Ok(())

@@ -75,7 +75,8 @@ pub async fn serve(
     }
     if has_unsigned {
         tracing::warn!(
-            "`init` finds some providers only through a `network_mirror` block with the URL {url}, because they have no signatures; that block needs https, and `provender install --mirror {url}` does not"
+            "`init` finds some providers only through a `network_mirror` block with the URL {url}, because they have no signatures; that block needs https, and {} does not",
+            url.install_command()
         );
     }
 

@@ -14,7 +14,7 @@ use axum::response::{IntoResponse as _, Response};
 use futures_util::FutureExt as _;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, shell, with_causes};
 use provender_mirror::Catalog;
 use provender_mirror::publish::wire::{UploadError, UploadLimits, UploadResult};
 use provender_mirror::publish::{CheckedRelease, PublishAction, ReleaseId, StoreError};
@@ -113,7 +113,8 @@ fn authorize<'t>(
         return Err(refuse(match &state.public_url {
             Some(url) => format!("use the server's own name, `{}`", url.as_url().authority()),
             None => format!(
-                "the server must know its name; start it with `--public-url https://{host}`"
+                "the server must know its name; start it with {}",
+                shell::option("--public-url", format!("https://{host}"))
             ),
         }));
     }

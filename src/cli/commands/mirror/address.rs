@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use clap::{Command, CommandFactory, value_parser};
 
 use provender_foundation::address::PackagePattern;
+use provender_foundation::diagnostic::shell;
 
 use crate::args::is_path;
 use crate::definition::Cli;
@@ -48,7 +49,9 @@ fn suggest(word: &str, subcommands: &[&str]) -> String {
 
     match closest {
         Some((0, name)) => format!("write `{name}` directly after `mirror`, before all options"),
-        Some((1..=MAX_TYPOS, name)) => format!("did you mean `mirror {name}`?"),
+        Some((1..=MAX_TYPOS, name)) => {
+            format!("did you mean {}?", shell::literal("mirror").value(name))
+        }
         Some(_) | None => format!(
             "write an address such as `hashicorp/aws`, a directory as `--to DIR` or `--root DIR`, or one of the subcommands `{}`",
             subcommands.join("`, `")

@@ -1,6 +1,6 @@
 //! The text output of `login`, `logout` and `auth`. It never has a token.
 
-use provender_foundation::diagnostic::UserDisplay as _;
+use provender_foundation::diagnostic::{UserDisplay as _, shell};
 use provender_protocols::credentials::HELPER_NAME;
 use provender_protocols::login::{
     AuthStatus, HostStatus, InstalledHelper, LoginOutcome, LogoutOutcome,
@@ -49,11 +49,8 @@ fn login_lines(outcome: &LoginOutcome) -> Lines {
     ));
 
     if let Some(seconds) = outcome.expires_in {
-        let host = &outcome.host;
-        lines.push(format!(
-            "it expires in {}; to renew it, run `provender login {host}`",
-            format_duration(seconds)
-        ));
+        let login = shell::literal("provender login").value(&outcome.host);
+        lines.push(format!("it expires in {}; to renew it, run {login}", format_duration(seconds)));
     }
 
     lines

@@ -19,7 +19,7 @@ use provender_configuration::{
     ModuleWalk, RootModule, UnresolvedCall, UnsupportedSyntax, has_stack_file,
 };
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, shell_word};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, shell};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::CommitId;
@@ -697,7 +697,7 @@ fn no_configuration(root: &RootModule, has_tests: bool) -> Diagnostic {
     let search = if dir == "." {
         "add `--recursive`".to_owned()
     } else {
-        format!("use `--chdir {} --recursive`", shell_word(&dir))
+        format!("use {}", shell::option("--chdir", &dir).literal("--recursive"))
     };
 
     let hint = if has_stack_file(&root.dir) {

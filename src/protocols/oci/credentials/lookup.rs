@@ -5,7 +5,7 @@ use std::fmt;
 
 use tokio::sync::OnceCell;
 
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay, shell};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_settings::{Environment, OciAuthMethod, OciSettings, SettingLocation, environment};
 
@@ -86,7 +86,10 @@ impl OciCredentialStore {
                 "put a valid login into an `oci_credentials \"{registry}\"` block; the CLI configuration overrides `docker login` and `DOCKER_CONFIG`"
             );
         }
-        format!("log in with `docker login {registry}` or `podman login {registry}`")
+
+        let docker = shell::literal("docker login").value(registry);
+        let podman = shell::literal("podman login").value(registry);
+        format!("log in with {docker} or {podman}")
     }
 
     /// Whether the CLI configuration has a block for the repository, or its own list of files.

@@ -4,7 +4,6 @@ use std::fs;
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
-use provender_foundation::diagnostic::shell_word;
 use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::{Fixture, edit_json, only_file, required_providers};
 use provender_test_support::fixtures::module_mirror::{
@@ -355,10 +354,7 @@ fn error_for_a_missing_package_has_its_constraint_and_its_module() {
         let inner = tagged_repository(&fixture, "inner", &[("main.tf", &text)]);
         fixture.cx.write("main.tf", call("inner", &format!("{inner}?ref=v1")));
         fixture.cx.write("provender.hcl", "direct = [\"git.example.test/**\"]\n");
-        let command = format!(
-            "provender mirror {} --to mirror",
-            shell_word(&format!("{HOST}/{name}@~> 1.5"))
-        );
+        let command = format!("provender mirror '{HOST}/{name}@~> 1.5' --to mirror");
 
         // The mirror first lacks the package, and then only a matching version.
         for mirrored in ["acme/dns", name] {

@@ -26,7 +26,7 @@ fn providers_come_only_from_the_plugin_directories() {
 
     let outcome =
         fixture.run(["explain", "--platform", LINUX, &format!("{HOST}/acme/net")]).expect_code(0);
-    assert!(outcome.stdout.contains("2. `-plugin-dir=t wo` in TF_CLI_ARGS "), "{outcome}");
+    assert!(outcome.stdout.contains("2. `-plugin-dir='t wo'` in TF_CLI_ARGS "), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
@@ -60,5 +60,5 @@ fn installed_providers_can_be_the_plugin_directory() {
 
     fixture.root([("acme/dns", "")]);
     let outcome = fixture.install([]).expect_code(exit_code::NOT_FOUND);
-    assert!(outcome.stderr.contains("searched: `-plugin-dir=.terraform/providers`"), "{outcome}");
+    assert!(outcome.stderr.contains("searched: `-plugin-dir='.terraform/providers'`"), "{outcome}");
 }

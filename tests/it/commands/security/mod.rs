@@ -10,6 +10,8 @@ mod interruptions;
 mod limits;
 #[cfg(unix)]
 mod modules;
+#[cfg(unix)]
+mod pasting;
 mod providers;
 #[cfg(unix)]
 mod publishing;
