@@ -165,7 +165,7 @@ fn read_all(paths: impl IntoIterator<Item = PathBuf>) -> Vec<(String, String)> {
     paths.into_iter().map(read).collect()
 }
 
-fn rust_files(dir: &str) -> Vec<(String, String)> {
+pub(super) fn rust_files(dir: &str) -> Vec<(String, String)> {
     let entries = WalkDir::new(repository_root().join(dir)).into_iter();
     let paths = entries.map(|entry| entry.unwrap().into_path());
     read_all(paths.filter(|path| path.extension().is_some_and(|extension| extension == "rs")))

@@ -11,6 +11,7 @@ mod docs;
 mod inputs;
 mod manual;
 mod pre_commit;
+mod quoting;
 mod reference;
 
 use clap::CommandFactory;
