@@ -59,6 +59,7 @@ pub use roots::{
     directory_hint, find_readable_roots, locate_lock_files, read_lock_file, reject_directories,
     warn_about_unknown_parts,
 };
+pub use tool_change::LockedVersion;
 pub use tree::{DependencyEdge, DependencyTree, TreeReport, TreeRequest, tree};
 pub use upgrade::{
     ChangeDetails, UpgradeOptions, UpgradeReport, VersionChange, VersionChanges, upgrade,

@@ -5,8 +5,9 @@
 //!
 //! 1. Only a tool that the user or the project file names starts a move. A detected tool is a guess,
 //!    so it fails where it would replace the other tool's entries.
-//! 2. The version that is locked for the other tool is the previous version of its counterpart.
-//!    `VersionChoice::Nearest` and `ModuleJob::from_counterpart` select from there.
+//! 2. The version that is locked for the other tool is the previous version of its counterpart: a
+//!    [`LockedVersion::OtherTool`]. `VersionChoice::Nearest` and `ModuleJob::from_counterpart` select
+//!    from there.
 //! 3. A move is whole. After any error, or with a part that cannot be read, nothing is written,
 //!    because neither tool could use lock files that are half converted.
 //!
@@ -25,6 +26,31 @@ use provender_packages::report::{WriteMode, pluralize};
 
 use crate::resolve::LoadedLocks;
 use crate::roots::{ConfigRequirements, LockingState, UnresolvedConfig, sufficient_allow_env};
+
+/// A version in the lock files, and whose it is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LockedVersion<V> {
+    /// The package itself has the entry, so the version needs no selection.
+    Own(V),
+    /// Only the counterpart has an entry. This tool's registry may lack the version, so a selection
+    /// starts from it. The checks for a change of a locked version apply all the same.
+    OtherTool(V),
+}
+
+impl<V> LockedVersion<V> {
+    /// The version, whichever tool has locked it.
+    pub fn version(&self) -> &V {
+        let (Self::Own(version) | Self::OtherTool(version)) = self;
+        version
+    }
+
+    pub(crate) fn map<W>(self, convert: impl FnOnce(V) -> W) -> LockedVersion<W> {
+        match self {
+            Self::Own(version) => LockedVersion::Own(convert(version)),
+            Self::OtherTool(version) => LockedVersion::OtherTool(convert(version)),
+        }
+    }
+}
 
 /// What the tool of a root module means for the other tool's entries in its lock files.
 #[derive(Debug, Default)]

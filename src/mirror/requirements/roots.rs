@@ -16,7 +16,8 @@ use provender_packages::provider::{
     ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
 };
 use provender_project::{
-    LockFileLocation, NamedRoot, ParsedLockFile, RequiredPackages, ResolvedCall, read_lock_file,
+    LockFileLocation, LockedVersion, NamedRoot, ParsedLockFile, RequiredPackages, ResolvedCall,
+    read_lock_file,
 };
 use provender_protocols::http::SpecifiedBy;
 use provender_settings::display_path_in_repository;
@@ -86,7 +87,8 @@ impl<'g> MirrorRequirements<'g> {
         let mut locks = ProviderLocks::default();
 
         for provider in &required_packages.providers {
-            if is_direct(&policy.rules, &provider.addr, provider.previous.as_ref()) {
+            let previous = provider.previous.as_ref().map(LockedVersion::version);
+            if is_direct(&policy.rules, &provider.addr, previous) {
                 self.direct.insert(provider.addr.to_string());
                 continue;
             }

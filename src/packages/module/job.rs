@@ -27,8 +27,8 @@ pub struct ModuleJob {
     pub previous: Option<Box<LockedModule>>,
     /// The version to select instead of the newest one, if it is available and the rules allow it.
     pub preferred: Option<ModuleVersion>,
-    /// A locked version that may not be usable. Its major version is preferred.
-    pub rejected: Option<ModuleVersion>,
+    /// A version whose major version is preferred, if `preferred` cannot be selected.
+    pub preferred_major: Option<ModuleVersion>,
 }
 
 impl ModuleJob {
@@ -44,7 +44,7 @@ impl ModuleJob {
             version,
             previous: None,
             preferred: None,
-            rejected: None,
+            preferred_major: None,
         }
     }
 
@@ -58,7 +58,7 @@ impl ModuleJob {
         Self {
             previous: Some(Box::new(old.clone())),
             preferred: old.version.clone().filter(is_allowed),
-            rejected: old.version.clone(),
+            preferred_major: old.version.clone(),
             ..Self::new(call, None)
         }
     }

@@ -237,8 +237,8 @@ impl<'t> ModuleTree<'t> {
 
         let Some(record) = self.usable_record(&call).cloned() else {
             let old = self.locks.module(&call.key).filter(|old| old.source == call.source.id());
-            let rejected = old.and_then(|old| old.version.clone());
-            return Some(ModuleJob { rejected, ..ModuleJob::new(call, None) });
+            let preferred_major = old.and_then(|old| old.version.clone());
+            return Some(ModuleJob { preferred_major, ..ModuleJob::new(call, None) });
         };
         if self.reading.files != ModuleReadMode::PackagesOrInstalled {
             return Some(ModuleJob { preferred: record.version, ..ModuleJob::new(call, None) });

@@ -25,6 +25,7 @@ use crate::resolve::diff::ProviderChange;
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::{ConfiguredRoot, SourceId, UnresolvedConfig};
+use crate::tool_change::LockedVersion;
 
 /// A root module whose modules have been read, and whose providers are to be selected.
 pub(crate) struct ProviderSelection<'r> {
@@ -89,12 +90,11 @@ impl ProviderSelection<'_> {
             // A missing module may have constraints of its own, so locked versions stay then.
             let is_unpinned = self.overrides.unpins_provider(addr) && !required.lacks_constraints();
             let may_move = is_unpinned && self.may_upgrade(addr);
-            let kept = if may_move { None } else { previous };
-
-            // This tool's registry may lack the version that is locked for the other tool.
-            let is_own = self.resolved.locks.on_disk.providers.contains_key(addr);
-            let nearest = if is_own { None } else { kept };
-            let kept = if is_own { kept } else { None };
+            let (kept, nearest) = match self.resolved.locks.locked_version(addr) {
+                Some(LockedVersion::Own(version)) if !may_move => (Some(version), None),
+                Some(LockedVersion::OtherTool(version)) if !may_move => (None, Some(version)),
+                Some(_) | None => (None, None),
+            };
             let pinned = self.overrides.providers.get(addr).or(kept);
 
             // Unlike a locked version, that of a unit's source still has to pass the release

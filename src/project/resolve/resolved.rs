@@ -12,7 +12,7 @@ use provender_packages::module::{ModuleMismatch, is_tracked_file};
 
 use crate::resolve::unused::{KeepReason, OtherProviderUsers};
 use crate::roots::{ConfigRequirements, ConfiguredRoot, DependencyScope};
-use crate::tool_change::ToolChange;
+use crate::tool_change::{LockedVersion, ToolChange};
 
 /// The dependencies of a root module: its module graph, the selected versions, the lock files that
 /// they started from, and the parts that could not be read.
@@ -104,6 +104,14 @@ impl LoadedLocks {
     /// The locked version of a provider, even if the constraints no longer allow it.
     pub(crate) fn provider_version(&self, addr: &ProviderAddr) -> Option<&Version> {
         self.usable.providers.get(addr).map(|lock| &lock.version)
+    }
+
+    /// Like [`Self::provider_version`], and says which tool has locked the version.
+    pub(crate) fn locked_version(&self, addr: &ProviderAddr) -> Option<LockedVersion<&Version>> {
+        match self.on_disk.providers.get(addr) {
+            Some(lock) => Some(LockedVersion::Own(&lock.version)),
+            None => self.provider_version(addr).map(LockedVersion::OtherTool),
+        }
     }
 
     /// The entry of a call in the module lock, even if it no longer matches the call.

@@ -243,9 +243,8 @@ impl ModuleResolver {
         }
 
         let constraints = job.call.constraints.as_ref();
-        if let Some(rejected) = &job.rejected
-            && let Some(version) =
-                self.select_in_major(addr, constraints, offline, rejected).await?
+        if let Some(old) = &job.preferred_major
+            && let Some(version) = self.select_in_major(addr, constraints, offline, old).await?
         {
             return Ok(version);
         }

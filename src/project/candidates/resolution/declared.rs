@@ -21,6 +21,7 @@ use crate::candidates::goals::UpgradeGoals;
 use crate::candidates::release::{DependencyAddr, Release};
 use crate::candidates::resolution::ResolvedDependencies;
 use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
+use crate::tool_change::LockedVersion;
 
 /// A dependency whose releases are not known yet.
 pub(crate) struct DeclaredDependency {
@@ -130,10 +131,9 @@ impl DependencyReader<'_> {
         let mut dependency =
             Dependency::new(id, DependencyAddr::Provider(addr.clone()), self.root.tool);
 
-        dependency.locked =
-            self.resolved.locks().provider_version(addr).map(Release::from_provider);
-        dependency.is_from_other_tool = dependency.locked.is_some()
-            && !self.resolved.locks().on_disk.providers.contains_key(addr);
+        let locked = self.resolved.locks().locked_version(addr);
+        dependency.locked = locked.map(|locked| Release::from_provider(locked.version()));
+        dependency.is_from_other_tool = matches!(locked, Some(LockedVersion::OtherTool(_)));
         let inherited =
             required.inherited_lock(addr).map(|lock| Release::from_provider(&lock.version));
         dependency.current = dependency.locked.clone().or(inherited);

@@ -21,6 +21,7 @@ use provender_packages::provider::{
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::resolved::{CallPackage, ResolvedCall};
+use crate::tool_change::LockedVersion;
 
 pub use find::{NamedRoot, find_required_packages};
 
@@ -61,7 +62,7 @@ pub struct RequiredProviderVersions {
     pub addr: ProviderAddr,
     pub lock: Option<Arc<ProviderLock>>,
     /// The version of `lock`, or else the one that is locked for the other tool.
-    pub previous: Option<Version>,
+    pub previous: Option<LockedVersion<Version>>,
     /// The constraints in the configuration; `None` if only the lock file names the provider.
     pub constraints: Option<VersionConstraints>,
     /// Whether all configuration was read and none requires it, so that `lock` adds no platform.
@@ -108,7 +109,7 @@ impl RequiredProviderVersions {
             // Unlike an exact choice, a selection applies the minimum age.
             let constraints = VersionConstraints::exactly(&inherited.version);
             requirements.push(self.requirement(constraints, VersionChoice::Newest, by));
-        } else if let (None, Some(previous)) = (&self.lock, &self.previous) {
+        } else if let Some(LockedVersion::OtherTool(previous)) = &self.previous {
             let constraints = self.constraints.clone().unwrap_or_default();
             let choice = VersionChoice::Nearest(previous.clone());
             requirements.push(self.requirement(constraints, choice, by));
@@ -134,7 +135,7 @@ impl RequiredProviderVersions {
             addr: self.addr.clone(),
             constraints,
             choice,
-            previous: self.previous.clone(),
+            previous: self.previous.as_ref().map(LockedVersion::version).cloned(),
             locked: self.entry().map(|lock| lock.hashes.clone()).unwrap_or_default(),
             by: Some(by.to_owned()),
             host_by: self.host_by,

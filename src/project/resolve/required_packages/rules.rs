@@ -57,7 +57,11 @@ impl<'r> RequirementRules<'r> {
         let provider = |addr: &ProviderAddr| RequiredProviderVersions {
             addr: addr.resolve_alias(required.backend_host.as_ref()),
             lock: self.resolved.locks.on_disk.providers.get(addr).cloned(),
-            previous: self.resolved.locks.provider_version(addr).cloned(),
+            previous: self
+                .resolved
+                .locks
+                .locked_version(addr)
+                .map(|locked| locked.map(Clone::clone)),
             constraints: required.requirements.get(addr).cloned(),
             is_unused: required.unresolved.is_empty() && !required.is_known_to_require(addr),
             inherited: required.inherited_lock(addr).cloned(),
