@@ -11,7 +11,8 @@
 //! 3. A move is whole. After any error, or with a part that cannot be read, nothing is written,
 //!    because neither tool could use lock files that are half converted.
 //!
-//! A `ResolvedRoot` holds its [`ToolChange`], and the commands ask that.
+//! A `ResolvedRoot` holds its [`ToolChange`], and the commands ask that. Neither a `ParsedRoot` nor a
+//! `ResolvedRoot` exists for a root module that breaks the first rule, so no command can forget it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,9 +21,9 @@ use provender_configuration::lockfile::{
     LOCK_FILE_NAME, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
 };
 use provender_configuration::{RootModule, ToolChoice, UnresolvedPart};
-use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
+use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
-use provender_packages::report::{WriteMode, pluralize};
+use provender_packages::report::{WriteMode, format_names, pluralize};
 
 use crate::resolve::LoadedLocks;
 use crate::roots::{ConfigRequirements, LockingState, UnresolvedConfig, sufficient_allow_env};
@@ -67,46 +68,35 @@ enum ToolChangeState {
     /// The lock files keep their tool.
     #[default]
     None,
-    /// The tool is only detected, and would replace the other tool's entries.
-    Refused(Diagnostic),
     /// The lock files would move, but a part of the root module cannot be read.
     Blocked(Diagnostic),
     Move,
 }
 
 impl ToolChange {
-    /// Compares the `locks` of `root` with what it requires for its tool. Has no I/O.
+    /// Compares the `locks` of `root` with what it requires for its tool.
+    ///
+    /// Fails like [`refuse_detected_tool`].
     pub(crate) fn new(
         root: &RootModule,
         locks: &LoadedLocks,
         required: &ConfigRequirements,
-    ) -> Self {
-        let on_disk = &locks.on_disk;
-        let has_other_header = on_disk.header == Some(root.tool.other());
+    ) -> Result<Self, Diagnostic> {
+        refuse_detected_tool(root, locks, Some(required))?;
 
-        // These are the other tool's entries, except those whose host the configuration names. A
-        // local state does not count, because it has the old addresses until the new tool applies.
-        let mut others = counterparts(on_disk, root.tool);
-        others.retain(|old, _| {
-            !required.is_known_to_require(old) || required.state_only.contains(old)
-        });
-
-        let replaces_providers = others
-            .values()
-            .any(|new| required.is_known_to_require(new) && !on_disk.providers.contains_key(new));
-        let replaces_entries = replaces_providers || replaces_modules(root.tool, locks, required);
+        let mut others = counterparts(&locks.on_disk, root.tool);
+        others.retain(|old, _| !is_named_with_host(old, required));
         let has_required_counterpart =
             |old: &&ProviderAddr| required.requirements.contains_key(&others[*old]);
 
         if !may_move(root) {
             let kept = others.keys().filter(has_required_counterpart).cloned().collect();
-            let error = if replaces_providers { refusal_error } else { module_lock_refusal_error };
-            let refusal = replaces_entries.then(|| error(&root.tool_choice()));
-            let state = refusal.map_or(ToolChangeState::None, ToolChangeState::Refused);
-            return Self { state, kept, ..Self::default() };
+            return Ok(Self { kept, ..Self::default() });
         }
-        if !replaces_entries && !has_other_header {
-            return Self::default();
+
+        let replaces_entries = !ReplacedEntries::find(root.tool, locks, Some(required)).is_empty();
+        if !replaces_entries && locks.on_disk.header != Some(root.tool.other()) {
+            return Ok(Self::default());
         }
 
         // An unused entry follows the usual rules, since a state may need it. But the entries in the
@@ -120,15 +110,7 @@ impl ToolChange {
         } else {
             ToolChangeState::Move
         };
-        Self { state, replaced, ..Self::default() }
-    }
-
-    /// Fails if a tool that was only detected would replace the other tool's entries.
-    pub(crate) fn ensure_requested(&self) -> Result<(), Diagnostic> {
-        match &self.state {
-            ToolChangeState::Refused(error) => Err(error.clone()),
-            ToolChangeState::None | ToolChangeState::Blocked(_) | ToolChangeState::Move => Ok(()),
-        }
+        Ok(Self { state, replaced, ..Self::default() })
     }
 
     /// Whether a command that writes the lock files would move them to the root module's tool.
@@ -153,17 +135,67 @@ impl ToolChange {
     }
 }
 
-/// Refuses a detected tool before anything is downloaded, if the dependency lock file alone shows
-/// that it is the other tool's. [`ToolChange::ensure_requested`] finds the remaining cases.
-pub(crate) fn check_header(root: &RootModule, on_disk: &ProviderLocks) -> Result<(), Diagnostic> {
-    if may_move(root) || on_disk.header != Some(root.tool.other()) {
+/// The other tool's entries whose counterparts a run would lock in their place.
+struct ReplacedEntries {
+    /// The addresses of the providers, without their host.
+    providers: Vec<String>,
+    /// The addresses of the modules, without their host.
+    modules: Vec<String>,
+}
+
+impl ReplacedEntries {
+    /// Before the modules are read, `required` is `None`. Every provider then counts as required if
+    /// the other tool has written the file, and none does otherwise.
+    fn find(tool: Tool, locks: &LoadedLocks, required: Option<&ConfigRequirements>) -> Self {
+        let on_disk = &locks.on_disk;
+        let needs_counterpart = |old: &ProviderAddr, new: &ProviderAddr| match required {
+            Some(required) => {
+                required.is_known_to_require(new) && !is_named_with_host(old, required)
+            }
+            None => on_disk.header == Some(tool.other()),
+        };
+
+        let mut providers = Vec::new();
+        for (old, new) in counterparts(on_disk, tool) {
+            if needs_counterpart(&old, &new) && !on_disk.providers.contains_key(&new) {
+                providers.push(new.for_display(tool));
+            }
+        }
+
+        let mut modules = Vec::new();
+        for (key, _, call) in required.iter().flat_map(|required| required.graph.calls()) {
+            let source = call.source.id();
+            if locks.module(key).is_some_and(|old| old.source.is_counterpart_of(&source)) {
+                modules.extend(without_default_host(source.as_str(), tool));
+            }
+        }
+
+        Self { providers, modules }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.providers.is_empty() && self.modules.is_empty()
+    }
+}
+
+/// Fails if the tool of `root` is only a guess, and would replace the other tool's entries.
+///
+/// Without `required`, only the dependency lock file decides. That stops most such runs before they
+/// download anything.
+pub(crate) fn refuse_detected_tool(
+    root: &RootModule,
+    locks: &LoadedLocks,
+    required: Option<&ConfigRequirements>,
+) -> Result<(), Diagnostic> {
+    if may_move(root) || locks.is_never_written {
         return Ok(());
     }
 
-    if counterparts(on_disk, root.tool).values().all(|new| on_disk.providers.contains_key(new)) {
+    let replaced = ReplacedEntries::find(root.tool, locks, required);
+    if replaced.is_empty() {
         return Ok(());
     }
-    Err(refusal_error(&root.tool_choice()))
+    Err(refusal_error(&root.tool_choice(), locks, &replaced))
 }
 
 /// Returns `locks` with an entry for each counterpart that has a previous version. Such an entry has
@@ -222,14 +254,25 @@ fn counterparts(locks: &ProviderLocks, tool: Tool) -> BTreeMap<ProviderAddr, Pro
     locks.providers.keys().filter_map(pair).collect()
 }
 
-/// Whether a call of a module in the registry of `tool` is locked in the other registry.
-fn replaces_modules(tool: Tool, locks: &LoadedLocks, required: &ConfigRequirements) -> bool {
-    required.graph.calls().any(|(key, _, call)| {
-        let ModuleSource::Registry(module) = &call.source else { return false };
+/// Whether the configuration requires `addr` with its host, so that its entry stays with either
+/// tool. A local state does not count, because it has the old addresses until the new tool applies.
+fn is_named_with_host(addr: &ProviderAddr, required: &ConfigRequirements) -> bool {
+    required.is_known_to_require(addr) && !required.state_only.contains(addr)
+}
 
-        module.addr.hostname().for_comparison() == tool.default_host()
-            && locks.module(key).is_some_and(|old| old.source.is_counterpart_of(&call.source.id()))
-    })
+/// The rest of `address`, if it is in the default registry of `tool`.
+fn without_default_host(address: &str, tool: Tool) -> Option<String> {
+    let (host, rest) = address.split_once('/')?;
+    (host == tool.default_host()).then(|| rest.to_owned())
+}
+
+/// The providers and modules that are locked in the registry of `tool`, without their host.
+fn entries_of(tool: Tool, locks: &LoadedLocks) -> BTreeSet<String> {
+    let providers = locks.on_disk.providers.keys().map(ToString::to_string);
+    let modules = locks.modules.iter().flat_map(|lock| lock.calls.values());
+
+    let addresses = providers.chain(modules.map(|entry| entry.source.to_string()));
+    addresses.filter_map(|address| without_default_host(&address, tool)).collect()
 }
 
 /// Whether the tool is more than a guess, or the root module has no lock file of its own to lose.
@@ -243,24 +286,46 @@ fn is_borrowed(root: &RootModule) -> bool {
     file.current != file.own.unchecked()
 }
 
-fn refusal_error(choice: &ToolChoice) -> Diagnostic {
+fn refusal_error(
+    choice: &ToolChoice,
+    locks: &LoadedLocks,
+    replaced: &ReplacedEntries,
+) -> Diagnostic {
     let ToolChoice { tool, cause, .. } = choice;
     let other = tool.other();
-    let keep = shell::option("--tool", other);
-    let change = shell::option("--tool", tool);
+    let this_option = shell::option("--tool", tool);
+    let other_option = shell::option("--tool", other);
 
-    ErrorKind::Difference
-        .error(format!("the lock files have entries for `{other}`, but {cause} suggests `{tool}`"))
-        .hint(format!("keep them with {keep}, or move them with {change}"))
-        .hint("to choose for one directory, or for the whole team, set `tool` in a `provender.hcl`")
-}
+    let own_entries = entries_of(*tool, locks);
+    let mut error = if own_entries.is_empty() {
+        let message =
+            format!("the lock files have entries for `{other}`, but {cause} suggests `{tool}`");
+        let hint = format!("keep them with {other_option}, or move them with {this_option}");
+        ErrorKind::Difference.error(message).hint(hint)
+    } else {
+        // Either tool moves some entries. The header cannot decide, since any `providers lock` of
+        // the wrong tool changes it.
+        let other_entries: BTreeSet<_> =
+            replaced.providers.iter().chain(&replaced.modules).collect();
+        let message =
+            format!("the lock files have entries for both tools, and {cause} suggests `{tool}`");
+        ErrorKind::Difference
+            .error(message)
+            .hint(format!("{this_option} moves {} to its registry", format_names(other_entries)))
+            .hint(format!("{other_option} moves {} to its registry", format_names(own_entries)))
+    };
 
-/// Like [`refusal_error`], if only the module lock has the other tool's entries. An `init` of the wrong
-/// tool leaves that state, and may have selected other providers.
-fn module_lock_refusal_error(choice: &ToolChoice) -> Diagnostic {
-    refusal_error(choice).hint(format!(
-        "only `{MODULE_LOCK_NAME}` has such entries; if {} has run by mistake, restore `{LOCK_FILE_NAME}` from git",
-        shell::literal(choice.tool.name()).literal("init")
+    error = error.hint(
+        "to choose for one directory, or for the whole team, set `tool` in a `provender.hcl`",
+    );
+    if !replaced.providers.is_empty() {
+        return error;
+    }
+
+    // An `init` of the wrong tool leaves this state, and may have selected other providers.
+    error.hint(format!(
+        "only `{MODULE_LOCK_NAME}` has entries for `{other}`; if {} has run by mistake, restore `{LOCK_FILE_NAME}` from git",
+        shell::literal(tool.name()).literal("init")
     ))
 }
 

@@ -67,10 +67,7 @@ impl<'a> PendingInstall<'a> {
             }
         };
 
-        let mut resolved = ResolvedRoot::new(module, options.scope, locks, required, relocked);
-        if !module.is_cache_only() {
-            resolved.tool_change().ensure_requested()?;
-        }
+        let mut resolved = ResolvedRoot::new(module, options.scope, locks, required, relocked)?;
         root.register(resolved.required(), &resolved.locks().usable);
         resolved.find_private_overrides(root).await;
         if options.lock_mode == LockMode::Locked {

@@ -187,7 +187,7 @@ impl<'t> ModuleTree<'t> {
             required.add_state_if_readable(self.root);
         }
 
-        Ok(ResolvedRoot::new(self.root, scope, self.locks, required, self.calls))
+        ResolvedRoot::new(self.root, scope, self.locks, required, self.calls)
     }
 
     /// The job that fetches the package of a call; `None` if the package is not needed.

@@ -7,7 +7,7 @@ use provender_packages::module::{read_module_lock, start_walk};
 
 use crate::resolve::resolved::LoadedLocks;
 use crate::roots::{DependencyScope, read_locks_with};
-use crate::tool_change::check_header;
+use crate::tool_change::refuse_detected_tool;
 
 /// The local configuration and the lock files of a root module, before any module is downloaded.
 pub(crate) struct ParsedRoot {
@@ -51,6 +51,12 @@ impl ParsedRoot {
         let locks = LoadedLocks {
             shares_providers: root.lock_files.providers.source_dir().is_some(),
             shares_modules: root.lock_files.modules.source_dir().is_some(),
+            // `install` writes no lock file for a unit, and a mirror ignores those of third parties.
+            is_never_written: match purpose {
+                ParsePurpose::Install => root.is_cache_only(),
+                ParsePurpose::Resolve => false,
+                ParsePurpose::Mirror => !root.is_first_party,
+            },
             ..LoadedLocks::default()
         };
         let mut files = Self { walk: None, locks };
@@ -74,16 +80,7 @@ impl ParsedRoot {
             files.locks.on_disk = read_locks_with(root, constraints)?;
         }
 
-        // `install` writes no lock file for a unit, and a mirror ignores those of third parties.
-        let keeps_lock_files = match purpose {
-            ParsePurpose::Install => root.is_cache_only(),
-            ParsePurpose::Resolve => false,
-            ParsePurpose::Mirror => !root.is_first_party,
-        };
-        if !keeps_lock_files {
-            check_header(root, &files.locks.on_disk)?;
-        }
-
+        refuse_detected_tool(root, &files.locks, None)?;
         Ok(files)
     }
 }

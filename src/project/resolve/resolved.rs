@@ -61,6 +61,8 @@ pub(crate) struct LoadedLocks {
     pub(crate) shares_providers: bool,
     /// Whether the module lock belongs to the source of this unit.
     pub(crate) shares_modules: bool,
+    /// Whether this run cannot lead to a change of the files, so that it may guess their tool.
+    pub(crate) is_never_written: bool,
 }
 
 /// A call of a module that is not local.
@@ -122,22 +124,24 @@ impl LoadedLocks {
 
 impl ResolvedRoot {
     /// A root module whose modules have been read. Blocks the thread.
+    ///
+    /// Fails if a tool that was only detected would replace the other tool's lock entries.
     pub(crate) fn new(
         root: &RootModule,
         scope: DependencyScope,
         mut locks: LoadedLocks,
         mut required: ConfigRequirements,
         calls: BTreeMap<CallKey, ResolvedCall>,
-    ) -> Self {
+    ) -> Result<Self, Diagnostic> {
         if scope == DependencyScope::Modules {
             required.requirements.clear();
         }
 
         let other_users = OtherProviderUsers::find(root, &required, &locks.on_disk);
-        let tool_change = ToolChange::new(root, &locks, &required);
+        let tool_change = ToolChange::new(root, &locks, &required)?;
         locks.usable = required.usable_locks(&locks.on_disk, root.tool);
 
-        Self {
+        Ok(Self {
             tool: root.tool,
             scope,
             locks,
@@ -147,7 +151,7 @@ impl ResolvedRoot {
             other_users,
             tool_change,
             private_overrides: BTreeMap::new(),
-        }
+        })
     }
 
     /// Records the locked calls that an untracked override file replaces with a local module. Runs

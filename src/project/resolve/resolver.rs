@@ -79,11 +79,6 @@ impl<'r> Resolver<'r> {
         let mut results = driver.run(roots, |(root, _)| &root.module, follow_calls).await;
 
         for ((root, _), result) in roots.iter().zip(&mut results) {
-            if let Ok(resolved) = result
-                && let Err(error) = resolved.tool_change.ensure_requested()
-            {
-                *result = Err(error);
-            }
             if let Ok(resolved) = result {
                 root.register(&resolved.required, &resolved.locks.usable);
                 resolved.find_private_overrides(root).await;
@@ -148,7 +143,7 @@ fn read_installed(root: &RootModule, locks: LoadedLocks) -> Result<ResolvedRoot,
     }
 
     required.add_state_if_readable(root);
-    Ok(ResolvedRoot::new(root, DependencyScope::Providers, locks, required, [].into()))
+    ResolvedRoot::new(root, DependencyScope::Providers, locks, required, [].into())
 }
 
 /// Resolves `roots` with their lock files, for a command that only prints. Downloaded modules go

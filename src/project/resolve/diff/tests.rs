@@ -42,7 +42,7 @@ fn lock_provider(root: &mut ResolvedRoot, addr: &str, version: &str) {
 
 fn request_move(root: &mut ResolvedRoot) {
     let module = RootModule::new("root", &Environment::default(), ToolChoice::explicit(root.tool));
-    root.tool_change = ToolChange::new(&module, &root.locks, &root.required);
+    root.tool_change = ToolChange::new(&module, &root.locks, &root.required).unwrap();
 }
 
 fn module_entry(version: &str) -> LockedModule {

@@ -56,8 +56,6 @@ pub async fn find_required_packages(
     let mut unreached = Vec::new();
 
     for (index, (root, resolved)) in roots.iter().zip(resolve(roots, reading).await).enumerate() {
-        let resolved = resolved
-            .and_then(|resolved| resolved.tool_change.ensure_requested().map(|()| resolved));
         let (mut required_packages, modules) = match resolved {
             Ok(resolved) => derive_required_packages(&root.module, resolved, reading),
             Err(error) => (

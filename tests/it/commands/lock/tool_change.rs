@@ -203,7 +203,10 @@ fn detected_tool_replaces_no_entry_of_the_module_lock() {
         fixture
             .run(&format!("{command} -C app"))
             .expect_failure(exit_code::DIFFERENCE, "`.terraform-version` suggests `terraform`")
-            .expect_failure(exit_code::DIFFERENCE, "only `.provender.lock.hcl` has such entries");
+            .expect_failure(
+                exit_code::DIFFERENCE,
+                "only `.provender.lock.hcl` has entries for `tofu`",
+            );
 
         assert_eq!(fixture.lock_files("app"), before, "{command}");
     }
@@ -222,6 +225,28 @@ fn detected_tool_does_not_finish_a_partial_move() {
 
     fixture.run_for_new("install").expect_code(0);
     assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET], LOCKED));
+}
+
+#[test]
+fn refusal_says_what_each_tool_moves_if_both_have_entries() {
+    let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
+    let explicit = PROVIDERS.replace(DNS, &format!("{}/{DNS}", Tool::Terraform.default_host()));
+    fixture.repo.cx.write("other/main.tf", explicit);
+    fixture.run("lock -C other --tool tofu").expect_code(0);
+    fixture.repo.cx.write("other/main.tf", PROVIDERS);
+
+    let outcome = fixture.run("install -C other");
+
+    assert_snapshot!(outcome, @r"
+    code: 11
+    --- stdout
+    --- stderr
+    error: the lock files have entries for both tools, and `.terraform.lock.hcl` suggests `tofu`
+
+    hint: `--tool tofu` moves `acme/dns` to its registry
+    hint: `--tool terraform` moves `hashicorp/net` to its registry
+    hint: to choose for one directory, or for the whole team, set `tool` in a `provender.hcl`
+    ");
 }
 
 #[test]
