@@ -403,9 +403,13 @@ impl VersionQuery<'_> {
             let selected = candidates.select_newest(&VersionConstraints::exactly(version)).await;
             return selected.map_err(|error| source_version_error(addr, version, error));
         }
-        if let Some(version) = self.nearest {
-            let choice = VersionChoice::Nearest(version.clone());
-            return candidates.select_one(constraints, &choice).await;
+        if let Some(locked) = self.nearest {
+            let choice = VersionChoice::Nearest(locked.clone());
+            let version = candidates.select_one(constraints, &choice).await?;
+            if version < *locked && self.policy != RejectedVersions::RaiseOrLower {
+                return Err(self.downgrade_in_move_error(locked, &version));
+            }
+            return Ok(version);
         }
 
         let version = candidates.select_newest(constraints).await?;
@@ -424,6 +428,24 @@ impl VersionQuery<'_> {
             }
             Some(_) | None => Ok(version),
         }
+    }
+
+    /// The error for a move that would lower the provider from the version that the other tool has
+    /// `locked`. The state may need that version, whichever tool has written it.
+    fn downgrade_in_move_error(&self, locked: &Version, selected: &Version) -> Diagnostic {
+        let Self { addr, constraints, .. } = *self;
+        if !constraints.allows(locked, Prereleases::ExactOnly) {
+            return downgrade_error(addr, constraints, locked, selected);
+        }
+
+        let tool = self.root.module.tool;
+        let message = format!(
+            "`{addr}` {locked} is not available for `{tool}`, and {selected} would be a downgrade"
+        );
+        ErrorKind::NotFound
+            .error(message)
+            .hint("if a mirror lacks that version, fill the mirror with `--tool both`")
+            .hint(hint!("if your state works with the older version, run ", lock_again(true)))
     }
 
     /// The newer versions with the major version of `rejected`; `None` unless one of them fits. The

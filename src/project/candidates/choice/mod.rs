@@ -22,7 +22,7 @@ use crate::candidates::dependency::{
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
 use crate::candidates::rewrite::{UpperBounds, rewrite_constraint};
-use crate::resolve::{downgrade_error, unknown_constraints_hint};
+use crate::resolve::{downgrade_error, lock_again, unknown_constraints_hint};
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -332,7 +332,9 @@ impl UpgradeChoice {
                 "`{package}` {locked} is not available for `{}`, and neither is a newer compatible version",
                 dependency.tool
             );
-            let nearest = hint!("to move to the nearest version, run ", Suggestion::lock());
+            let has_older = dependency.releases.iter().any(|release| release < locked);
+            let lock = lock_again(has_older && dependency.id.key().is_none());
+            let nearest = hint!("to move to the nearest version, run ", lock);
             return ErrorKind::NotFound.error(message).hint(nearest).hint(hint);
         }
 

@@ -314,11 +314,29 @@ fn missing_version_is_replaced_within_its_major_version_and_printed() {
         for (old, command) in [(Tool::Terraform, "install"), (Tool::Tofu, "lock")] {
             let fixture = MoveFixture::new(old, versions);
 
+            let command = if expected < LOCKED { "lock --allow-downgrade" } else { command };
             let outcome = fixture.run_for_new(command).expect_code(0);
 
             assert_eq!(fixture.entries("app"), entries_of(fixture.new, &[DNS, NET, FAR], expected));
             let change = format!("{LOCKED} -> {expected}");
             assert_eq!(count_lines(&outcome, &["~ ", &change]), 3, "{outcome}");
+        }
+    }
+}
+
+#[test]
+fn move_lowers_no_provider_without_the_option() {
+    for versions in [["1.0.0"].as_slice(), &["1.0.0", "2.0.0"]] {
+        let fixture = MoveFixture::new(Tool::Terraform, versions);
+        let before = fixture.lock_files("app");
+
+        for command in ["install", "lock", "lock acme/dns"] {
+            fixture
+                .run_for_new(command)
+                .expect_failure(exit_code::NOT_FOUND, "1.0.0 would be a downgrade")
+                .expect_failure(exit_code::NOT_FOUND, "--allow-downgrade");
+
+            assert_eq!(fixture.lock_files("app"), before, "{command}");
         }
     }
 }
