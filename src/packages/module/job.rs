@@ -73,6 +73,19 @@ impl ModuleJob {
         self.locked.as_ref().filter(|locked| pins_package(locked, &self.call.source))
     }
 
+    /// The entry in the other tool's registry, if the call has kept its version. Its hash and its
+    /// directory still bind (promise 4).
+    pub(crate) fn counterpart_entry(&self) -> Option<&LockedModule> {
+        let old = self.previous.as_deref()?;
+        let is_same_release = old.version.as_ref()?.cmp_precedence(self.version.as_ref()?).is_eq();
+        (is_same_release && old.source.is_counterpart_of(&self.call.source.id())).then_some(old)
+    }
+
+    /// The entry that fixes the files of the package, and the module's directory in it.
+    pub(crate) fn binding_entry(&self) -> Option<&LockedModule> {
+        self.locked_package().or_else(|| self.counterpart_entry())
+    }
+
     /// Whether a package is the locked commit, which need not be the source's current one.
     pub(super) fn is_locked_commit(&self, identity: &PackageIdentity) -> bool {
         self.locked_commit().is_some_and(|locked| identity.commit() == Some(&locked.id))

@@ -45,7 +45,9 @@ pub use lock::entries::{
     find_unlocked_reason, locked_versions_note, pins_package, read_module_lock,
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
-pub use lock::verify::{UnverifiedModule, check_directory, check_downloaded, is_locked_package};
+pub use lock::verify::{
+    UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
+};
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, UncatalogedModules};
 pub use resolve::releases::{OfflineVersions, VersionListingMirror};
 pub(crate) use resolve::resolver::ModuleVersionCache;

@@ -19,7 +19,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleResolver,
     ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver,
-    check_directory, check_downloaded, find_counterpart_entry, find_entry_of_source,
+    check_directory, check_downloaded, check_files, find_counterpart_entry, find_entry_of_source,
     find_lock_entry, pins_package, visit_modules,
 };
 use provender_packages::report::WarningMode;
@@ -381,6 +381,9 @@ async fn hash_module(
 ) -> Result<HashedModule, ModuleInstallError> {
     let hashes = downloaded.hash().await?;
 
+    let counterpart = old.and_then(OldEntry::binding_counterpart);
+    let old = old.filter(|old| !old.is_counterpart);
+
     let mut locked = job.locked.clone();
     if let Some(old) = old {
         let entry = old.entry_for(job);
@@ -400,6 +403,10 @@ async fn hash_module(
 
     let directory = subdir.locate(&downloaded.root_dir).await?;
     let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
+    if let Some(counterpart) = counterpart {
+        check_files(&downloaded, hashes, counterpart)?;
+        check_directory(counterpart, &directory)?;
+    }
 
     let entry = if let Some(locked) = locked {
         check_directory(&locked, &directory)?;

@@ -11,12 +11,15 @@ use provender_packages::module::{
 
 use crate::resolve::overrides::VersionOverrides;
 
-/// The lock entry with the source and the version that a call has selected again.
+/// The lock entry with the source and the version that a call has selected again. In a move to the
+/// other tool, it is the entry of that version in the old tool's registry.
 #[derive(Clone, Copy)]
 pub(super) struct OldEntry<'l> {
     entry: &'l LockedModule,
     /// Whether the user has named the module, and so accepts other content.
     is_named: bool,
+    /// Whether the entry is in the other tool's registry, so that the call needs a new one.
+    pub(super) is_counterpart: bool,
 }
 
 impl<'l> OldEntry<'l> {
@@ -37,11 +40,18 @@ impl<'l> OldEntry<'l> {
         let own = lock.calls.get(&job.call.key);
 
         let entry = own.into_iter().chain(others.into_iter().flatten()).find(|entry| {
-            entry.source == source
+            (entry.source == source || entry.source.is_counterpart_of(&source))
                 && is_same_release(entry.version.as_ref(), job.version.as_ref())
                 && job.call.source.matches_dir(&entry.directory)
         })?;
-        Some(Self { entry, is_named: overrides.names_call(&job.call) })
+
+        let is_named = overrides.names_call(&job.call);
+        Some(Self { entry, is_named, is_counterpart: entry.source != source })
+    }
+
+    /// The entry in the other tool's registry, if the new one must have its files and directory.
+    pub(super) fn binding_counterpart(self) -> Option<&'l LockedModule> {
+        (self.is_counterpart && !self.is_named).then_some(self.entry)
     }
 
     /// The entry, with the version spelled as the registry now lists it for `job`.

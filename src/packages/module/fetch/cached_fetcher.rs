@@ -7,7 +7,6 @@ use std::sync::Arc;
 use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
-use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
@@ -24,8 +23,8 @@ use crate::module::fetch::in_place::InPlacePackages;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
 use crate::module::install::persist::{copy_package, persist_package};
-use crate::module::job::{ModulePackage, ResolvedModuleJob};
-use crate::module::lock::verify::{UnverifiedModule, check_directory, check_package};
+use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
+use crate::module::lock::verify::{UnverifiedModule, check_directory, check_package_of_job};
 use crate::module::resolve::releases::{OfflineVersions, lookup_release, record_release};
 use crate::module::resolve::resolver::ModuleResolver;
 
@@ -155,17 +154,18 @@ impl<'g> CachedModuleFetcher<'g> {
         resolved: &ResolvedModuleJob,
         target: &ConfinedPath,
     ) -> Result<InstalledPackage, ModuleInstallError> {
-        let locked = resolved.job.locked_package();
+        let job = &resolved.job;
+        let locked = job.binding_entry();
         let (origin, subdir) = self.locate(resolved).await?;
         if let (Subdir::Literal(directory), Some(locked)) = (&subdir, locked) {
             check_directory(locked, directory)?;
         }
 
         let copies = self.copies_for(&origin);
-        let existing = self.find_or_fetch(resolved, &origin, &copies, target, locked).await?;
+        let existing = self.find_or_fetch(resolved, &origin, &copies, target, Some(job)).await?;
         let identity = existing.downloaded.identity.clone();
         if existing.dir != *target {
-            check_package(&existing.downloaded, locked).await?;
+            check_package_of_job(&existing.downloaded, job).await?;
             copy_package(existing.dir.unchecked().to_owned(), target.to_owned()).await?;
             record_copy(
                 &mut *copies.lock().await,
@@ -264,14 +264,14 @@ impl<'g> CachedModuleFetcher<'g> {
     }
 
     /// Returns a copy of the package that this run has already written, or fetches a new copy into
-    /// `target`. A new copy must match `required`.
+    /// `target`. A new copy must match the lock entry of `checked_job`.
     async fn find_or_fetch(
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         copies: &PackageCopies,
         target: &ConfinedPath,
-        required: Option<&LockedModule>,
+        checked_job: Option<&ModuleJob>,
     ) -> Result<PackageCopy, ModuleInstallError> {
         let mut copies = copies.lock().await;
         let expected = resolved.job.locked_package().map(|locked| &locked.identity);
@@ -302,7 +302,9 @@ impl<'g> CachedModuleFetcher<'g> {
         if !matches!(fetched, ModuleDownload::Symlink(_)) {
             run_blocking(move || check_installable(content.unchecked())).await?;
         }
-        check_package(&files, required).await?;
+        if let Some(job) = checked_job {
+            check_package_of_job(&files, job).await?;
+        }
         persist_package(fetched, staged, target).await?;
 
         let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current };

@@ -39,7 +39,7 @@ use crate::module::install::tracked_files::TrackedFiles;
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock::entries::{ModuleLockCheck, find_counterpart_entry, find_entry_of_source};
-use crate::module::lock::verify::{check_directory, check_package};
+use crate::module::lock::verify::{check_directory, check_package_of_job};
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::module::visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};
 use crate::provider::LockMode;
@@ -593,9 +593,9 @@ impl TreeInstaller<'_, '_> {
         let FetchedModulePackage { downloaded, subdir } =
             module_fetcher.fetch(resolved, scratch).await?;
 
-        let locked = resolved.job.locked_package();
-        check_package(&downloaded, locked).await?;
+        check_package_of_job(&downloaded, &resolved.job).await?;
         let directory = subdir.locate(&downloaded.root_dir).await?;
+        let locked = resolved.job.binding_entry();
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
 
         // For a unit or a stack, `install` only fills the cache, which a dry run has now done, too.

@@ -19,6 +19,7 @@ use provender_foundation::task::run_blocking;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::install::modules_dir::ModulesDir;
+use crate::module::job::ModuleJob;
 use crate::module::lock::mismatch::{ModuleMismatch, changed_hint};
 
 /// A fetched package on disk. Clones share its hash, which is computed on first use.
@@ -69,6 +70,30 @@ pub(crate) async fn check_package(
         return Ok(());
     };
     Ok(check_downloaded(downloaded, downloaded.hash().await?, locked)?)
+}
+
+/// Fails if a package contradicts the [`ModuleJob::binding_entry`] of `job`.
+pub(crate) async fn check_package_of_job(
+    downloaded: &UnverifiedModule,
+    job: &ModuleJob,
+) -> Result<(), ModuleInstallError> {
+    match job.counterpart_entry() {
+        Some(old) => Ok(check_files(downloaded, downloaded.hash().await?, old)?),
+        None => check_package(downloaded, job.locked_package()).await,
+    }
+}
+
+/// Like [`check_downloaded`], for an entry in the other tool's registry. Only the files count,
+/// because one registry may name a commit, and the other an archive or another repository.
+pub fn check_files(
+    downloaded: &UnverifiedModule,
+    hashes: &ModuleHashes,
+    locked: &LockedModule,
+) -> Result<(), Box<ModuleMismatch>> {
+    if *hashes.for_package(&locked.identity) == locked.hash {
+        return Ok(());
+    }
+    check_downloaded(downloaded, hashes, locked)
 }
 
 /// Fails if the files of the package installed in `dir` differ from the locked ones. Copies may

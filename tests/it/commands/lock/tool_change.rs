@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use provender_configuration::lockfile::{ModuleLock, ProviderLocks};
 use provender_foundation::address::Tool;
 use provender_test_support::fixtures::basic::{Fixture, lock_header, run_line};
+use provender_test_support::fixtures::module_mirror::{locate, tagged_repository};
 use provender_test_support::fixtures::names::{LINUX, LOCK_FILE, MACOS, MODULE_LOCK};
 use provender_test_support::fixtures::upgrade::publish_module_releases;
 use provender_test_support::module::call;
@@ -339,6 +340,43 @@ fn move_lowers_no_provider_without_the_option() {
             assert_eq!(fixture.lock_files("app"), before, "{command}");
         }
     }
+}
+
+#[test]
+fn module_that_keeps_its_version_must_keep_its_files() {
+    let fixture = MoveFixture::new(Tool::Terraform, &[LOCKED]);
+    publish_module_releases(&fixture.target, "far", &[(LOCKED, "# changed")]);
+    let before = fixture.lock_files("app");
+
+    for command in ["install", "lock", "lock --upgrade", "upgrade"] {
+        fixture
+            .run_for_new(command)
+            .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
+
+        assert_eq!(fixture.lock_files("app"), before, "{command}");
+    }
+
+    #[cfg(unix)]
+    {
+        provender_test_support::fixtures::basic::write_program(&fixture.repo, "bin/tofu", "exit 0");
+        run_line(&fixture.repo, "exec -- tofu -chdir=app init")
+            .expect_failure(exit_code::LOCAL, "has changed since it was locked");
+    }
+    assert!(!fixture.repo.cx.work_dir().join("app/.terraform/modules/far").exists());
+
+    fixture.run_for_new("lock --upgrade module.far").expect_code(0);
+    assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET, FAR], LOCKED));
+}
+
+#[test]
+fn new_registry_may_name_a_repository_for_the_files_of_an_archive() {
+    let fixture = MoveFixture::new(Tool::Terraform, &[LOCKED]);
+    let repository = tagged_repository(&fixture.repo, "far", &[("main.tf", "")]);
+    locate(&fixture.target, FAR, LOCKED, &repository);
+
+    fixture.run_for_new("lock").expect_code(0);
+
+    fixture.run("install -C app --locked").expect_code(0);
 }
 
 #[test]
