@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use provender_configuration::lockfile::{
-    LOCK_FILE_NAME, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
+    LOCK_FILE_NAME, LockOwner, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
 };
 use provender_configuration::{RootModule, ToolChoice, UnresolvedPart};
 use provender_foundation::address::{ProviderAddr, Tool};
@@ -203,8 +203,12 @@ pub(crate) fn refuse_detected_tool(
 ///
 /// In a file with the other tool's header, a part that was not read may require any counterpart. So
 /// only the addresses that are required as they are get none.
+///
+/// Nobody moves the file of a remote source, so it gives only the versions that the tool takes from
+/// it. The unit has run without the others, and its state may need newer ones.
 pub(crate) fn with_previous_versions(
     locks: &ProviderLocks,
+    owner: LockOwner,
     tool: Tool,
     is_required: impl Fn(&ProviderAddr) -> bool,
 ) -> ProviderLocks {
@@ -212,6 +216,12 @@ pub(crate) fn with_previous_versions(
 
     let mut usable = locks.clone();
     for (old, new) in counterparts(locks, tool) {
+        // OpenTofu takes over Terraform's versions in one namespace (facts/providers 5.12).
+        let is_taken_by_tool = tool == Tool::Tofu && new.namespace() == "hashicorp";
+        if owner == LockOwner::RemoteSource && !is_taken_by_tool {
+            continue;
+        }
+
         if is_required(&new) || (has_other_header && !is_required(&old)) {
             let previous = ProviderLock { hashes: Vec::new(), ..(*locks.providers[&old]).clone() };
             usable.providers.entry(new).or_insert_with(|| Arc::new(previous));
@@ -225,8 +235,10 @@ pub(crate) fn report_moves<'s, 'r: 's>(states: impl IntoIterator<Item = &'s Lock
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for state in states {
         // A unit that only starts from the file of its source has had no tool before.
-        let choice = state.root.module.tool_choice();
-        if state.resolved.tool_change().is_move() && choice.is_named() {
+        let root = &state.root.module;
+        let choice = root.tool_choice();
+        let is_from_remote_source = root.lock_files.providers.owner == LockOwner::RemoteSource;
+        if state.resolved.tool_change().is_move() && choice.is_named() && !is_from_remote_source {
             groups.entry((choice.tool, choice.cause)).or_default().push(state);
         }
     }
@@ -280,10 +292,10 @@ fn may_move(root: &RootModule) -> bool {
     root.tool_choice().is_named() || is_borrowed(root)
 }
 
-/// Whether `root` is a unit that reads a dependency lock file other than the one that it writes.
+/// Whether `root` is a unit that reads a dependency lock file that is not its own.
 fn is_borrowed(root: &RootModule) -> bool {
     let file = &root.lock_files.providers;
-    file.current != file.own.unchecked()
+    file.current != file.own.unchecked() || file.owner == LockOwner::RemoteSource
 }
 
 fn refusal_error(

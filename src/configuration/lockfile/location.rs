@@ -39,6 +39,9 @@ pub enum LockOwner {
     /// The Terragrunt unit always uses the lock file of its source module, because git ignores the
     /// unit's own lock file.
     OnlySource,
+    /// The file has come with the remote source of a Terragrunt unit that has none of its own. Its
+    /// author has chosen its tool, and not the team.
+    RemoteSource,
 }
 
 impl LockFiles {
@@ -73,7 +76,7 @@ impl LockFilePath {
     /// The directory of the Terragrunt unit's source module, if that module owns the lock file.
     pub fn source_dir(&self) -> Option<&Path> {
         match self.owner {
-            LockOwner::Itself => None,
+            LockOwner::Itself | LockOwner::RemoteSource => None,
             LockOwner::Source | LockOwner::OnlySource => self.current.parent(),
         }
     }

@@ -3,7 +3,7 @@
 
 use std::ffi::OsString;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock};
 use provender_configuration::{
     ModuleWalk, RootModule, RootModuleKind, ToolChoice, UnresolvedPartKind, data_dir,
     find_backend_host,
@@ -116,11 +116,14 @@ pub async fn install_for_call(
         return Err(error);
     }
 
-    let step = Box::pin(prepare_call(context, call, dir, unit, progress)).await;
+    let owner = if source_lock.is_some() { LockOwner::RemoteSource } else { LockOwner::Itself };
+    let new_installer = || CallInstaller::new(context, call, dir, unit, owner, progress);
+
+    let step = Box::pin(prepare_call(context, call, dir, unit, new_installer)).await;
     let Some(source_lock) = source_lock else { return step };
 
     // Terragrunt copies the file even if the installation has stopped, so the policy always applies.
-    let installer = CallInstaller::new(context, call, dir, unit, progress)?;
+    let installer = new_installer()?;
     let checked = apply_release_policy(&installer.context, &installer.root).await;
     if checked.is_err() {
         source_lock.hide()?;
@@ -133,15 +136,13 @@ pub async fn install_for_call(
     Ok(installer.with_checkpoint(run, installer.read_lock_file(), Vec::new()))
 }
 
-async fn prepare_call(
+async fn prepare_call<'a>(
     context: &RunContext<'_>,
     call: &ToolCall,
     dir: &WorkingDir,
     unit: Option<&RootModule>,
-    progress: ShimProgress,
+    new_installer: impl Fn() -> Result<CallInstaller<'a>, Diagnostic>,
 ) -> Result<NextStep, Diagnostic> {
-    let new_installer = || CallInstaller::new(context, call, dir, unit, progress);
-
     if call.command == ToolCommand::Run {
         return Box::pin(new_installer()?.before_run(dir, unit)).await;
     }
@@ -187,6 +188,7 @@ impl<'a> CallInstaller<'a> {
         call: &'a ToolCall,
         dir: &WorkingDir,
         unit: Option<&RootModule>,
+        lock_owner: LockOwner,
         progress: ShimProgress,
     ) -> Result<Self, Diagnostic> {
         let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
@@ -196,6 +198,7 @@ impl<'a> CallInstaller<'a> {
         let mut root = context.root_module(dir.path.clone(), tool);
         // Terragrunt has already copied all files here, so its own files do not make this a unit.
         root.kind = RootModuleKind::Plain;
+        root.lock_files.providers.owner = lock_owner;
         if let Some(unit) = unit {
             root.lock_files.modules = unit.lock_files.modules.clone();
         }

@@ -92,7 +92,7 @@ pub(super) async fn apply_release_policy(
     // An invalid configuration is an error only if the policy rules out one of the versions.
     let required = root_requirements(root, WarningMode::Hide);
     let unknown = ConfigRequirements::default();
-    let usable = required.as_ref().unwrap_or(&unknown).usable_locks(&locks, root.tool);
+    let usable = required.as_ref().unwrap_or(&unknown).usable_locks(&locks, root);
 
     for (addr, lock) in &usable.providers {
         let checked = check_provider_release(source, source.policy(), addr, &lock.version).await;

@@ -139,7 +139,7 @@ impl ResolvedRoot {
 
         let other_users = OtherProviderUsers::find(root, &required, &locks.on_disk);
         let tool_change = ToolChange::new(root, &locks, &required)?;
-        locks.usable = required.usable_locks(&locks.on_disk, root.tool);
+        locks.usable = required.usable_locks(&locks.on_disk, root);
 
         Ok(Self {
             tool: root.tool,

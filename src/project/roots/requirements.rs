@@ -11,12 +11,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
+use provender_configuration::lockfile::{LockOwner, ProviderLock, ProviderLocks};
 use provender_configuration::{
     DependencyGraph, ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation,
     UnresolvedCall, read_state_providers, state_files,
 };
-use provender_foundation::address::{Hostname, ProviderAddr, Tool};
+use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Location, ResultExt, Suggestion, hint, with_causes,
 };
@@ -91,7 +91,12 @@ impl ConfigRequirements {
 
         let requirements = walk.requirements();
         let is_required = |addr: &ProviderAddr| requirements.contains_key(addr);
-        let source_locks = with_previous_versions(&walk.source_locks, root.tool, is_required);
+        let source_locks = with_previous_versions(
+            &walk.source_locks,
+            LockOwner::RemoteSource,
+            root.tool,
+            is_required,
+        );
 
         let mut required = Self {
             source_locks: source_locks.providers,
@@ -207,8 +212,9 @@ impl ConfigRequirements {
     }
 
     /// Returns `locks` with the versions that these requirements take over from the other tool.
-    pub(crate) fn usable_locks(&self, locks: &ProviderLocks, tool: Tool) -> ProviderLocks {
-        with_previous_versions(locks, tool, |addr| self.requirements.contains_key(addr))
+    pub(crate) fn usable_locks(&self, locks: &ProviderLocks, root: &RootModule) -> ProviderLocks {
+        let owner = root.lock_files.providers.owner;
+        with_previous_versions(locks, owner, root.tool, |addr| self.requirements.contains_key(addr))
     }
 
     /// Whether every module and the state were read; otherwise there may be more requirements.
@@ -337,7 +343,7 @@ fn require_locked_providers(
     required: &mut ConfigRequirements,
     root: &RootModule,
 ) -> Result<(), Diagnostic> {
-    let locks = required.usable_locks(&read_locks_leniently(root)?, root.tool).providers;
+    let locks = required.usable_locks(&read_locks_leniently(root)?, root).providers;
 
     // An unread `required_providers` can give a local name another address than the implied one.
     // So drop an implied `hashicorp/github` if only `integrations/github` is locked.
@@ -383,7 +389,7 @@ fn allow_locked_prereleases(
         return Ok(());
     }
 
-    let locks = required.usable_locks(&read_locks_leniently(root)?, root.tool);
+    let locks = required.usable_locks(&read_locks_leniently(root)?, root);
     for (addr, lock) in locks.providers {
         if lock.version.is_prerelease() && required.state_only.contains(&addr) {
             required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));

@@ -10,10 +10,13 @@ use provender_foundation::address::Tool;
 use provender_test_support::fixtures::basic::{Fixture, lock_header, run_line};
 use provender_test_support::fixtures::module_mirror::{locate, tagged_repository};
 use provender_test_support::fixtures::names::{LINUX, LOCK_FILE, MACOS, MODULE_LOCK};
+use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::fixtures::upgrade::publish_module_releases;
 use provender_test_support::module::call;
+use provender_test_support::repository::create_tagged;
 use provender_test_support::{Outcome, ProviderSpec, Reply, TestRegistry, exit_code};
 use serde_json::json;
+use url::Url;
 
 const DNS: &str = "acme/dns";
 const NET: &str = "hashicorp/net";
@@ -574,6 +577,29 @@ fn unit_takes_only_the_versions_from_the_lock_file_of_its_source() {
         assert_eq!(fixture.entries("live"), entries_of(Tool::Tofu, &[NET], LOCKED), "{line}");
         assert_eq!(fixture.entries("module"), entries_of(Tool::Terraform, &[DNS, NET], LOCKED));
         fixture.run("lock -C live --check").expect_code(0);
+    }
+}
+
+#[test]
+fn unit_takes_from_a_remote_source_only_what_its_tool_takes() {
+    // OpenTofu takes over the version of `hashicorp/net`, but Terraform takes over none.
+    for (old, net) in [(Tool::Terraform, LOCKED), (Tool::Tofu, "2.0.0")] {
+        let fixture = MoveFixture::new(old, &ALL_VERSIONS);
+        let locks = fixture.repo.cx.read(&format!("app/{LOCK_FILE}"));
+        let catalog = fixture.repo.cx.path("catalog");
+        create_tagged(&catalog, &[("main.tf", PROVIDERS), (LOCK_FILE, &locks)]);
+
+        let url = Url::from_directory_path(catalog).unwrap();
+        fixture
+            .repo
+            .cx
+            .write("live/terragrunt.hcl", unit_with_source(&format!("git::{url}?ref=v1")));
+
+        fixture.run(&format!("lock -C live --tool {}", fixture.new)).expect_code(0);
+
+        let expected =
+            [entries_of(fixture.new, &[DNS], "2.0.0"), entries_of(fixture.new, &[NET], net)];
+        assert_eq!(fixture.entries("live")[..2], expected.concat());
     }
 }
 
