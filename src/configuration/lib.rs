@@ -51,8 +51,8 @@ pub use root_module::{RootModule, RootModuleKind, data_dir};
 pub use scan::{
     CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,
     ModuleKind, ModuleScan, Requirements, ScanError, ServiceBackend, StateLocation,
-    clear_parse_cache, has_unread_tests, is_configuration_file, is_override_file,
-    literal_call_sources, scan_module,
+    clear_parse_cache, find_unpaired_tofu_file, has_unread_tests, is_configuration_file,
+    is_override_file, literal_call_sources, scan_module,
 };
 pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
 pub use terragrunt::{

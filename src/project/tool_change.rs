@@ -20,9 +20,10 @@ use std::sync::Arc;
 use provender_configuration::lockfile::{
     LOCK_FILE_NAME, LockOwner, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
 };
-use provender_configuration::{RootModule, ToolChoice, UnresolvedPart};
+use provender_configuration::{RootModule, ToolChoice, UnresolvedPart, find_unpaired_tofu_file};
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
+use provender_foundation::fs::normalize_path;
 use provender_packages::report::{WriteMode, format_names, pluralize};
 
 use crate::resolve::LoadedLocks;
@@ -68,13 +69,13 @@ enum ToolChangeState {
     /// The lock files keep their tool.
     #[default]
     None,
-    /// The lock files would move, but a part of the root module cannot be read.
+    /// The lock files would move, but we or the new tool cannot read a part of the root module.
     Blocked(Diagnostic),
     Move,
 }
 
 impl ToolChange {
-    /// Compares the `locks` of `root` with what it requires for its tool.
+    /// Compares the `locks` of `root` with what it requires for its tool. Blocks the thread.
     ///
     /// Fails like [`refuse_detected_tool`].
     pub(crate) fn new(
@@ -105,7 +106,9 @@ impl ToolChange {
         let replaced = others.keys().filter(is_replaced).cloned().collect();
 
         let has_entries = replaces_entries || !others.is_empty();
-        let state = if has_entries && !required.unresolved.is_empty() {
+        let state = if let Some(error) = tofu_only_file_error(root, required) {
+            ToolChangeState::Blocked(error)
+        } else if has_entries && !required.unresolved.is_empty() {
             ToolChangeState::Blocked(unread_error(root.tool, &required.unresolved))
         } else {
             ToolChangeState::Move
@@ -339,6 +342,26 @@ fn refusal_error(
         "only `{MODULE_LOCK_NAME}` has entries for `{other}`; if {} has run by mistake, restore `{LOCK_FILE_NAME}` from git",
         shell::literal(tool.name()).literal("init")
     ))
+}
+
+/// The error for a move to Terraform, if that would miss a file of the user's modules, and with it
+/// the resources and the providers in that file. Blocks the thread.
+fn tofu_only_file_error(root: &RootModule, required: &ConfigRequirements) -> Option<Diagnostic> {
+    if root.tool != Tool::Terraform || is_borrowed(root) {
+        return None;
+    }
+
+    let mut dirs = required.own_dirs.iter();
+    let file = dirs.find_map(|dir| Some(dir.join(find_unpaired_tofu_file(dir)?)))?;
+    let file = normalize_path(&file);
+
+    let message =
+        format!("cannot move to `terraform`, because only `tofu` reads `{}`", file.user_display());
+    let error = ErrorKind::Difference
+        .error(message)
+        .hint("rename it from `.tofu` to `.tf`")
+        .hint("if Terraform does not need it, add an empty `.tf` file of the same name");
+    Some(error)
 }
 
 /// The error for a move to `tool`, with the cause and the hints of the first `unresolved` part.

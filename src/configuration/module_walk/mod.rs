@@ -159,6 +159,12 @@ struct WaitingCall {
 }
 
 impl ModuleWalk {
+    /// The directories of the modules read so far that are the user's own.
+    pub fn own_dirs(&self) -> BTreeSet<PathBuf> {
+        let own = self.modules.values().filter(|module| module.is_first_party);
+        own.map(|module| self.root_dir.join(&module.dir)).collect()
+    }
+
     /// Reads the root module with its `inputs`, and queues its calls.
     ///
     /// Fails if the root module itself is unreadable or invalid. The walk collects the failures of

@@ -37,7 +37,7 @@ pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
 
 /// The name of a `*.tofu` file in `directory` that replaces no `*.tf` file. Terraform would miss
 /// that part of the configuration altogether.
-pub(crate) fn find_unpaired_tofu_file(directory: &Path) -> Option<String> {
+pub fn find_unpaired_tofu_file(directory: &Path) -> Option<String> {
     let files = regular_files(directory).unwrap_or_default();
     let names: BTreeSet<String> = files.into_iter().map(|(name, _)| name).collect();
 

@@ -42,6 +42,8 @@ pub(crate) struct ConfigRequirements {
     pub(crate) locations: BTreeMap<ProviderAddr, Location>,
     /// The module calls, and the providers that each module requires.
     pub(crate) graph: DependencyGraph,
+    /// The directories of the root module and of the other modules that are the user's own.
+    pub(crate) own_dirs: BTreeSet<PathBuf>,
     /// The providers that only the state needs.
     pub(crate) state_only: BTreeSet<ProviderAddr>,
     /// The providers that are only taken from the lock file, since an unresolved part may need
@@ -102,6 +104,7 @@ impl ConfigRequirements {
             source_locks: source_locks.providers,
             requirements,
             locations: walk.locations(),
+            own_dirs: walk.own_dirs(),
             third_party_hosts: walk.third_party_hosts(),
             graph,
             backend,

@@ -16,7 +16,8 @@ use tracing::Instrument;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
-    ModuleWalk, RootModule, UnresolvedCall, UnsupportedSyntax, has_stack_file,
+    ModuleWalk, RootModule, UnresolvedCall, UnsupportedSyntax, find_unpaired_tofu_file,
+    has_stack_file,
 };
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, shell};
@@ -705,6 +706,8 @@ fn no_configuration(root: &RootModule, has_tests: bool) -> Diagnostic {
     } else if !root.is_unit() && has_tests {
         "only Terraform accepts a directory with only tests; for OpenTofu, add an empty `main.tf`"
             .to_owned()
+    } else if let Some(name) = find_unpaired_tofu_file(&root.dir) {
+        format!("only `tofu` reads `{name}`; for `terraform`, rename it from `.tofu` to `.tf`")
     } else if !root.is_unit() && root.lock_files.any_exists() {
         let files = root.lock_files.both().into_iter().filter(|file| file.exists());
         let names: Vec<_> =

@@ -551,6 +551,37 @@ fn root_module_with_unknown_syntax_does_not_move() {
 }
 
 #[test]
+fn move_to_terraform_fails_for_a_file_that_only_opentofu_reads() {
+    for (file, pair) in
+        [("app/more.tofu", "app/more.tf"), ("child/more.tofu.json", "child/more.tf.json")]
+    {
+        let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
+        fixture.repo.cx.write("app/child.tf", call("child", "../child"));
+        fixture.repo.cx.write("child/main.tf", "");
+        let empty = if file.contains(".json") { "{}" } else { "" };
+        fixture.repo.cx.write(file, empty);
+        let before = fixture.lock_files("app");
+
+        for command in ["install", "lock", "upgrade"] {
+            fixture.run_for_new(command).expect_failure(exit_code::DIFFERENCE, "more.tofu");
+            assert_eq!(fixture.lock_files("app"), before, "{command}");
+        }
+
+        fixture.repo.cx.write(pair, empty);
+        fixture.run_for_new("lock").expect_code(0);
+    }
+}
+
+#[test]
+fn move_to_terraform_names_a_file_if_opentofu_alone_reads_all() {
+    let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
+    fixture.remove("app/main.tf");
+    fixture.repo.cx.write("app/main.tofu", PROVIDERS);
+
+    fixture.run_for_new("lock").expect_failure(exit_code::LOCAL, "only `tofu` reads `main.tofu`");
+}
+
+#[test]
 fn providers_only_installs_without_a_move_if_modules_are_missing() {
     let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
     let before = fixture.lock_files("app");
