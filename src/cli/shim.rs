@@ -50,13 +50,20 @@ fn shim(
         return Err(real_tool.replace_process(args));
     };
 
-    let shim = match Shim::new(tool, &call, environment, &mut printer) {
+    let mut shim = match Shim::new(tool, &call, environment, &mut printer) {
         Ok(Some(shim)) => shim,
         Ok(None) => return Err(real_tool.replace_process(args)),
         Err(error) => return Ok(fail_like_tool(tool, &call, &[error], &printer)),
     };
 
-    match shim.install() {
+    let mut step = shim.install(&real_tool);
+    if let Ok(NextStep::Restart(tool)) = step {
+        shim.set_tool(tool);
+        step = shim.install(&real_tool);
+    }
+
+    let tool = shim.tool;
+    match step {
         Ok(NextStep::RunTool { args: added, implied_mirror, checkpoint }) => {
             let args = call.with_flags(args, &added);
             if implied_mirror.is_none() && checkpoint.is_none() {
@@ -72,6 +79,7 @@ fn shim(
                 checkpoint.and_then(|checkpoint| shim.finish(*checkpoint, status))
             }))
         }
+        Ok(NextStep::Restart(_)) => unreachable!("the program is asked only once"),
         Ok(NextStep::Stop(errors)) => Ok(fail_like_tool(tool, &call, &errors, &printer)),
         Err(error) if error.kind() == ErrorKind::Interrupted => Err(error),
         Err(error) => Ok(fail_like_tool(tool, &call, &[error], &printer)),
@@ -131,18 +139,24 @@ impl<'s> Shim<'s> {
 
         let dir = WorkingDir::new(dir, &invocation, environment)?;
         cli.global.chdir = Some(dir.project_dir.clone());
-        cli.global.tool = Some(match tool {
+
+        let environment = call.environment(environment);
+        let mut shim = Self { tool, call, cli, dir, environment, printer: printer.clone() };
+        shim.set_tool(tool);
+        Ok(Some(shim))
+    }
+
+    fn set_tool(&mut self, tool: Tool) {
+        self.tool = tool;
+        self.cli.global.tool = Some(match tool {
             Tool::Terraform => ToolName::Terraform,
             Tool::Tofu => ToolName::Tofu,
         });
-
-        let environment = call.environment(environment);
-        Ok(Some(Self { tool, call, cli, dir, environment, printer: printer.clone() }))
     }
 
     /// Installs the modules and providers that this invocation of the tool needs, and decides
     /// whether the real tool starts.
-    fn install(&self) -> Result<NextStep, Diagnostic> {
+    fn install(&self, program: &RealTool) -> Result<NextStep, Diagnostic> {
         // Hide progress if stderr is captured, because Terragrunt labels every line there as an
         // error.
         let progress = if stderr().is_terminal() || self.printer.verbosity() > Verbosity::Normal {
@@ -152,7 +166,8 @@ impl<'s> Shim<'s> {
         };
 
         with_session(&self.cli, &self.environment, &self.printer, async |session| {
-            let next = Box::pin(install_for_call(session, self.call, &self.dir, progress)).await;
+            let next =
+                Box::pin(install_for_call(session, program, self.call, &self.dir, progress)).await;
             self.printer.print_changes();
             next
         })

@@ -24,10 +24,14 @@ use provender_configuration::{RootModule, ToolChoice, UnresolvedPart, find_unpai
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
 use provender_foundation::fs::normalize_path;
-use provender_packages::report::{WriteMode, format_names, pluralize};
+use provender_packages::module::read_module_lock;
+use provender_packages::report::{WarningMode, WriteMode, format_names, pluralize};
 
 use crate::resolve::LoadedLocks;
-use crate::roots::{ConfigRequirements, LockingState, UnresolvedConfig, sufficient_allow_env};
+use crate::roots::{
+    ConfigRequirements, LockingState, UnresolvedConfig, installed_requirements,
+    read_locks_leniently, sufficient_allow_env,
+};
 
 /// A version in the lock files, and whose it is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -199,6 +203,32 @@ pub(crate) fn refuse_detected_tool(
         return Ok(());
     }
     Err(refusal_error(&root.tool_choice(), locks, &replaced))
+}
+
+/// Whether an installation could move the lock files of `root`, as far as that is known before its
+/// modules are installed. Blocks the thread.
+pub(crate) fn may_start_move(root: &RootModule) -> bool {
+    // The installation itself reports a lock file that is invalid.
+    let locks = LoadedLocks {
+        on_disk: read_locks_leniently(root).unwrap_or_default(),
+        modules: read_module_lock(root).unwrap_or_default(),
+        ..LoadedLocks::default()
+    };
+    if locks.on_disk.header == Some(root.tool.other()) {
+        return true;
+    }
+    if entries_of(root.tool.other(), &locks).is_empty() {
+        return false;
+    }
+
+    let Ok(required) = installed_requirements(root, WarningMode::Hide) else { return true };
+
+    // A module that is not installed yet may need the counterpart of any entry.
+    let mut others = counterparts(&locks.on_disk, root.tool).into_keys();
+    let has_unknown_user =
+        !required.unresolved.is_empty() && others.any(|old| !is_named_with_host(&old, &required));
+
+    has_unknown_user || !ReplacedEntries::find(root.tool, &locks, Some(&required)).is_empty()
 }
 
 /// Returns `locks` with an entry for each counterpart that has a previous version. Such an entry has

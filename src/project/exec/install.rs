@@ -8,6 +8,7 @@ use provender_configuration::{
     ModuleWalk, RootModule, RootModuleKind, ToolChoice, UnresolvedPartKind, data_dir,
     find_backend_host,
 };
+use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, hint, shell, with_causes,
 };
@@ -25,6 +26,7 @@ use crate::exec::from_module::{copy_into, is_empty_target, parse_source};
 use crate::exec::gate::{ShimCheck, check_modules};
 use crate::exec::implied_mirror::{ImpliedMirror, create_implied_mirror};
 use crate::exec::lock_file_state::LockFileState;
+use crate::exec::real_tool::RealTool;
 use crate::exec::reporter::LockChangeReporter;
 use crate::exec::restrictions::DownloadRestriction;
 use crate::exec::source_lock::{WorkingCopyLockFile, apply_release_policy};
@@ -35,6 +37,7 @@ use crate::exec::working_dir::WorkingDir;
 use crate::install::unlocked_modules_note;
 use crate::list::installed_versions;
 use crate::roots::{ConfigRequirements, UnresolvedConfig, read_locks, root_requirements};
+use crate::tool_change::may_start_move;
 use crate::{
     ConfiguredRoot, DependencyScope, InstallOptions, LockUpdate, UnusedEntries, install_roots,
 };
@@ -52,6 +55,8 @@ pub enum NextStep {
     },
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
+    /// Starts again for this tool, which the program has turned out to be. Nothing is installed yet.
+    Restart(Tool),
 }
 
 impl NextStep {
@@ -101,6 +106,7 @@ struct CallInstaller<'a> {
 /// the source of `-from-module` cannot be copied. The tool must then not start.
 pub async fn install_for_call(
     context: &RunContext<'_>,
+    program: &RealTool,
     call: &ToolCall,
     dir: &WorkingDir,
     progress: ShimProgress,
@@ -108,6 +114,12 @@ pub async fn install_for_call(
     let unit = find_unit(context, dir).await;
     let unit = unit.as_ref();
     let source_lock = WorkingCopyLockFile::restore(call, dir, unit)?;
+
+    // A move drops the locked hashes. If the program is really the old tool, it would then install
+    // its own packages without any (promise 3).
+    if may_move_lock_files(context, dir, unit) && program.identify() != context.tool {
+        return Ok(NextStep::Restart(program.identify()));
+    }
 
     if let Some(unit) = unit
         && let Err(error) = Box::pin(prepare_unit(context, call, dir, unit)).await
@@ -134,6 +146,26 @@ pub async fn install_for_call(
 
     // A failure of the tool must not restore the unchecked file.
     Ok(installer.with_checkpoint(run, installer.read_lock_file(), Vec::new()))
+}
+
+/// Whether a call in `dir` could move lock files to the tool of `context`. Blocks the thread.
+fn may_move_lock_files(
+    context: &RunContext<'_>,
+    dir: &WorkingDir,
+    unit: Option<&RootModule>,
+) -> bool {
+    let mut root = context.root_module(dir.path.clone(), context.tool_choice());
+    root.kind = RootModuleKind::Plain;
+
+    // The files of a unit may be elsewhere, and are not copied to `dir` yet.
+    if let Some(unit) = unit {
+        root.lock_files.modules = unit.lock_files.modules.clone();
+        if unit.lock_files.providers.exists() {
+            root.lock_files.providers = unit.lock_files.providers.clone();
+        }
+    }
+
+    may_start_move(&root)
 }
 
 async fn prepare_call<'a>(

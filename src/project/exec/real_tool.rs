@@ -1,7 +1,9 @@
 //! The program that a shim starts in the end.
 
 use std::ffi::OsString;
-use std::process::{Command, ExitStatus};
+use std::path::PathBuf;
+use std::process::{Command, ExitStatus, Stdio};
+use std::sync::OnceLock;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -15,10 +17,14 @@ use crate::exec::program::ToolProgram;
 
 /// The `terraform` or `tofu` on `PATH` that is not a shim.
 pub struct RealTool {
-    /// The tool that the program really is. It may differ from the shim's name, since some systems
-    /// have `terraform` as a symlink to `tofu`.
+    /// The tool that the name of the program's file suggests. It may differ from the shim's name,
+    /// since some systems have `terraform` as a symlink to `tofu`.
     pub tool: Tool,
-    command: Command,
+    /// The tool that the program says it is, once it has been asked.
+    reported_tool: OnceLock<Tool>,
+    program: PathBuf,
+    /// The variables that differ from those of this process.
+    variables: Vec<(&'static str, OsString)>,
 }
 
 impl RealTool {
@@ -42,33 +48,62 @@ impl RealTool {
             ErrorKind::Local.error(message).hint(format!("add the directory of `{tool}` to `PATH`"))
         })?;
 
-        let mut command = user_command(program.as_os_str());
         // The program may be a wrapper that searches `PATH` for the tool.
-        command.env(environment::PATH, search_path.join(None)?);
+        let variables = vec![(environment::PATH, search_path.join(None)?)];
 
         let target = canonicalize(&program).ok().and_then(|path| ToolProgram::parse(&path));
-        Ok(Self { tool: target.as_ref().unwrap_or(tool).tool, command })
+        let tool = target.as_ref().unwrap_or(tool).tool;
+        Ok(Self { tool, reported_tool: OnceLock::new(), program, variables })
+    }
+
+    /// The tool that the program names in the output of `version`, or else [`Self::tool`]. A wrapper
+    /// or a copy may have the name of the other tool. Starts the program only once, and blocks the
+    /// thread.
+    pub(super) fn identify(&self) -> Tool {
+        *self.reported_tool.get_or_init(|| {
+            let mut command = self.command(&["version".into()]);
+            // Terraform would ask its maker for the newest version, and the user's arguments for all
+            // commands may not suit this one.
+            command.env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_ARGS").stdin(Stdio::null());
+
+            // The real call reports a program that cannot start.
+            let output = command.output().map(|output| output.stdout).unwrap_or_default();
+            parse_version_output(&String::from_utf8_lossy(&output)).unwrap_or(self.tool)
+        })
     }
 
     /// Sets `XDG_DATA_DIRS` for the tool.
     pub fn set_data_dirs(&mut self, dirs: &str) {
-        self.command.env(environment::XDG_DATA_DIRS, dirs);
+        self.variables.push((environment::XDG_DATA_DIRS, dirs.into()));
     }
 
     /// Runs the tool in place of this process. Returns only if it cannot start.
-    pub fn replace_process(mut self, args: &[OsString]) -> Diagnostic {
-        self.command.args(args);
-        replace_with(self.command)
+    pub fn replace_process(self, args: &[OsString]) -> Diagnostic {
+        replace_with(self.command(args))
     }
 
     /// Runs the tool, and exits as it does unless `after` returns another code. Returns only if it
     /// cannot start.
     pub fn run(
-        mut self,
+        self,
         args: &[OsString],
         after: impl FnOnce(ExitStatus) -> Option<u8>,
     ) -> Diagnostic {
-        self.command.args(args);
-        run_and_exit(self.command, after)
+        run_and_exit(self.command(args), after)
     }
+
+    fn command(&self, args: &[OsString]) -> Command {
+        let mut command = user_command(self.program.as_os_str());
+        command.args(args).envs(self.variables.iter().cloned());
+        command
+    }
+}
+
+/// The tool of a line such as `OpenTofu v1.11.5`. A version manager may print other lines first.
+fn parse_version_output(output: &str) -> Option<Tool> {
+    output.lines().find_map(|line| match line.split_once(" v")?.0 {
+        "Terraform" => Some(Tool::Terraform),
+        "OpenTofu" => Some(Tool::Tofu),
+        _ => None,
+    })
 }

@@ -516,6 +516,27 @@ fn exec_shows_a_move_and_its_changed_versions_in_captured_output() {
     assert_eq!(count_lines(&outcome, &["provender lock", "--tool tofu"]), 1, "{outcome}");
 }
 
+#[cfg(unix)]
+#[test]
+fn exec_believes_the_program_and_not_its_name() {
+    use provender_test_support::fixtures::basic::write_program;
+
+    // Both programs are really OpenTofu, for which the lock files are.
+    for (name, calls) in [("terraform", "version\n-chdir=app\n"), ("tofu", "-chdir=app\n")] {
+        let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
+        let script = "echo \"$1\" >>calls; echo 'Switching versions'; echo 'OpenTofu v1.11.5'";
+        write_program(&fixture.repo, &format!("bin/{name}"), script);
+        let before = fixture.lock_files("app");
+
+        let outcome = run_line(&fixture.repo, &format!("exec -- {name} -chdir=app init"));
+
+        assert_eq!(count_lines(&outcome.expect_code(0), &["moving"]), 0);
+        assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET, FAR], LOCKED));
+        assert_eq!(fixture.lock_files("app")[1], before[1]);
+        assert_eq!(fixture.repo.cx.read("calls"), calls);
+    }
+}
+
 #[test]
 fn unit_that_cannot_be_read_does_not_move() {
     let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
