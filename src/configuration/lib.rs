@@ -36,7 +36,7 @@ mod working_copy;
 
 pub use backend_host::{find_backend_host, find_declared_backend_host};
 pub use discovery::{
-    ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
+    ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GitStatus,
     RootModuleSearch, RootModuleSearchError, find_root_modules, stale_stacks_error,
 };
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};

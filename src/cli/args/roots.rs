@@ -12,9 +12,9 @@ use provender_project::directory_hint;
 pub(crate) struct RootModuleArgs {
     /// Use all root modules in this directory and below
     ///
-    /// This includes Terragrunt units and stacks. Reusable modules, hidden directories and links to
-    /// directories are skipped. `provender list --recursive -v` shows the reason for each
-    /// directory.
+    /// This includes Terragrunt units and stacks. Reusable modules and links to directories are
+    /// skipped, and so are hidden directories unless git tracks their lock file.
+    /// `provender list --recursive -v` shows the reason for each directory.
     #[arg(short, long)]
     pub(crate) recursive: bool,
 

@@ -7,6 +7,9 @@
 //! units, the components of stacks and directories of snippets are root modules only if they have a
 //! lock file. So are the templates of Terragrunt stacks, which must also be readable in place.
 //!
+//! The result is that of a fresh clone. A hidden directory is a root module if git tracks its lock
+//! file, and a lock file that git ignores does not mark a module that another directory calls.
+//!
 //! The tree may be untrusted. Attacks and their defences:
 //! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
 //!   no directory is searched twice.
@@ -22,6 +25,7 @@ mod call_graph;
 mod candidate;
 mod classification;
 mod error;
+mod git_status;
 mod snippets;
 mod stacks;
 mod templates;
@@ -31,12 +35,14 @@ mod tests;
 pub use candidate::DiscoveredRootModule;
 pub use classification::{ClassifiedDirectory, DirectoryRole};
 pub use error::{RootModuleSearchError, stale_stacks_error};
+pub use git_status::GitStatus;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::io;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
@@ -54,20 +60,24 @@ use crate::discovery::error::{
     GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
     stale_error, ungenerated_error,
 };
+use crate::discovery::git_status::{TrackedLockDirs, dirs_with_ignored_locks, is_lock_file};
 use crate::discovery::templates::StackTemplates;
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::root_module::RootModule;
 use crate::scan::{LocalCalls, is_stack_file};
 use crate::terragrunt::{
-    GENERATED_UNITS_DIR, STACK_FILE, Template, Unit, UnitEnvironment, unit_file,
+    GENERATED_UNITS_DIR, STACK_FILE, STACK_LOCKS_DIR, Template, Unit, UnitEnvironment, unit_file,
 };
 use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};
+use crate::working_copy::DOWNLOAD_DIR;
 
 /// The search fails at a directory that is nested deeper than this.
 const MAX_DEPTH: usize = 128;
 
 /// The search fails after visiting more directories than this.
 const MAX_DIRECTORIES: usize = 1 << 20;
+
+/// The hidden directories whose lock files never belong to a root module in them.
+const INTERNAL_DIRS: [&str; 4] = [".git", ".terraform", DOWNLOAD_DIR, STACK_LOCKS_DIR];
 
 /// Where and how to search for root modules.
 #[derive(Debug, Clone)]
@@ -87,6 +97,8 @@ pub struct RootModuleSearch {
     /// The project files (`provender.hcl`). A nested file may select the tool for the directories
     /// below it.
     pub project_files: ProjectFiles,
+    /// Says which lock files a fresh clone would have.
+    pub git: Arc<dyn GitStatus>,
 }
 
 /// The root modules that [`find_root_modules`] has found, and the directories that it has left out.
@@ -171,9 +183,10 @@ impl DiscoveredRootModules {
     }
 }
 
-/// Finds the root modules in and below `search.top`. Hidden directories (whose names begin with a
-/// dot), other worktrees and links to directories are left out. Configuration that is only
-/// reachable through a link and directories that cannot be read are reported. Blocks the thread.
+/// Finds the root modules in and below `search.top`. Other worktrees and links to directories are
+/// left out, and so are hidden directories (whose names begin with a dot) without a tracked lock
+/// file. Configuration that is only reachable through a link and directories that cannot be read are
+/// reported. Blocks the thread.
 pub fn find_root_modules(
     search: &RootModuleSearch,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
@@ -213,6 +226,8 @@ struct QueuedDir {
     real: PathBuf,
     /// The symlink through which the search reached the directory.
     link: Option<DirSymlink>,
+    /// Whether the directory is hidden, or below a hidden one.
+    is_hidden: bool,
 }
 
 struct DiscoveryWalk<'s> {
@@ -225,6 +240,7 @@ struct DiscoveryWalk<'s> {
     links: Vec<QueuedDir>,
     /// The maximum number of visited directories.
     limit: usize,
+    tracked_locks: TrackedLockDirs<'s>,
     /// Data directories that are not hidden and would otherwise be visited.
     data_dirs: BTreeSet<PathBuf>,
     /// The directories whose files have to be read, each with its path and its entries.
@@ -248,7 +264,12 @@ impl<'s> DiscoveryWalk<'s> {
     fn new(search: &'s RootModuleSearch, limit: usize) -> Self {
         let real = provender_foundation::fs::canonicalize(&search.top);
         let real_top = real.unwrap_or_else(|_| search.top.clone());
-        let top = QueuedDir { relative: PathBuf::new(), real: real_top.clone(), link: None };
+        let top = QueuedDir {
+            relative: PathBuf::new(),
+            real: real_top.clone(),
+            link: None,
+            is_hidden: false,
+        };
         Self {
             search,
             real_top,
@@ -256,6 +277,7 @@ impl<'s> DiscoveryWalk<'s> {
             visited: BTreeSet::new(),
             links: Vec::new(),
             limit,
+            tracked_locks: TrackedLockDirs::new(&*search.git),
             data_dirs: BTreeSet::new(),
             to_read: Vec::new(),
             skipped: Vec::new(),
@@ -319,6 +341,7 @@ impl<'s> DiscoveryWalk<'s> {
     }
 
     fn visit_entries(&mut self, queued: QueuedDir, dir: PathBuf, mut entries: DirEntries) {
+        self.apply_rules_for_hidden_dirs(&queued, &mut entries);
         self.data_dirs.extend(self.visible_data_dir(&dir, &entries));
         entries.dirs.retain(|name| !self.data_dirs.contains(&dir.join(name)));
         let excluded =
@@ -338,6 +361,7 @@ impl<'s> DiscoveryWalk<'s> {
                 relative: queued.relative.join(name),
                 real: queued.real.join(name),
                 link: queued.link.clone(),
+                is_hidden: queued.is_hidden || is_skipped_as_hidden(name),
             }));
 
             for name in &entries.links {
@@ -358,11 +382,28 @@ impl<'s> DiscoveryWalk<'s> {
             Some(_) | None => {}
         }
 
+        if queued.is_hidden && !self.tracked_locks.contains(&queued.real) {
+            return;
+        }
         if entries.has_stack_file && queued.link.is_none() {
             self.stack_dirs.push(queued.relative.clone());
         }
         if entries.has_lock_file || entries.has_config_files || entries.marker.is_some() {
             self.to_read.push((queued, dir, entries));
+        }
+    }
+
+    /// Lets the search enter a hidden directory only on its way to a lock file that git tracks.
+    fn apply_rules_for_hidden_dirs(&mut self, queued: &QueuedDir, entries: &mut DirEntries) {
+        let mut hidden = std::mem::take(&mut entries.hidden_dirs);
+        if queued.is_hidden {
+            hidden.append(&mut entries.dirs);
+            entries.links.clear();
+        }
+
+        if queued.link.is_none() {
+            hidden.retain(|name| self.tracked_locks.has_any_below(&queued.real.join(name)));
+            entries.dirs.extend(hidden);
         }
     }
 
@@ -470,8 +511,20 @@ impl<'s> DiscoveryWalk<'s> {
 
     fn finish(mut self) -> DiscoveredRootModules {
         let templates = self.check_stacks();
-        let candidates = self.read_candidates();
-        let graph = CallGraph::new(&Vec::from_iter(&candidates));
+        let mut candidates = self.read_candidates();
+        let mut graph = CallGraph::new(&Vec::from_iter(&candidates));
+
+        // A linter's `init` leaves a lock file in a module, which the team does not commit.
+        let ignored =
+            dirs_with_ignored_locks(&*self.search.git, &graph.called_dirs_with_lock_file());
+        if !ignored.is_empty() {
+            for (queued, _, entries) in &mut self.to_read {
+                entries.has_lock_file &= !ignored.contains(&queued.real);
+            }
+            candidates = self.read_candidates();
+            graph = CallGraph::new(&Vec::from_iter(&candidates));
+        }
+
         let roles = graph.roles();
         let uncertain_libraries = graph.uncertain_libraries(&roles);
         let called_dirs = graph.called_dirs();
@@ -592,7 +645,7 @@ fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, 
     };
 
     let link = DirSymlink { relative: relative.clone(), target: real.clone() };
-    Ok(Some(QueuedDir { relative, real, link: Some(link) }))
+    Ok(Some(QueuedDir { relative, real, link: Some(link), is_hidden: false }))
 }
 
 /// The entries of a directory that matter to the search for root modules.
@@ -601,6 +654,8 @@ fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, 
 struct DirEntries {
     /// Directories that are neither hidden nor links.
     dirs: Vec<OsString>,
+    /// Hidden directories that are neither links nor among [`INTERNAL_DIRS`].
+    hidden_dirs: Vec<OsString>,
     /// Links to files and directories that are not hidden.
     links: Vec<OsString>,
     has_lock_file: bool,
@@ -636,12 +691,15 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
         let name = entry.file_name();
         let kind = entry.file_type().map_err(unreadable())?;
 
-        if name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME {
+        if is_lock_file(&name) {
             // A broken link counts, because it may lead somewhere when the tools run.
             entries.has_lock_file |= !kind.is_dir();
         }
         entries.has_git_file |= name == ".git" && kind.is_file();
-        if is_hidden(&name) && name != GENERATED_UNITS_DIR {
+        if is_skipped_as_hidden(&name) {
+            if kind.is_dir() && !INTERNAL_DIRS.iter().any(|internal| name == *internal) {
+                entries.hidden_dirs.push(name);
+            }
             continue;
         }
 
@@ -662,6 +720,11 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
 
     entries.marker = unit_file(dir).map(|_| RootModuleReason::Unit).or(entries.marker);
     Ok(entries)
+}
+
+/// Whether `name` is hidden, and is not where Terragrunt generates the units of a stack.
+fn is_skipped_as_hidden(name: &OsStr) -> bool {
+    is_hidden(name) && name != GENERATED_UNITS_DIR
 }
 
 fn is_hidden(name: &OsStr) -> bool {

@@ -1,6 +1,7 @@
 //! Directory trees and the root modules in them.
 
 use crate::discovery::*;
+use crate::lockfile::LOCK_FILE_NAME;
 
 struct Tree {
     top: tempfile::TempDir,
@@ -36,6 +37,7 @@ impl Tree {
             environment: Environment::default(),
             unit_environment: UnitEnvironment::default(),
             project_files: ProjectFiles::default(),
+            git: Arc::new(NoGit),
         }
     }
 
@@ -324,8 +326,12 @@ fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
     let search = tree.search(ToolChoice::default(), ".terraform");
     let mut walk = DiscoveryWalk::new(&search, MAX_DIRECTORIES);
 
-    let gone =
-        QueuedDir { relative: "gone".into(), real: tree.top.path().join("gone"), link: None };
+    let gone = QueuedDir {
+        relative: "gone".into(),
+        real: tree.top.path().join("gone"),
+        link: None,
+        is_hidden: false,
+    };
     walk.visit(gone).unwrap();
     assert!(matches!(walk.skipped[0], SkippedDirectory::Unreadable(_)));
 
@@ -339,4 +345,18 @@ fn tree_without_root_modules_is_an_error() {
     let tree = Tree::new(&[("a/readme.md", &[])]);
     let error = find_root_modules(&tree.search(ToolChoice::default(), ".terraform")).unwrap_err();
     assert!(matches!(error, RootModuleSearchError::NotFound { .. }), "{error}");
+}
+
+/// A machine on which git cannot run.
+#[derive(Debug)]
+struct NoGit;
+
+impl GitStatus for NoGit {
+    fn tracked_files(&self, _: &Path) -> Vec<PathBuf> {
+        Vec::new()
+    }
+
+    fn ignored_files(&self, _: &Path, _: &[PathBuf]) -> Vec<PathBuf> {
+        Vec::new()
+    }
 }

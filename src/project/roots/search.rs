@@ -1,13 +1,19 @@
 //! Finds the root modules that a command with `--recursive` works on.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use tokio::runtime::Handle;
+use tokio::task::block_in_place;
 
 use provender_configuration::{
-    DiscoveredRootModules, RootModuleSearch, RootModuleSearchError, data_dir, find_root_modules,
+    DiscoveredRootModules, GitStatus, RootModuleSearch, RootModuleSearchError, data_dir,
+    find_root_modules,
 };
 use provender_foundation::address::DirPattern;
 use provender_foundation::task::run_blocking;
 use provender_packages::context::RunContext;
+use provender_protocols::git::{GitClient, GitError};
 
 /// Finds the root modules in `search_dir` and below, except in `excluded` directories.
 pub(crate) async fn discover_root_modules(
@@ -32,5 +38,36 @@ pub(super) fn new_search(
         environment: context.environment.clone(),
         unit_environment: context.settings.unit_environment.clone(),
         project_files: context.settings.project_files.clone(),
+        git: Arc::new(BlockingGit { git: context.local_git(), runtime: Handle::current() }),
+    }
+}
+
+/// Runs git for the search, which is not asynchronous.
+#[derive(Debug)]
+struct BlockingGit {
+    git: GitClient,
+    runtime: Handle,
+}
+
+impl BlockingGit {
+    /// The files that `listing` returns, or none if git fails.
+    fn wait_for<T>(&self, listing: impl Future<Output = Result<Vec<T>, GitError>>) -> Vec<T> {
+        let files = block_in_place(|| self.runtime.block_on(Box::pin(listing)));
+        files.unwrap_or_else(|error| {
+            tracing::debug!("the search cannot ask git: {error}");
+            Vec::new()
+        })
+    }
+}
+
+impl GitStatus for BlockingGit {
+    fn tracked_files(&self, work_tree: &Path) -> Vec<PathBuf> {
+        self.wait_for(self.git.tracked_files(work_tree))
+    }
+
+    fn ignored_files(&self, work_tree: &Path, files: &[PathBuf]) -> Vec<PathBuf> {
+        let ignored = self.wait_for(self.git.ignored_files(work_tree, files));
+        let paths = ignored.iter().filter_map(|file| file.path.strip_prefix(work_tree).ok());
+        paths.map(Path::to_owned).collect()
     }
 }

@@ -2,6 +2,7 @@
 
 mod branches;
 mod failed_runs;
+mod fresh_clone;
 mod hash_rules;
 mod ignored;
 mod line_endings;

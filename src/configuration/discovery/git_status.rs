@@ -1,0 +1,105 @@
+//! Asks git about lock files, so that a search gives the root modules that a fresh clone has.
+//!
+//! Most searches meet no lock file that raises the question, and then start no process.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
+use std::fmt::Debug;
+use std::path::{Path, PathBuf};
+
+use provender_foundation::fs::{WalkLimits, walk};
+use provender_settings::find_repository_root;
+
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+
+/// For a hidden directory with more entries, asking git is faster than looking for a lock file.
+const MAX_HIDDEN_ENTRIES: usize = 2000;
+
+/// What git says about the files of a work tree. All paths are relative to `work_tree`, which is
+/// canonical. Both methods block the thread, and find nothing if git cannot run.
+pub trait GitStatus: Debug + Send + Sync {
+    /// The files that git tracks.
+    fn tracked_files(&self, work_tree: &Path) -> Vec<PathBuf>;
+
+    /// Those of `files` that `git add` would skip.
+    fn ignored_files(&self, work_tree: &Path, files: &[PathBuf]) -> Vec<PathBuf>;
+}
+
+/// The directories with a lock file that git tracks. Each work tree is listed at most once.
+pub(super) struct TrackedLockDirs<'g> {
+    git: &'g dyn GitStatus,
+    work_trees: BTreeSet<PathBuf>,
+    /// The canonical paths of the directories in `work_trees`.
+    dirs: BTreeSet<PathBuf>,
+}
+
+impl<'g> TrackedLockDirs<'g> {
+    pub(super) fn new(git: &'g dyn GitStatus) -> Self {
+        Self { git, work_trees: BTreeSet::new(), dirs: BTreeSet::new() }
+    }
+
+    /// Whether git tracks a lock file in or below the canonical path `dir`. Blocks the thread.
+    pub(super) fn has_any_below(&mut self, dir: &Path) -> bool {
+        if let Some(work_tree) = find_repository_root(dir, None)
+            && !self.work_trees.contains(&work_tree)
+            && may_have_lock_file(dir)
+        {
+            let files = self.git.tracked_files(&work_tree);
+            let lock_files = files.iter().filter(|file| file.file_name().is_some_and(is_lock_file));
+
+            self.dirs.extend(lock_files.filter_map(|file| Some(work_tree.join(file.parent()?))));
+            self.work_trees.insert(work_tree);
+        }
+
+        self.dirs.range(dir.to_owned()..).next().is_some_and(|next| next.starts_with(dir))
+    }
+
+    /// Whether git tracks a lock file in `dir` itself. Call [`Self::has_any_below`] first.
+    pub(super) fn contains(&self, dir: &Path) -> bool {
+        self.dirs.contains(dir)
+    }
+}
+
+/// Those of the canonical `dirs` whose lock files are all ignored by git. Blocks the thread.
+pub(super) fn dirs_with_ignored_locks(git: &dyn GitStatus, dirs: &[&Path]) -> BTreeSet<PathBuf> {
+    let mut by_work_tree: BTreeMap<PathBuf, Vec<PathBuf>> = BTreeMap::new();
+    for dir in dirs {
+        if let Some(work_tree) = find_repository_root(dir, None)
+            && let Ok(relative) = dir.strip_prefix(&work_tree)
+        {
+            by_work_tree.entry(work_tree).or_default().extend(lock_files(dir, relative));
+        }
+    }
+
+    let mut ignored = BTreeSet::new();
+    for (work_tree, files) in by_work_tree {
+        let files = git.ignored_files(&work_tree, &files);
+        ignored.extend(files.iter().map(|file| work_tree.join(file)));
+    }
+
+    let is_ignored = |dir: &&&Path| lock_files(dir, dir).all(|file| ignored.contains(&file));
+    dirs.iter().filter(is_ignored).map(|dir| dir.to_path_buf()).collect()
+}
+
+pub(super) fn is_lock_file(name: &OsStr) -> bool {
+    name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME
+}
+
+/// The lock files that exist in `dir`, as paths that start with `prefix`.
+fn lock_files(dir: &Path, prefix: &Path) -> impl Iterator<Item = PathBuf> {
+    let names = [LOCK_FILE_NAME, MODULE_LOCK_NAME].into_iter();
+    names.filter(|name| dir.join(name).symlink_metadata().is_ok()).map(|name| prefix.join(name))
+}
+
+/// Whether there is a lock file in or below `dir`, or a quick look cannot rule that out.
+fn may_have_lock_file(dir: &Path) -> bool {
+    let mut entries = walk(dir, WalkLimits::default());
+    for _ in 0..MAX_HIDDEN_ENTRIES {
+        match entries.next() {
+            None => return false,
+            Some(Ok(entry)) if !is_lock_file(entry.file_name()) => {}
+            Some(_) => return true,
+        }
+    }
+    true
+}

@@ -1,0 +1,71 @@
+//! A checkout with leftovers gives the same root modules and versions as a fresh clone, or says so.
+
+use provender_test_support::exit_code;
+use provender_test_support::fixtures::basic::{Fixture, run_line};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE};
+use provender_test_support::fixtures::terragrunt::init_repository;
+use provender_test_support::module::call;
+use provender_test_support::repository::git;
+
+/// Writes a root module that requires `acme/net`, and locks it.
+fn add_locked_root(fixture: &Fixture, dir: &str) {
+    fixture.root_in(dir, [("acme/net", "1.0.0")]);
+    run_line(fixture, &format!("lock -C {dir} --platform {LINUX}")).expect_code(0);
+}
+
+/// The root modules that a search finds.
+fn found_roots(fixture: &Fixture) -> Vec<String> {
+    let result = run_line(fixture, "list --recursive --json").expect_code(0).result();
+
+    let directories = result["directories"].as_array().unwrap().iter();
+    let roots = directories.filter(|dir| dir["role"] == "root");
+    roots.map(|dir| dir["directory"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn hidden_directory_is_a_root_module_if_git_tracks_its_lock_file() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, "");
+    let tracked = [".github/a/.b", ".github/terraform", "infra/.test"];
+    let internal = ["infra/.terraform/modules/a", "infra/.terragrunt-cache/a"];
+    for dir in ["infra", ".scratch", ".github/untracked"].iter().chain(&tracked).chain(&internal) {
+        add_locked_root(&fixture, dir);
+    }
+    fixture.root_in(".github", [("acme/net", "")]);
+    fixture.backend_in(".github");
+
+    for dir in tracked.iter().chain(&internal) {
+        git(&fixture.cx.work_dir(), &["add", "--force", &format!("{dir}/{LOCK_FILE}")]);
+    }
+    assert_eq!(
+        found_roots(&fixture),
+        [".github/a/.b", ".github/terraform", "infra", "infra/.test"]
+    );
+
+    let path = format!(".github/terraform/{LOCK_FILE}");
+    let forged = format!("hashes = [\n    \"h1:{}=\",", "A".repeat(43));
+    fixture.cx.write(&path, fixture.cx.read(&path).replace("hashes = [", &forged));
+    run_line(&fixture, "verify --registry --recursive").expect_code(exit_code::VERIFICATION);
+    run_line(&fixture, "verify --registry --recursive --exclude .github").expect_code(0);
+}
+
+#[test]
+fn ignored_lock_file_makes_no_called_module_a_root_module() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, "");
+    fixture.cx.write("modules/.gitignore", format!("{LOCK_FILE}\n"));
+    for dir in ["modules/called", "modules/tracked", "modules/uncalled", "new"] {
+        add_locked_root(&fixture, dir);
+    }
+    git(&fixture.cx.work_dir(), &["add", "--force", &format!("modules/tracked/{LOCK_FILE}")]);
+
+    let calls = [("a", "../modules/called"), ("b", "../modules/tracked"), ("c", "../new")];
+    fixture.cx.write("prod/main.tf", calls.map(|(name, source)| call(name, source)).concat());
+    fixture.backend_in("prod");
+
+    assert_eq!(found_roots(&fixture), ["modules/tracked", "modules/uncalled", "new", "prod"]);
+
+    // `upgrade` has a search of its own, for the other users of a file.
+    run_line(&fixture, &format!("upgrade -C prod --dry-run --platform {LINUX} {HOST}/acme/net"))
+        .expect_code(0);
+}
