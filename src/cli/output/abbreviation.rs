@@ -98,14 +98,29 @@ fn join_at_most(texts: &[String], limit: usize) -> String {
     if rest.is_empty() { first } else { format!("{first} and {} more", rest.len()) }
 }
 
-/// The names of root modules if they are few and short, or with `-v`; otherwise their number.
+/// The names of root modules if they are few, or with `-v`; otherwise their number.
+pub(super) fn name_or_count_roots(names: &[String]) -> String {
+    if is_shortened(names.len()) { pluralize(names.len(), "root module") } else { names.join(", ") }
+}
+
+/// Like [`name_or_count_roots`], but also counts names that are too long for a summary or a table.
 pub(crate) fn format_roots(names: &[String]) -> String {
-    let list = names.join(", ");
-    if is_verbose() || (names.len() <= MAX_LIST_ITEMS && list.len() <= MAX_ROOT_LIST_LEN) {
-        return list;
+    let text = name_or_count_roots(names);
+    if is_verbose() || text.len() <= MAX_ROOT_LIST_LEN {
+        return text;
     }
 
     pluralize(names.len(), "root module")
+}
+
+/// The end of an error's message that tells how to see the names of all `count` root modules. Empty
+/// if the message has them.
+pub(super) fn omitted_roots_note(count: usize) -> &'static str {
+    if is_shortened(count) { " (`-v` lists them)" } else { "" }
+}
+
+fn is_shortened(count: usize) -> bool {
+    count > MAX_LIST_ITEMS && !is_verbose()
 }
 
 /// Removes the default host from the addresses that start a literal or the text. Commands and
@@ -162,6 +177,7 @@ mod tests {
         assert_eq!(format_list(&names), "a, b, c and 2 more");
         assert_eq!(format_roots(&names[..3]), "a, b, c");
         assert_eq!(format_roots(&names), "5 root modules");
+        assert_eq!(name_or_count_roots(&["x".repeat(31)]), "x".repeat(31));
         assert_eq!(format_roots(&["x".repeat(31)]), "1 root module");
     }
 }

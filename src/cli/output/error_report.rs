@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::{
     UserDisplay,
 };
 
-use crate::output::abbreviation::{format_list, is_verbose, root_module_dir};
+use crate::output::abbreviation::{format_list, is_verbose, omitted_roots_note, root_module_dir};
 use crate::output::hints::hint_text;
 use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
 
@@ -221,7 +221,11 @@ impl ErrorReport {
         };
 
         let names: Vec<_> = roots.iter().map(|root| format!("`{root}`")).collect();
-        report.message = format!("cannot {verb} the root modules {}", format_list(&names));
+        report.message = format!(
+            "cannot {verb} the root modules {}{}",
+            format_list(&names),
+            omitted_roots_note(names.len())
+        );
         report.snippet = None;
 
         // Root modules may share the file that has the error.

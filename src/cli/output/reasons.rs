@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, ReasonKind};
 use provender_foundation::version::VersionSortKey;
 
-use crate::output::abbreviation::{format_list, format_long_list, format_roots, is_verbose};
+use crate::output::abbreviation::{
+    format_list, format_long_list, is_verbose, name_or_count_roots, omitted_roots_note,
+};
 
 /// How many changes of one package are listed without `-v`.
 const MAX_CHANGES: usize = 5;
@@ -36,15 +38,15 @@ pub(super) fn headline(kind: &ReasonKind) -> String {
 /// The end of a headline, which names or counts the distinct `roots`. Empty if there are none.
 pub(super) fn in_roots<'r>(roots: impl Iterator<Item = &'r str>) -> String {
     let roots: BTreeSet<_> = roots.collect();
-    match roots.first() {
-        None => String::new(),
-        Some(only) if roots.len() == 1 => format!(" in `{only}`"),
-        Some(_) => format!(" in {}", describe_roots(&roots)),
+    if roots.is_empty() {
+        return String::new();
     }
+
+    format!(" in {}{}", describe_roots(&roots), omitted_roots_note(roots.len()))
 }
 
 fn describe_roots(roots: &BTreeSet<&str>) -> String {
-    format_roots(&roots.iter().map(|root| format!("`{root}`")).collect::<Vec<_>>())
+    name_or_count_roots(&roots.iter().map(|root| format!("`{root}`")).collect::<Vec<_>>())
 }
 
 /// Formats the details of `errors`, each of which is paired with its root module. A line names its

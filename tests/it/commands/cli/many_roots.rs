@@ -87,7 +87,7 @@ fn errors_that_differ_only_in_the_root_module_are_printed_once() {
     --- stdout
     verified 0 provider packages, 1 failure
     --- stderr
-    error: cannot verify the root modules `accounts/production/app-1`, `accounts/production/app-2`, `accounts/production/app-3` and 2 more
+    error: cannot verify the root modules `accounts/production/app-1`, `accounts/production/app-2`, `accounts/production/app-3` and 2 more (`-v` lists them)
       caused by: the lock file `accounts/production/app-1/.terraform.lock.hcl` does not exist
 
     hint: create it with `provender lock --recursive`, or use `--chdir DIR` to choose the root module's directory

@@ -70,7 +70,7 @@ fn changed_ref_has_one_line_for_any_number_of_calls() {
 code: 11
 --- stdout
 --- stderr
-error: lock files are out of date in 200 root modules
+error: lock files are out of date in 200 root modules (`-v` lists them)
   module `localhost:[PORT]/net` v1 -> v2
 
 hint: run `provender lock --recursive` and commit the result
@@ -467,7 +467,7 @@ fn each_distinct_change_has_a_line_up_to_a_limit() {
     }
 
     assert_snapshot!(run(&fixture, "install --locked -r").stderr, @"
-error: lock files are out of date in 7 root modules
+error: lock files are out of date in 7 root modules (`-v` lists them)
   `registry.example.test/acme/net` 1.0.0 does not match `2.0.2` (in `r2`)
   `registry.example.test/acme/net` 1.0.0 does not match `2.0.4` (in `r4`)
   `registry.example.test/acme/net` 1.0.0 does not match `2.0.6` (in `r6`)

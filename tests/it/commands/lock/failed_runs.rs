@@ -257,3 +257,26 @@ fn upgrade_fails_only_if_a_plain_mirror_lacks_the_platform_of_this_machine() {
         assert_eq!(fixture.lock_file().unwrap().contains("1.1.0"), code == 0);
     }
 }
+
+#[test]
+fn error_names_up_to_three_root_modules_and_else_the_option_that_does() {
+    let fixture = Fixture::standard();
+    let check = |more: &[&str]| {
+        let arguments = ["lock", "--check", "--recursive", "--platform", LINUX];
+        fixture.cx.run(arguments.iter().chain(more)).expect_code(exit_code::DIFFERENCE).stderr
+    };
+    let dirs = ["preview", "production", "staging", "test"]
+        .map(|name| format!("terraform/environments/{name}"));
+
+    for dir in &dirs[..3] {
+        fixture.root_in(dir, [("acme/net", "")]);
+    }
+    let three = check(&[]);
+    fixture.root_in(&dirs[3], [("acme/net", "")]);
+    let four = check(&[]);
+    let verbose = check(&["-v"]);
+
+    assert!(dirs[..3].iter().all(|dir| three.contains(dir)) && !three.contains("`-v`"), "{three}");
+    assert!(four.contains("in 4 root modules (`-v` lists them)"), "{four}");
+    assert!(dirs.iter().all(|dir| verbose.contains(&format!("`{dir}`"))), "{verbose}");
+}
