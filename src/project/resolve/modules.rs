@@ -20,7 +20,7 @@ use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleResolver,
     ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver,
     check_directory, check_downloaded, check_files, find_counterpart_entry, find_entry_of_source,
-    find_lock_entry, pins_package, visit_modules,
+    find_lock_entry, pins_package, prerelease_syntax, visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
@@ -263,6 +263,27 @@ impl<'t> ModuleTree<'t> {
         self.modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source).then_some(record)
     }
 
+    /// The version that a fresh `init` selects, if `job` has kept an older one because that is
+    /// installed. Makes no request, since keeping a version has needed the list of all.
+    async fn find_newer_version(&self, job: &ModuleJob) -> Option<ModuleVersion> {
+        let ModuleSource::Registry(module) = &job.call.source else { return None };
+        let installed = job.preferred.as_ref()?;
+        if job.previous.is_some() || job.version.as_ref() != Some(installed) {
+            return None;
+        }
+
+        let loader = self.reading.loader;
+        let resolver = loader.resolver();
+        let available = resolver.available_versions(&module.addr, loader.offline_versions()).await;
+        let mut available = Vec::clone(&*available.ok()?);
+        available
+            .retain(|version| resolver.policy.rules.check_module(&module.addr, version).is_ok());
+
+        let constraints = job.call.constraints.clone().unwrap_or_default();
+        let newest = constraints.select(&available, prerelease_syntax(self.root.tool))?;
+        newest.cmp_precedence(installed).is_gt().then(|| newest.clone())
+    }
+
     fn add_call(&mut self, job: ModuleJob, package: CallPackage) {
         let ModuleJob { call, version, locked, .. } = job;
         let locked_commit = locked.and_then(|locked| locked.identity.commit().cloned());
@@ -278,7 +299,7 @@ impl<'t> ModuleTree<'t> {
 
         self.calls.insert(
             call.key.clone(),
-            ResolvedCall { call, version, installed, package, locked_commit },
+            ResolvedCall { call, version, installed, newer: None, package, locked_commit },
         );
     }
 
@@ -366,7 +387,11 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
 
     async fn record(&mut self, job: ModuleJob, result: ModuleResult) {
         if let Ok(tree) = &mut self.trees[job.tree_index] {
+            let key = job.call.key.clone();
+            let newer = tree.find_newer_version(&job).await;
+
             tree.record(job, result);
+            tree.calls.entry(key).and_modify(|called| called.newer = newer);
         }
     }
 }

@@ -73,6 +73,8 @@ pub struct ResolvedCall {
     pub version: Option<ModuleVersion>,
     /// The version that is installed from the same source, even if the call no longer allows it.
     pub(crate) installed: Option<ModuleVersion>,
+    /// The version that a fresh `init` selects, if the call has kept an older, installed one.
+    pub(crate) newer: Option<ModuleVersion>,
     pub package: CallPackage,
     /// The commit of the lock entry that the call has used.
     pub locked_commit: Option<CommitId>,

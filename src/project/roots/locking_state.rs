@@ -9,7 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use provender_configuration::RootModuleKind;
-use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLock, ProviderLocks};
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
+};
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, ErrorScope, Hint, LockSuggestion, Suggestion, hint,
@@ -513,8 +515,37 @@ fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> 
 /// Reports the changes to lock files that the user should check.
 pub(crate) fn report_written_locks(states: &[&LockingState<'_>]) {
     report_moves(states.iter().copied().filter(|state| state.changes_files()));
+    note_older_installed_modules(states);
     warn_about_lost_platforms(states);
     warn_about_unattributed_hashes(states);
+}
+
+/// Names the new module entries that have the installed version, although a fresh `init` selects a
+/// newer one. Colleagues and CI may have deployed that one, and would now go back.
+fn note_older_installed_modules(states: &[&LockingState<'_>]) {
+    let Some(first) = states.first() else { return };
+
+    let mut notes = Vec::new();
+    for state in states {
+        if !state.results.borrow().summary.written_lock_files.contains(&MODULE_LOCK_NAME) {
+            continue;
+        }
+
+        for (key, called) in state.resolved.calls() {
+            let (Some(locked), Some(newer)) = (&called.version, &called.newer) else { continue };
+            let source = called.call.source.id();
+
+            let note = hint!(
+                "note: locked the installed `{source}` {locked}, but a fresh `init` selects {newer}"
+            );
+            let upgrade = hint!("to lock that, run ", Suggestion::relock(key.address()));
+            notes.push(note.and(upgrade).for_roots(state.root.name.as_deref()));
+        }
+    }
+
+    for note in Hint::merge(notes) {
+        first.options.reporter.suggest(&note);
+    }
 }
 
 /// Warns once for each release with a locked hash that matches no known package. The hash may be

@@ -76,7 +76,14 @@ fn call_module(root: &mut ResolvedRoot, key: &str, version: &str) {
     let package = CallPackage::Hashed(module_entry(version));
     root.calls.insert(
         key,
-        ResolvedCall { call, version: None, installed: None, package, locked_commit: None },
+        ResolvedCall {
+            call,
+            version: None,
+            installed: None,
+            newer: None,
+            package,
+            locked_commit: None,
+        },
     );
 }
 

@@ -297,7 +297,8 @@ impl ModuleVisitor for LockedPackageLoader<'_> {
             }
         };
 
-        let module = ResolvedCall { call, version, installed: None, package, locked_commit };
+        let module =
+            ResolvedCall { call, version, installed: None, newer: None, package, locked_commit };
         self.required_packages[tree_index].modules.push(module);
     }
 }

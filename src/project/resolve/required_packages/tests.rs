@@ -52,8 +52,14 @@ fn call(root: &mut ResolvedRoot, key: &str, constraints: &str) {
     call.key = key.parse().unwrap();
 
     let package = CallPackage::Installed;
-    let called =
-        ResolvedCall { call, version: None, installed: None, package, locked_commit: None };
+    let called = ResolvedCall {
+        call,
+        version: None,
+        installed: None,
+        newer: None,
+        package,
+        locked_commit: None,
+    };
     root.calls.insert(key.parse().unwrap(), called);
 }
 

@@ -2,8 +2,10 @@
 
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_line};
-use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MODULE_LOCK};
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::fixtures::terragrunt::init_repository;
+use provender_test_support::fixtures::upgrade::{constrained_module_call, publish_module_releases};
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
 
@@ -68,4 +70,26 @@ fn ignored_lock_file_makes_no_called_module_a_root_module() {
     // `upgrade` has a search of its own, for the other users of a file.
     run_line(&fixture, &format!("upgrade -C prod --dry-run --platform {LINUX} {HOST}/acme/net"))
         .expect_code(0);
+}
+
+#[test]
+fn first_entry_of_an_older_installed_module_gets_a_note() {
+    let fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", constrained_module_call("\"~> 1.0\""));
+    fixture.install([]).expect_code(0);
+    publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("1.5.0", ""), ("2.0.0", "")]);
+    let lock = |more: &str| run_line(&fixture, &format!("lock --platform {LINUX}{more}"));
+
+    let first = lock("").expect_code(0);
+    let second = lock("").expect_code(0);
+
+    let note = format!(
+        "note: locked the installed `{HOST}/acme/far/any` 1.0.0, but a fresh `init` selects 1.5.0; \
+         to lock that, run `provender lock --upgrade module.far`"
+    );
+    assert!(first.stderr.contains(&note), "{first}");
+    assert!(!second.stderr.contains("1.5.0"), "{second}");
+
+    lock(" --upgrade module.far").expect_code(0);
+    assert!(fixture.cx.read(MODULE_LOCK).contains("1.5.0"));
 }
