@@ -71,6 +71,7 @@ impl Serialize for HeldBackRelease {
             UpgradeBlocker::TooNew { until } => *until,
             UpgradeBlocker::UnknownConstraints
             | UpgradeBlocker::InFile { .. }
+            | UpgradeBlocker::Conflict(_)
             | UpgradeBlocker::Other(_) => None,
         };
 

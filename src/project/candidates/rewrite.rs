@@ -21,6 +21,16 @@ pub(super) fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: Uppe
     terms.collect::<Vec<_>>().join(",")
 }
 
+/// The constraint `text` with `< limit` in place of its own upper bounds, which must be higher.
+pub(super) fn with_upper_bound(text: &str, limit: &ModuleVersion) -> String {
+    let is_upper_bound =
+        |term: &str| split_term(term).is_some_and(|(operator, ..)| operator.starts_with('<'));
+
+    let bound = format!("< {limit}");
+    let terms = text.split(',').map(str::trim).filter(|term| !is_upper_bound(term));
+    terms.chain([bound.as_str()]).collect::<Vec<_>>().join(", ")
+}
+
 /// The highest version that `text` names as a minimum.
 pub(super) fn lower_bound(text: &str) -> Option<ModuleVersion> {
     let terms = text.split(',').filter_map(split_term);
@@ -72,6 +82,17 @@ fn new_number(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn upper_bound_replaces_a_higher_one() {
+        for (text, expected) in [
+            ("~> 2.0", "~> 2.0, < 2.1.0"),
+            (">= 1.0, < 3.0", ">= 1.0, < 2.1.0"),
+            ("<= 2.5,!= 1.2", "!= 1.2, < 2.1.0"),
+        ] {
+            assert_eq!(with_upper_bound(text, &"2.1.0".parse().unwrap()), expected);
+        }
+    }
 
     #[test]
     fn constraint_keeps_its_style() {

@@ -21,7 +21,7 @@ use crate::candidates::dependency::{
 };
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
-use crate::candidates::rewrite::{UpperBounds, rewrite_constraint};
+use crate::candidates::rewrite::{UpperBounds, rewrite_constraint, with_upper_bound};
 use crate::resolve::{downgrade_error, lock_again, unknown_constraints_hint};
 
 /// Why a release cannot be taken.
@@ -39,6 +39,9 @@ pub enum UpgradeBlocker {
         /// The text, which names the file.
         reason: String,
     },
+    /// The module's requirements conflict with the rest of the configuration, so that `init` would
+    /// fail with it. Worded like [`Self::Other`].
+    Conflict(String),
     /// Any other reason, worded to follow "it is held back: ".
     Other(String),
 }
@@ -53,7 +56,7 @@ impl UpgradeBlocker {
         match self {
             Self::TooNew { .. } => "it is too new",
             Self::UnknownConstraints => "an unresolved part may exclude it",
-            Self::InFile { reason, .. } | Self::Other(reason) => reason,
+            Self::InFile { reason, .. } | Self::Conflict(reason) | Self::Other(reason) => reason,
         }
     }
 
@@ -103,8 +106,9 @@ pub(super) fn choose_all(choices: &mut [&mut UpgradeChoice]) {
         if let Some(release) = choice.release.clone()
             && !choice.stays_at(&release)
         {
+            let conflict = choice.next_conflict(&release).cloned();
             for index in 0..choice.constraints.len() {
-                choice.edit(index, &release);
+                choice.edit(index, &release, conflict.as_ref());
             }
         }
     }
@@ -207,10 +211,30 @@ impl UpgradeChoice {
         self.dependency.keepable(&self.constraints) == Some(release)
     }
 
+    /// The oldest release after `release` that is held back for a conflict. Prereleases do not
+    /// count, since no range allows them.
+    fn next_conflict(&self, release: &Release) -> Option<&Release> {
+        self.rejections.releases.iter().find_map(|(other, blocker)| {
+            let is_conflict = matches!(blocker, UpgradeBlocker::Conflict(_));
+            (is_conflict && other > release && !other.version.is_prerelease()).then_some(other)
+        })
+    }
+
     /// Records the edits that move one constraint to `release`. Returns its new text.
-    fn edit(&mut self, index: usize, release: &Release) -> String {
+    ///
+    /// A new text excludes the release `conflict`, because a plain `init` ignores the module lock,
+    /// and takes the newest release that the text allows.
+    fn edit(&mut self, index: usize, release: &Release, conflict: Option<&Release>) -> String {
         let constraint = &self.constraints[index];
-        let text = self.dependency.rewrite(constraint, release);
+        let mut text = self.dependency.rewrite(constraint, release);
+
+        if let Some(conflict) = conflict
+            && text != constraint.text
+            && matches!(release.kind, ReleaseKind::Module)
+            && self.dependency.parse([&text]).allows(conflict)
+        {
+            text = with_upper_bound(&text, &conflict.version);
+        }
 
         if let Some(spans) = constraint.spans()
             && text != constraint.text

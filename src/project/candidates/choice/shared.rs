@@ -28,8 +28,18 @@ pub(super) fn move_shared_constraints(choices: &mut [&mut UpgradeChoice]) {
         let members: Vec<&UpgradeChoice> = group.iter().map(|index| &*choices[*index]).collect();
         let releases = common_releases(&members).unwrap_or_default();
 
+        // All members write the same text, so each has to exclude the conflicts of the others.
+        let pairs = members.iter().zip(&releases);
+        let conflict = pairs.filter_map(|(member, release)| member.next_conflict(release)).min();
+        let conflict = conflict.cloned();
+
         for (position, index) in group.into_iter().enumerate() {
-            move_constraints(choices[index], &spans[index], releases.get(position));
+            move_constraints(
+                choices[index],
+                &spans[index],
+                releases.get(position),
+                conflict.as_ref(),
+            );
         }
     }
 }
@@ -89,6 +99,7 @@ fn move_constraints(
     choice: &mut UpgradeChoice,
     shared: &BTreeSet<TextSpan>,
     release: Option<&Release>,
+    conflict: Option<&Release>,
 ) {
     for index in 0..choice.constraints.len() {
         let spans = choice.constraints[index].spans();
@@ -98,7 +109,7 @@ fn move_constraints(
         let reason = format!("another root module or call that uses `{file}` does not take it");
 
         if let Some(release) = release {
-            choice.constraints[index].text = choice.edit(index, release);
+            choice.constraints[index].text = choice.edit(index, release, conflict);
         }
         choice.constraints[index].access = Editability::ReadOnly(UpgradeBlocker::Other(reason));
     }

@@ -292,7 +292,8 @@ impl<'r> UpgradePlan<'r> {
 
         let mut has_rejected = false;
         for Conflict { call, reason } in conflicts {
-            has_rejected |= self.reject(&DependencyId::Call(call), UpgradeBlocker::Other(reason));
+            has_rejected |=
+                self.reject(&DependencyId::Call(call), UpgradeBlocker::Conflict(reason));
         }
         has_rejected
     }

@@ -220,6 +220,32 @@ fn named_module_is_held_back_by_a_pinned_provider() {
     assert_eq!(fixture.cx.read("main.tf"), text);
 }
 
+/// A plain `init` takes the newest release that a constraint allows, whatever the module lock says.
+#[test]
+fn new_module_constraint_excludes_a_release_with_a_conflict() {
+    let fixture = with_module("");
+    let needs = |constraint| required_providers([("acme/net", constraint)]);
+    let releases = [("1.0.0", &*needs("")), ("2.0.0", &needs("")), ("2.1.0", &needs(">= 1.2"))];
+    publish_module_releases(&fixture, "far", &releases);
+
+    // Only `a` has the conflict, but both root modules use the same call.
+    fixture.cx.write(".git/HEAD", "");
+    fixture.cx.write("shared/main.tf", constrained_module_call("\"~> 1.0\""));
+    fixture.cx.write("a/main.tf", needs("1.0.0") + &call("shared", "../shared"));
+    fixture.cx.write("b/main.tf", call("shared", "../shared"));
+    fixture.cx.write("c/main.tf", needs("1.0.0") + &constrained_module_call("\">= 1.0, < 2.0\""));
+    fixture.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
+
+    run_upgrade(&fixture, &["--recursive", "--major", &format!("{HOST}/acme/far/any")])
+        .expect_code(0);
+
+    assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"~> 2.0, < 2.1.0\""));
+    assert!(fixture.cx.read("c/main.tf").contains("\">= 1.0, < 2.1.0\""));
+
+    run_upgrade(&fixture, &["--recursive", "--major"]).expect_code(0);
+    assert!(fixture.cx.read("shared/main.tf").contains("~> 2.1"));
+}
+
 #[test]
 fn conflict_with_a_named_version_lists_only_what_excludes_it() {
     let fixture = with_module("< 1.2");
