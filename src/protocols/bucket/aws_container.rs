@@ -1,27 +1,41 @@
-//! The variables by which a container gets AWS credentials.
+//! Gets AWS credentials from the endpoint that the variables of a container name.
 //!
-//! The AWS SDK reads them itself. It panics for some malformed URLs, and its errors quote the token.
+//! The AWS SDK has such a provider, but that reads the variables of the process itself. It takes an
+//! empty one for a set one, panics for some malformed URLs, and quotes the token in its errors.
+//!
+//! Specification: <https://docs.aws.amazon.com/sdkref/latest/guide/feature-container-credentials.html>
 
 use std::path::PathBuf;
+use std::time::SystemTime;
+
+use aws_credential_types::Credentials;
+use aws_credential_types::provider::error::CredentialsError;
+use aws_credential_types::provider::{ProvideCredentials, future};
+use aws_smithy_runtime_api::box_error::BoxError;
+use jiff::Timestamp;
+use serde::Deserialize;
+use url::Url;
 
 use provender_foundation::fs;
-use provender_foundation::secret::{Secret, redact_ranges};
+use provender_foundation::secret::Secret;
 use provender_settings::{Environment, environment};
 
+use crate::bucket::connector::check_metadata_access;
 use crate::bucket::location::is_endpoint_url;
+use crate::http::{Client, DocumentRequest, RetryPolicy};
 
-/// The size limit for the file with the token, far above any real one.
-const MAX_TOKEN_BYTES: u64 = 1 << 20;
+/// The size limit for the file with the token and for the response, far above any real one.
+const MAX_BYTES: u64 = 1 << 20;
 
 /// The endpoint to which a relative URI refers.
 const ECS_ENDPOINT: &str = "http://169.254.170.2";
 
-/// The container's variables, as far as they are needed to check them and to mask errors.
+/// The container's variables. Empty ones count as unset, as they do for the tools.
 #[derive(Debug, Clone)]
 pub(super) struct ContainerSettings {
-    /// Why the endpoint in the variables cannot be used.
-    problem: Option<&'static str>,
-    token: Secret,
+    /// The endpoint, or why the variables name none that can be used. `None` if neither is set.
+    url: Option<Result<Url, &'static str>>,
+    token: Option<Secret>,
     token_file: Option<PathBuf>,
 }
 
@@ -29,47 +43,103 @@ impl ContainerSettings {
     pub(super) fn new(environment: &Environment) -> Self {
         let relative = environment.non_empty(environment::AWS_CONTAINER_CREDENTIALS_RELATIVE_URI);
         let full = environment.non_empty(environment::AWS_CONTAINER_CREDENTIALS_FULL_URI);
-        let is_path =
-            |path: &str| path.starts_with('/') && is_endpoint_url(&format!("{ECS_ENDPOINT}{path}"));
-
-        // The relative URI takes precedence.
-        let problem = match (relative, full) {
-            (Some(path), _) if !is_path(path.trim()) => Some(
-                "`AWS_CONTAINER_CREDENTIALS_RELATIVE_URI` is not a path such as `/v2/credentials`",
-            ),
-            (None, Some(url)) if !is_endpoint_url(url.trim()) => Some(
-                "`AWS_CONTAINER_CREDENTIALS_FULL_URI` is not a URL such as `http://127.0.0.1/key`",
-            ),
-            (_, _) => None,
-        };
-
-        let token = environment.get(environment::AWS_CONTAINER_AUTHORIZATION_TOKEN);
+        let token = environment.non_empty(environment::AWS_CONTAINER_AUTHORIZATION_TOKEN);
         let token_file = environment.non_empty(environment::AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE);
+
         Self {
-            problem,
-            token: Secret::new(token.unwrap_or_default()),
+            // The relative URI takes precedence.
+            url: relative.map(parse_relative_uri).or_else(|| full.map(parse_full_uri)),
+            token: token.map(Secret::new),
             token_file: token_file.map(PathBuf::from),
         }
     }
 
-    /// Fails if the variables name an endpoint that is not a URL.
-    pub(super) fn check_urls(&self) -> Result<(), &'static str> {
-        self.problem.map_or(Ok(()), Err)
+    /// Whether a variable names an endpoint, whether that is valid or not.
+    pub(super) fn has_endpoint(&self) -> bool {
+        self.url.is_some()
     }
 
-    /// Masks the token of the variable and that of the file in `message` (promise 5). The file is
-    /// read only now, because its token changes while a server runs. Blocks the thread.
-    pub(super) fn redact(&self, message: &str) -> String {
-        let file =
-            self.token_file.as_ref().and_then(|file| fs::read_capped(file, MAX_TOKEN_BYTES).ok());
-        let from_file = String::from_utf8_lossy(&file.unwrap_or_default()).into_owned();
+    /// The value of the `Authorization` header. The file is read for each request, because its token
+    /// changes while a server runs. Blocks the thread.
+    fn read_token(&self) -> Result<Option<Secret>, BoxError> {
+        let Some(file) = &self.token_file else { return Ok(self.token.clone()) };
+        Ok(Some(Secret::new(String::from_utf8_lossy(&fs::read_capped(file, MAX_BYTES)?))))
+    }
+}
 
-        let mut message = message.to_owned();
-        for token in [self.token.expose(), &from_file] {
-            // A message has spaces in place of control characters, and masking skips both.
-            let token = Secret::new(token.trim().replace(char::is_control, ""));
-            message = redact_ranges(&message, token.find_ranges(&message));
+fn parse_relative_uri(path: &str) -> Result<Url, &'static str> {
+    let path = path.trim();
+    match parse_full_uri(&format!("{ECS_ENDPOINT}{path}")) {
+        Ok(url) if path.starts_with('/') => Ok(url),
+        Ok(_) | Err(_) => {
+            Err("`AWS_CONTAINER_CREDENTIALS_RELATIVE_URI` is not a path such as `/v2/credentials`")
         }
-        message
+    }
+}
+
+fn parse_full_uri(text: &str) -> Result<Url, &'static str> {
+    match text.trim().parse() {
+        Ok(url) if is_endpoint_url(text.trim()) => Ok(url),
+        Ok(_) | Err(_) => {
+            Err("`AWS_CONTAINER_CREDENTIALS_FULL_URI` is not a URL such as `http://127.0.0.1/key`")
+        }
+    }
+}
+
+/// The response of the endpoint.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct CredentialsDocument {
+    access_key_id: String,
+    secret_access_key: String,
+    token: Option<String>,
+    expiration: Option<Timestamp>,
+}
+
+/// Gets the container's credentials, as a login of its own or for a profile's `credential_source`.
+#[derive(Debug)]
+pub(super) struct ContainerCredentials {
+    pub(super) settings: ContainerSettings,
+    pub(super) http: Client,
+}
+
+impl ContainerCredentials {
+    /// No error quotes the response, which may have the token or a key (promise 5).
+    async fn fetch(&self) -> Result<Credentials, BoxError> {
+        let url =
+            self.settings.url.clone().ok_or("no variable names the container's endpoint")??;
+        check_metadata_access(&self.http, &url)?;
+
+        let token = self.settings.read_token()?;
+        let header = token.map(|token| ("authorization", token.expose().to_owned()));
+        let request = DocumentRequest {
+            headers: header.into_iter().collect(),
+            max_redirects: 0,
+            retry: RetryPolicy::new(2),
+            ..DocumentRequest::new(url, MAX_BYTES)
+        };
+
+        let response = self.http.get(&request).await?;
+        if !response.is_success() {
+            return Err(format!("the endpoint responds with status {}", response.status).into());
+        }
+        let Ok(document) = serde_json::from_slice::<CredentialsDocument>(&response.body) else {
+            return Err("the response of the endpoint has no valid key".into());
+        };
+
+        let CredentialsDocument { access_key_id, secret_access_key, token, expiration } = document;
+        let expiration = expiration.map(SystemTime::try_from).transpose()?;
+        Ok(Credentials::new(access_key_id, secret_access_key, token, expiration, "container"))
+    }
+}
+
+impl ProvideCredentials for ContainerCredentials {
+    fn provide_credentials<'a>(&'a self) -> future::ProvideCredentials<'a>
+    where
+        Self: 'a,
+    {
+        future::ProvideCredentials::new(async {
+            self.fetch().await.map_err(CredentialsError::provider_error)
+        })
     }
 }

@@ -1,5 +1,5 @@
-//! Gets credentials from the AWS SDK: those of a profile (a key, `credential_process`, a role or
-//! SSO), or those of a container. The SDK's requests go through our client.
+//! Gets the credentials of a profile (a key, `credential_process`, a role or SSO) from the AWS SDK,
+//! or those of a container. The SDK's requests go through our client.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -8,7 +8,6 @@ use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use aws_config::Region;
-use aws_config::ecs::EcsCredentialsProvider;
 use aws_config::profile::ProfileFileCredentialsProvider;
 use aws_config::provider_config::ProviderConfig;
 use aws_credential_types::Credentials;
@@ -25,9 +24,9 @@ use object_store::aws::AwsCredential;
 use tokio::sync::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_settings::{Environment, environment};
+use provender_settings::Environment;
 
-use crate::bucket::aws_container::ContainerSettings;
+use crate::bucket::aws_container::{ContainerCredentials, ContainerSettings};
 use crate::bucket::aws_profile::{DEFAULT_REGION, ProfileLogin, has_aws_credential_variables};
 use crate::bucket::connector::send_login_request;
 use crate::http::{Client, HttpError, SpecifiedBy};
@@ -50,52 +49,45 @@ static CACHE: Mutex<BTreeMap<(Option<String>, bool), Credentials>> =
 #[derive(Debug, Clone)]
 pub(super) enum AwsLogin {
     Profile(ProfileLogin),
-    /// The endpoint in `AWS_CONTAINER_CREDENTIALS_FULL_URI`.
+    /// The endpoint in `AWS_CONTAINER_CREDENTIALS_RELATIVE_URI` or `_FULL_URI`.
     Container(ContainerSettings),
 }
 
 impl AwsLogin {
-    /// The login of a container with a full URI. `object_store` would ignore that endpoint without a
-    /// token file, and panic for a token that it cannot send.
+    /// The login of a container. `object_store` would ignore a full URI without a token file, and
+    /// panic for a token that it cannot send.
     ///
     /// `None` if the environment has a key or a web identity, which take precedence.
     pub(super) fn for_container(environment: &Environment) -> Option<Self> {
-        environment.non_empty(environment::AWS_CONTAINER_CREDENTIALS_FULL_URI)?;
-
-        let has_other_login = has_aws_credential_variables(environment);
-        (!has_other_login).then(|| Self::Container(ContainerSettings::new(environment)))
+        let settings = ContainerSettings::new(environment);
+        let is_used = settings.has_endpoint() && !has_aws_credential_variables(environment);
+        is_used.then_some(Self::Container(settings))
     }
 
-    /// The settings of the container, which a profile may use through `credential_source`.
-    fn container(&self) -> &ContainerSettings {
-        match self {
-            Self::Profile(login) => &login.container,
-            Self::Container(container) => container,
-        }
-    }
+    fn provider(&self, config: ProviderConfig, http: &Client) -> SharedCredentialsProvider {
+        let from_container = |settings| ContainerCredentials { settings, http: http.clone() };
 
-    fn provider(&self, config: ProviderConfig) -> SharedCredentialsProvider {
         match self.clone() {
-            Self::Profile(ProfileLogin { name, files, region, .. }) => {
+            Self::Profile(ProfileLogin { name, files, region, container }) => {
                 tracing::info!("getting credentials for the AWS profile `{name}`");
                 let region = region.map_or(Region::from_static(DEFAULT_REGION), Region::new);
                 let builder = ProfileFileCredentialsProvider::builder()
                     .configure(&config.with_region(Some(region)))
+                    .with_custom_provider("EcsContainer", from_container(container))
                     .profile_files(files)
                     .profile_name(name);
                 SharedCredentialsProvider::new(builder.build())
             }
-            Self::Container(_) => {
+            Self::Container(settings) => {
                 tracing::info!("getting the container's AWS credentials");
-                let builder = EcsCredentialsProvider::builder().configure(&config);
-                SharedCredentialsProvider::new(builder.build())
+                SharedCredentialsProvider::new(from_container(settings))
             }
         }
     }
 
     /// The error for a login that has failed because of `source`.
     fn error(&self, source: &BoxError) -> Diagnostic {
-        let cause = self.container().redact(&describe_sdk_error(&**source));
+        let cause = describe_sdk_error(&**source);
 
         match self {
             // The hint says `NAME`, because the profile's name may come from an untrusted module
@@ -105,7 +97,7 @@ impl AwsLogin {
                 .hint("test the profile with `aws sts get-caller-identity --profile NAME`; for SSO, run `aws sso login --profile NAME`"),
             Self::Container(_) => ErrorKind::Authentication
                 .error(format!("cannot get the container's AWS credentials: {cause}"))
-                .hint("check `AWS_CONTAINER_CREDENTIALS_FULL_URI` and the token in `AWS_CONTAINER_AUTHORIZATION_TOKEN` or its file, or unset them to use the machine's role"),
+                .hint("check the variables that start with `AWS_CONTAINER_`, or unset them to use the machine's role"),
         }
     }
 }
@@ -166,12 +158,10 @@ impl SdkCredentials {
     }
 
     async fn log_in(&self) -> Result<Credentials, BoxError> {
-        self.login.container().check_urls()?;
-
         let connector = SharedHttpConnector::new(SdkConnector(self.http.clone()));
         let config = ProviderConfig::without_region()
             .with_http_client(http_client_fn(move |_, _| connector.clone()));
-        let provider = self.login.provider(config);
+        let provider = self.login.provider(config, &self.http);
         let credentials =
             tokio::time::timeout(LOGIN_TIMEOUT, provider.provide_credentials()).await??;
 

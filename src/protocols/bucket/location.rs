@@ -16,7 +16,6 @@ use url::{Host, Url};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
-use crate::bucket::aws_container::ContainerSettings;
 use crate::bucket::aws_credentials::{AwsLogin, SdkCredentials};
 use crate::bucket::aws_profile::AwsProfile;
 use crate::bucket::connector::BucketConnector;
@@ -75,9 +74,7 @@ impl BucketSettings {
             BucketKind::S3 => {
                 let settings = settings.with_profile(AwsProfile::selected(environment).await?);
                 let aws_login = settings.aws_login.or_else(|| AwsLogin::for_container(environment));
-                if aws_login.is_none() {
-                    check_aws_login_variables(environment)?;
-                }
+                check_web_identity(environment)?;
                 Self { aws_login, ..settings }
             }
             BucketKind::Google => {
@@ -312,25 +309,19 @@ pub(super) fn is_endpoint_url(text: &str) -> bool {
     text.chars().all(is_url_char) && text.parse::<Url>().is_ok_and(|url| url.has_host())
 }
 
-/// Refuses the variables of a login that `object_store` would take up by itself, if they are wrong.
-/// It would panic, or sign with the role of the instance, which is another identity.
-fn check_aws_login_variables(environment: &Environment) -> Result<(), Diagnostic> {
+/// Refuses a web identity without a role. `object_store` would sign with the role of the instance,
+/// which is another identity.
+fn check_web_identity(environment: &Environment) -> Result<(), Diagnostic> {
     let is_set = |name| environment.non_empty(name).is_some();
-    if is_set(environment::AWS_ACCESS_KEY_ID) {
+    let is_used =
+        is_set(environment::AWS_WEB_IDENTITY_TOKEN_FILE) && !is_set(environment::AWS_ACCESS_KEY_ID);
+    if !is_used || is_set(environment::AWS_ROLE_ARN) {
         return Ok(());
     }
 
-    let result = if !is_set(environment::AWS_WEB_IDENTITY_TOKEN_FILE) {
-        ContainerSettings::new(environment).check_urls()
-    } else if is_set(environment::AWS_ROLE_ARN) {
-        Ok(())
-    } else {
-        Err("`AWS_WEB_IDENTITY_TOKEN_FILE` is set, but `AWS_ROLE_ARN` is not")
-    };
-    result.map_err(|problem| {
-        let hint = "correct the variables, or unset them to use the machine's role";
-        ErrorKind::Authentication.error(problem).hint(hint)
-    })
+    Err(ErrorKind::Authentication
+        .error("`AWS_WEB_IDENTITY_TOKEN_FILE` is set, but `AWS_ROLE_ARN` is not")
+        .hint("correct the variables, or unset them to use the machine's role"))
 }
 
 /// Few retries, so that an unreachable server is reported after a few seconds.

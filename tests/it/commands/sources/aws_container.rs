@@ -117,6 +117,28 @@ fn key_and_profile_take_precedence() {
 }
 
 #[test]
+fn variable_that_the_login_does_not_use_stops_nobody() {
+    for name in ["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", TOKEN_FILE_VARIABLE] {
+        let mut container = ContainerFixture::new();
+        container.fixture.cx.env(name, "");
+
+        container.install().expect_code(0);
+
+        assert_eq!(access_keys(&container.bucket.server), ["container"], "{name}");
+    }
+
+    let mut container = ContainerFixture::new();
+    let profile = "[default]\naws_access_key_id = own\naws_secret_access_key = hunter2\n";
+    let file = container.fixture.cx.write("credentials", profile);
+    container.fixture.cx.env("AWS_SHARED_CREDENTIALS_FILE", file);
+    container.fixture.cx.env("AWS_CONTAINER_CREDENTIALS_FULL_URI", "localhost:1338/key");
+
+    container.install().expect_code(0);
+
+    assert_eq!(access_keys(&container.bucket.server), ["own"]);
+}
+
+#[test]
 fn bucket_that_a_registry_names_gets_the_role_only_if_it_is_allowed() {
     for (is_allowed, key) in [(false, ""), (true, "container")] {
         let ContainerFixture { fixture, bucket, endpoint, .. } = &ContainerFixture::new();
