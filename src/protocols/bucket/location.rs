@@ -1,5 +1,6 @@
 //! The URL of a bucket, and how to open it with the endpoint and credentials from the environment.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
 use std::str::FromStr;
@@ -56,8 +57,8 @@ pub enum BucketLocationError {
 /// The endpoint, region and credentials for a bucket.
 #[derive(Default)]
 pub struct BucketSettings {
-    /// Variables such as `AWS_REGION`, with upper-case names. Later ones take precedence.
-    variables: Vec<(String, String)>,
+    /// Variables such as `AWS_REGION`, with upper-case names.
+    variables: BTreeMap<String, String>,
     aws_login: Option<AwsLogin>,
     google_login: Option<Arc<GoogleLogin>>,
 }
@@ -94,7 +95,7 @@ impl BucketSettings {
             // A secret that comes from a file often ends with a line break.
             let value = value.trim();
             if !value.is_empty() {
-                self.variables.push((name.to_uppercase(), value.to_owned()));
+                self.variables.insert(name.to_uppercase(), value.to_owned());
             }
         }
         self
@@ -109,8 +110,8 @@ impl BucketSettings {
 
     /// The client for a store of this kind, and for its logins.
     fn client(&self, kind: BucketKind, http: &Client) -> object_store::Result<Client> {
-        let bundle = self.variables.iter().rfind(|(name, _)| name == environment::AWS_CA_BUNDLE);
-        let (BucketKind::S3, Some((_, path))) = (kind, bundle) else {
+        let bundle = self.variables.get(environment::AWS_CA_BUNDLE);
+        let (BucketKind::S3, Some(path)) = (kind, bundle) else {
             return Ok(http.clone());
         };
 
@@ -124,10 +125,13 @@ impl BucketSettings {
     }
 
     /// The variables that start with `prefix` and that the library knows as configuration keys.
-    /// Fails if a variable with this prefix is invalid.
+    /// Fails if one that is used is invalid.
     fn options<K: FromStr>(&self, prefix: &str) -> object_store::Result<Vec<(K, &str)>> {
         let mut options = Vec::new();
-        for (name, value) in self.variables.iter().filter(|(name, _)| name.starts_with(prefix)) {
+        for (name, value) in &self.variables {
+            if !name.starts_with(prefix) || self.is_unused(name) {
+                continue;
+            }
             check_variable(&(name, value))?;
 
             let key = match name.as_str() {
@@ -142,6 +146,25 @@ impl BucketSettings {
         }
 
         Ok(options)
+    }
+
+    /// Whether another setting takes the place of the variable `name`, so that its value cannot
+    /// matter.
+    fn is_unused(&self, name: &str) -> bool {
+        let is_set = |name: &&str| self.variables.contains_key(*name);
+        let has_login = self.aws_login.is_some();
+
+        match name {
+            environment::AWS_DEFAULT_REGION => is_set(&environment::AWS_REGION),
+            environment::AWS_SESSION_TOKEN => has_login,
+            "AWS_ENDPOINT_URL_STS" | "AWS_METADATA_ENDPOINT" => {
+                has_login || is_set(&environment::AWS_ACCESS_KEY_ID)
+            }
+            _ if environment::AWS_ENDPOINTS.contains(&name) => {
+                environment::AWS_ENDPOINTS.into_iter().find(is_set) != Some(name)
+            }
+            _ => false,
+        }
     }
 }
 
@@ -198,14 +221,14 @@ impl FromStr for BucketLocation {
 /// Whether `text` means the same bucket in the host of a URL and in its path. The access rules read
 /// the name in one place, and the request may have it in the other (promise 6).
 pub(crate) fn is_bucket_name(text: &str) -> bool {
-    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
-    text.bytes().all(is_allowed) && !text.trim_matches('.').is_empty() && fits_in_host(text)
+    fits_in_host(text) && !text.trim_matches('.').is_empty()
 }
 
-/// Whether a host name may start with `labels`. The library panics on a URL that does not parse,
-/// such as one with invalid Punycode.
+/// Whether `labels` has only letters, digits, `.`, `_` and `-`, and a host name may start with it.
+/// The library panics on a URL that does not parse, such as one with invalid Punycode.
 pub(super) fn fits_in_host(labels: &str) -> bool {
-    Host::parse(&format!("{labels}.example")).is_ok()
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
+    labels.bytes().all(is_allowed) && Host::parse(&format!("{labels}.example")).is_ok()
 }
 
 /// Formats the location as a URL without a final slash.
@@ -267,8 +290,8 @@ impl BucketLocation {
     }
 }
 
-/// Refuses values that would make the library panic: an endpoint that is not a URL, or a key that
-/// is not a valid header value.
+/// Refuses values that would make the library panic: an endpoint that is not a URL, a region that
+/// does not fit into one, or a key that is not a valid header value.
 fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     /// Endpoint variables that [`environment`] does not list.
     const ENDPOINT_VARIABLES: [&str; 4] = [
@@ -289,10 +312,13 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     let mut endpoints = ENDPOINT_VARIABLES.iter().chain(&environment::AWS_ENDPOINTS);
     let is_endpoint =
         *name == environment::GOOGLE_BASE_URL || endpoints.any(|endpoint| endpoint == name);
+    let is_region = [environment::AWS_REGION, environment::AWS_DEFAULT_REGION].contains(name);
     let is_key = HEADER_VARIABLES.contains(name);
 
     let problem = if is_endpoint && !is_endpoint_url(value) {
         "is not a URL such as `https://s3.example.com`"
+    } else if is_region && !fits_in_host(value) {
+        "is not a region such as `eu-west-1`"
     } else if is_key && !value.bytes().all(|byte| byte.is_ascii_graphic()) {
         "has characters that are not allowed in it"
     } else {
@@ -303,10 +329,14 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     Err(object_store::Error::Generic { store: "", source })
 }
 
-/// Whether `text` is a URL with a host, and has only characters that need no escaping.
+/// Whether `text` is a URL with a host, and has only characters that need no escaping. The library
+/// reads it with two parsers, of which only one repairs `https:/HOST`.
 pub(super) fn is_endpoint_url(text: &str) -> bool {
     let is_url_char = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
-    text.chars().all(is_url_char) && text.parse::<Url>().is_ok_and(|url| url.has_host())
+
+    text.chars().all(is_url_char)
+        && text.parse::<Url>().is_ok_and(|url| url.has_host())
+        && text.parse::<hyper::Uri>().is_ok_and(|uri| uri.scheme().is_some())
 }
 
 /// Refuses a web identity without a role. `object_store` would sign with the role of the instance,
@@ -355,6 +385,9 @@ mod tests {
             ("127.0.0.1:9000", false),
             ("s3.example", false),
             ("http://", false),
+            ("https:/s3.example", false),
+            ("https:s3.example", false),
+            ("https:///s3.example", false),
         ] {
             let result = check_variable(&("AWS_ENDPOINT_URL", value));
             assert_eq!(value.is_empty() || result.is_ok(), is_usable, "{value}");

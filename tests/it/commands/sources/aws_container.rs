@@ -237,3 +237,26 @@ fn wrong_setting_is_a_plain_error() {
         assert_eq!(container.bucket.server.request_lines(), [""; 0]);
     }
 }
+
+#[test]
+fn wrong_region_or_endpoint_is_a_plain_error_only_where_it_is_used() {
+    for (name, value) in [
+        ("AWS_REGION", "\"eu-west-1\""),
+        ("AWS_REGION", "eu west"),
+        ("AWS_REGION", "xn--a"),
+        ("AWS_ENDPOINT_URL_S3", "https:/127.0.0.1"),
+    ] {
+        let (mut fixture, bucket) = with_filled_bucket();
+        fixture.cx.env(name, value);
+        fixture.cx.env("AWS_ENDPOINT_URL_STS", "not a URL");
+
+        let outcome = fixture.run(["mirror", "list", &bucket.url("")]);
+        assert!(
+            outcome.code != 0 && outcome.stderr.contains(&format!("`{name}` is not")),
+            "{outcome}"
+        );
+
+        // A module source has its own region and endpoint.
+        install_sources(&fixture, &[&s3_source(&bucket, "vpc.zip")], &[]).expect_code(0);
+    }
+}
