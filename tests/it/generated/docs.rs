@@ -13,6 +13,7 @@ use super::inputs::{command, pages};
 /// Options of other programs that the pages show.
 const FOREIGN_OPTIONS: &[&str] = &[
     "--armor",
+    "--autoplan-file-list",
     "--clean",
     "--delete",
     "--git",
@@ -52,6 +53,7 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--release",
     "--target",
     "--test",
+    "--tf-path",
 ];
 
 fn read(page: &Path) -> String {
