@@ -11,7 +11,7 @@ use provender_packages::report::Summary;
 use crate::roots::configured_root::ConfiguredRoot;
 
 /// Adds a hint to the failed checks in `result` if `root` is written for another tool than the user
-/// has selected. Blocks the thread.
+/// has selected. Warns if the run has written lock files against the project file. Blocks the thread.
 pub(crate) fn explain_other_tool(
     context: &RunContext<'_>,
     root: &ConfiguredRoot<'_>,
@@ -19,6 +19,10 @@ pub(crate) fn explain_other_tool(
 ) {
     let mut errors = match result {
         Ok(summary) => {
+            if !summary.written_lock_files.is_empty() {
+                warn_about_project_tool(context, root);
+            }
+
             let modules = summary.modules.iter_mut().filter_map(|module| module.error.as_mut());
             modules.chain(&mut summary.failures).collect()
         }
@@ -36,6 +40,22 @@ pub(crate) fn explain_other_tool(
                 error.clone().hint_first(hint.clone())
             };
         }
+    }
+}
+
+/// Warns if a project file names another tool than the one for which `root` is now locked. That file
+/// would start a move back in the next run without an option.
+fn warn_about_project_tool(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) {
+    let tool = root.module.tool;
+
+    if let Ok(project) = context.settings.project_files.for_dir(&root.module.dir)
+        && let Some((named, path)) = project.tool()
+        && named != tool
+    {
+        tracing::warn!(
+            "`{}` still names `{named}`; change its `tool` to `{tool}`, or the next run moves the lock files back",
+            path.user_display()
+        );
     }
 }
 

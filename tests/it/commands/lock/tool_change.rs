@@ -486,6 +486,19 @@ fn move_prints_one_line_with_its_cause() {
 }
 
 #[test]
+fn move_warns_once_if_the_project_file_would_undo_it() {
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    fixture.repo.cx.write("other/main.tf", PROVIDERS);
+    fixture.copy_lock_file("other");
+    fixture.repo.cx.write("provender.hcl", "tool = \"terraform\"\n");
+
+    let outcome = fixture.run("lock --recursive --tool tofu").expect_code(0);
+
+    let warning = "warning: `provender.hcl` still names `terraform`";
+    assert_eq!(count_lines(&outcome, &[warning]), 1, "{outcome}");
+}
+
+#[test]
 fn move_warns_about_lost_platforms() {
     let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
     fixture.run(&format!("lock -C app --platform {MACOS}")).expect_code(0);
