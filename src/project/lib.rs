@@ -39,8 +39,8 @@ pub use exec::{
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{HashOwners, LockCoverage, has_checksums};
 pub use install::{
-    InstallOptions, InstallReport, LockUpdate, install, install_addresses, install_roots,
-    preview_install,
+    InstallOptions, InstallReport, LockUpdate, StateProviders, install, install_addresses,
+    install_roots, preview_install,
 };
 pub use inventory::{InventoryReport, PackageInventory, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};

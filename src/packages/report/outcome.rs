@@ -103,6 +103,9 @@ pub struct Summary {
     pub matched: MatchedReleases,
     /// Failures that concern no single package, such as an address without a matching version.
     pub failures: Vec<Diagnostic>,
+    /// Why providers that only an unread state may need are not installed. These are not among the
+    /// [`Self::errors`].
+    pub optional_failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
     pub written_lock_files: Vec<&'static str>,
     /// Whether `install` has left lock entries for `lock` to update.
@@ -158,6 +161,7 @@ impl Summary {
         self.optional.extend(other.optional);
         self.matched.extend(other.matched);
         self.failures.extend(other.failures);
+        self.optional_failures.extend(other.optional_failures);
         self.written_lock_files.extend(other.written_lock_files);
         self.differences.extend(other.differences);
     }

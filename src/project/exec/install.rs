@@ -1,6 +1,7 @@
 //! Installs the packages that `init` or `get` would download, and decides whether and how the tool
 //! runs afterwards.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock};
@@ -39,7 +40,8 @@ use crate::list::installed_versions;
 use crate::roots::{ConfigRequirements, UnresolvedConfig, read_locks, root_requirements};
 use crate::tool_change::may_start_move;
 use crate::{
-    ConfiguredRoot, DependencyScope, InstallOptions, LockUpdate, UnusedEntries, install_roots,
+    ConfiguredRoot, DependencyScope, InstallOptions, LockUpdate, StateProviders, UnusedEntries,
+    install_roots,
 };
 
 /// What a shim does after the installation.
@@ -390,8 +392,6 @@ impl<'a> CallInstaller<'a> {
 
         let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
         let is_init = self.call.command == ToolCommand::Init;
-        let skips_state = !is_init
-            || [self.call.switch("backend"), self.call.switch("cloud")].contains(&Some(false));
 
         let checkpoint = InstallCheckpoint {
             root: self.root.clone(),
@@ -400,7 +400,11 @@ impl<'a> CallInstaller<'a> {
             installed,
             selections: has_rules.then(|| DependencySnapshot::read(&self.root).0),
             module_lock: self.module_lock.clone(),
-            state_use: if skips_state { StateUse::Skipped } else { StateUse::Read },
+            state_use: if self.call.installs_for_state() {
+                StateUse::Read
+            } else {
+                StateUse::Skipped
+            },
             checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
         };
         NextStep::RunTool {
@@ -590,6 +594,7 @@ impl<'a> CallInstaller<'a> {
             lock_mode: pass.lock_mode,
             lock_update: LockUpdate::LikeInit,
             unused_entries: UnusedEntries::Ignore,
+            state_providers: self.state_providers(pass.scope),
             scope: pass.scope,
             ..InstallOptions::new(context)
         };
@@ -602,7 +607,31 @@ impl<'a> CallInstaller<'a> {
         {
             context.suggest(&self.for_unit(note));
         }
+        if let Ok(summary) = &result {
+            self.note_skipped_providers(summary);
+        }
         Ok(result)
+    }
+
+    /// Names the providers that are left out, in a fixed order. The tool fails if it needs one.
+    fn note_skipped_providers(&self, summary: &Summary) {
+        let causes = summary.optional_failures.iter().map(|error| with_causes(error));
+
+        for cause in causes.collect::<BTreeSet<_>>() {
+            let note = format!("note: skipped a provider that only the state may need: {cause}");
+            self.context.note(&note);
+        }
+    }
+
+    /// Which providers a pass installs for the state. With our `-plugin-dir`, the tool cannot
+    /// download them itself.
+    fn state_providers(&self, scope: DependencyScope) -> StateProviders {
+        let installs_providers = scope != DependencyScope::Modules;
+        if installs_providers && self.adds_plugin_dir() && self.call.installs_for_state() {
+            StateProviders::Locked
+        } else {
+            StateProviders::Installed
+        }
     }
 
     /// Prints a note if the module lock has overruled an option of the call.
@@ -724,7 +753,6 @@ impl<'a> CallInstaller<'a> {
     /// over those from the environment.
     fn tool_args(&self) -> Vec<OsString> {
         let Self { context, call, .. } = self;
-        let is_init = call.command == ToolCommand::Init;
         let mut args = Vec::new();
 
         // The tool would download all modules again, and ignore the module lock and the policy.
@@ -733,18 +761,21 @@ impl<'a> CallInstaller<'a> {
             args.push(if is_done { "-upgrade=false" } else { call.keep_modules_flag() }.into());
         }
 
-        // `-plugin-dir` also keeps the tool from downloading a provider that only a remote state
-        // needs, so it is not passed otherwise.
-        let providers = data_dir(context.environment).join("providers");
-        if is_init
-            && self.forbids_registry()
-            && call.value("plugin-dir").is_none()
-            && context.resolve_path(&providers).is_dir()
-        {
+        // The directory need not exist. The tool then finds no provider, and still asks no registry.
+        if self.adds_plugin_dir() {
+            let providers = data_dir(context.environment).join("providers");
             args.extend(["-plugin-dir".into(), providers.into()]);
         }
 
         args
+    }
+
+    /// Whether the shim limits the tool to the installed providers. It does so only if it has to,
+    /// because the tool then cannot download an unlocked provider that a remote state needs.
+    fn adds_plugin_dir(&self) -> bool {
+        self.call.command == ToolCommand::Init
+            && self.forbids_registry()
+            && self.call.value("plugin-dir").is_none()
     }
 
     /// Whether the settings forbid the tool to contact a registry.

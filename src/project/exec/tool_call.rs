@@ -194,6 +194,13 @@ impl ToolCall {
         self.value("lockfile") == Some("readonly")
     }
 
+    /// Whether the call is an `init` that reads the state, and installs the providers in it.
+    pub(super) fn installs_for_state(&self) -> bool {
+        self.command == ToolCommand::Init
+            && self.switch("backend") != Some(false)
+            && self.switch("cloud") != Some(false)
+    }
+
     pub(super) fn gets_modules(&self) -> bool {
         self.switch("get") != Some(false)
     }

@@ -23,7 +23,7 @@ mod roots;
 mod run;
 
 pub use addresses::install_addresses;
-pub use options::{InstallOptions, LockUpdate};
+pub use options::{InstallOptions, LockUpdate, StateProviders};
 pub use roots::install_roots;
 pub use run::{InstallReport, install, preview_install};
 pub(crate) use run::{ensure_separate_data_dirs, unlocked_modules_note};

@@ -26,6 +26,8 @@ pub struct InstallOptions {
     pub lock_update: LockUpdate,
     /// Whether providers that nothing requires stay in the lock file.
     pub unused_entries: UnusedEntries,
+    /// Which of the providers that only an unread state may need are installed.
+    pub state_providers: StateProviders,
     /// Whether locked modules may keep changes outside their configuration.
     pub changed_files: ChangedFiles,
     /// A dry run changes nothing in the checkout, and downloads no provider.
@@ -48,6 +50,7 @@ impl InstallOptions {
             lock_mode: LockMode::Keep,
             lock_update: LockUpdate::LikeLock,
             unused_entries: UnusedEntries::RemoveIfSafe,
+            state_providers: StateProviders::Installed,
             changed_files: ChangedFiles::Keep,
             write_mode: WriteMode::Write,
             link_mode: context.cache.link_mode,
@@ -67,6 +70,17 @@ impl InstallOptions {
             temp_dir: self.temp_dir.clone(),
         }
     }
+}
+
+/// What happens to the locked providers that no configuration requires, but that an unread state
+/// may need.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StateProviders {
+    /// Those that are installed already are checked. The tool downloads any other that it needs.
+    Installed,
+    /// All are installed, for a tool that may not download them. One that is unavailable or denied
+    /// is no error, since the state may not need it. See `Summary::optional_failures`.
+    Locked,
 }
 
 /// Whether an installation updates lock files as the tool's `init` does, or as `provender lock`

@@ -62,7 +62,7 @@ async fn record_and_write_locks(
 ) {
     match result {
         Ok((outcome, lock)) => install.state.record(outcome, Some(lock)),
-        Err(error) => install.state.record_failure(id, error),
+        Err(error) => install.record_failure(id, error),
     }
 
     write_locks_if_finished(install).await;

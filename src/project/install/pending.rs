@@ -14,11 +14,12 @@ use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
 use provender_packages::report::{
-    Reporter, Summary, WarningMode, WriteMode, outdated_lock_error, update_locks_hint,
+    Action, PackageOutcome, Reporter, Summary, WarningMode, WriteMode, outdated_lock_error,
+    update_locks_hint,
 };
 
 use crate::install::modules::RootWithModules;
-use crate::install::options::{InstallOptions, LockUpdate};
+use crate::install::options::{InstallOptions, LockUpdate, StateProviders};
 use crate::resolve::{
     LockDiff, ProviderConstraints, ResolvedRoot, SelectedProviders, UnusedEntries,
     VersionOverrides, contradiction_error, lock_again,
@@ -33,6 +34,8 @@ pub(super) struct PendingInstall<'a> {
     pub(super) state: LockingState<'a>,
     /// The providers to install.
     pub(super) constraints: ProviderConstraints,
+    /// The providers in `constraints` that the installation can do without.
+    optional: BTreeSet<ProviderAddr>,
     pub(super) overrides: VersionOverrides,
     pub(super) lock_update: LockUpdate,
     pub(super) options: &'a InstallOptions,
@@ -89,6 +92,11 @@ impl<'a> PendingInstall<'a> {
             exclude_unused_denied(&mut constraints, &resolved, root);
         }
 
+        let optional = match options.state_providers {
+            StateProviders::Installed => BTreeSet::new(),
+            StateProviders::Locked => add_state_providers(&mut constraints, &resolved),
+        };
+
         exclude_dev_overrides(&mut constraints, &resolved, root);
         let dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
         constraints.retain(|addr, _| !dropped.contains(addr));
@@ -110,12 +118,15 @@ impl<'a> PendingInstall<'a> {
         };
         let state = LockingState::new(root, settings, resolved, results);
 
-        // This run writes the entries of the providers that it installs anew.
-        state.retain_locks(|addr| !dropped.contains(addr) && !constraints.contains_key(addr));
+        // This run writes the entries of the providers that it installs anew. An optional provider
+        // keeps its entry even if it cannot be installed.
+        let is_rewritten = |addr: &_| constraints.contains_key(addr) && !optional.contains(addr);
+        state.retain_locks(|addr| !dropped.contains(addr) && !is_rewritten(addr));
 
         Ok(Self {
             state,
             constraints,
+            optional,
             overrides: lock_update.overrides(options.lock_mode),
             lock_update,
             options,
@@ -124,8 +135,34 @@ impl<'a> PendingInstall<'a> {
         })
     }
 
+    /// Takes the selected versions, and skips the optional providers that have none.
     pub(super) fn with_selection(self, selection: SelectedProviders) -> Self {
-        Self { state: self.state.with_selection(selection), ..self }
+        let mut state = self.state.with_selection(selection);
+
+        for (addr, version) in state.resolved.providers() {
+            if let Err(error) = version
+                && self.optional.contains(addr)
+            {
+                state.add_optional_failure(error.clone());
+                state.skipped.insert(addr.clone());
+            }
+        }
+
+        Self { state, ..self }
+    }
+
+    /// Records that the pending package `id` has failed. That fails the root module, unless the
+    /// package is optional and merely unavailable.
+    pub(super) fn record_failure(&self, id: &PackageId, error: Diagnostic) {
+        // Files that are there and had to be replaced do not match the lock file (promise 3).
+        let is_mismatch =
+            error.kind() == ErrorKind::Verification || self.providers_dir.contains(id);
+        if is_mismatch || !self.optional.contains(&id.addr) {
+            return self.state.record_failure(id, error);
+        }
+
+        self.state.add_optional_failure(error);
+        self.state.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
     }
 
     pub(super) fn root(&self) -> &'a ConfiguredRoot<'a> {
@@ -244,6 +281,28 @@ fn providers_to_install(
     }
 
     constraints
+}
+
+/// Adds the locked providers that only an unread state may need, and returns them.
+fn add_state_providers(
+    constraints: &mut ProviderConstraints,
+    resolved: &ResolvedRoot,
+) -> BTreeSet<ProviderAddr> {
+    // A local backend counts, too, because `-backend-config` may give it another path.
+    let required = resolved.required();
+    if required.backend.is_none() && !required.has_unread_state {
+        return BTreeSet::new();
+    }
+
+    let mut added = BTreeSet::new();
+    for (addr, lock) in &resolved.locks().on_disk.providers {
+        if !required.requirements.contains_key(addr) {
+            constraints.insert(addr.clone(), lock.constraints.clone());
+            added.insert(addr.clone());
+        }
+    }
+
+    added
 }
 
 /// Leaves the denied providers that only the lock file names to the tool, which runs next. It

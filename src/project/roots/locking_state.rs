@@ -288,6 +288,11 @@ impl<'r> LockingState<'r> {
         self.record(PackageOutcome::from_error(id.clone(), self.with_context(error)), None);
     }
 
+    /// Records why a provider that the run can do without is left out. That fails nothing.
+    pub(crate) fn add_optional_failure(&self, error: Diagnostic) {
+        self.results.borrow_mut().summary.optional_failures.push(error);
+    }
+
     /// Records a failure that does not belong to a single package. The lock file does not change
     /// then.
     pub(crate) fn fail(&self, error: Diagnostic) {

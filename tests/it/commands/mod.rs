@@ -9,6 +9,8 @@ mod cli;
 mod exec;
 #[cfg(unix)]
 mod exec_gate;
+#[cfg(unix)]
+mod exec_state;
 mod inspect;
 mod install;
 mod lock;

@@ -147,6 +147,7 @@ pub(super) async fn install_root(
         lock_mode: LockMode::Keep,
         lock_update: LockUpdate::LikeInit,
         unused_entries: UnusedEntries::RemoveIfSafe,
+        state_providers: provender_project::StateProviders::Installed,
         changed_files: ChangedFiles::Keep,
         write_mode: WriteMode::Write,
         link_mode: provender_packages::cache::LinkMode::Auto,

@@ -10,7 +10,7 @@ use provender_test_support::fixtures::real_tool::{
 };
 use provender_test_support::repository::git;
 use provender_test_support::terraform::find_terragrunt;
-use provender_test_support::{Outcome, Reply, TestRegistry, exit_code, symlink, tree};
+use provender_test_support::{Outcome, Reply, TestRegistry, TestServer, exit_code, symlink, tree};
 
 #[test]
 fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
@@ -483,4 +483,48 @@ fn newer_lock_file_of_a_working_copy_stays() {
     let copy = live.copied_file("unit/.terragrunt-cache", ".terraform.lock.hcl");
     assert!(live.base.context.read(&copy).contains("\"1.1.0\""));
     assert!(live.base.lock("unit").contains("\"1.0.0\""));
+}
+
+/// For the outputs of a `dependency`, Terragrunt runs `init` in a directory that has only a backend
+/// and the lock file.
+#[test]
+fn outputs_of_a_dependency_need_no_registry() {
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.base.context;
+
+    let states = TestServer::empty();
+    let state = serde_json::json!({
+        "version": 4,
+        "outputs": { "id": { "value": "vpc-1", "type": "string" } },
+        "resources": [{
+            "mode": "managed", "type": "net_vpc", "name": "a", "instances": [{ "attributes": {} }],
+            "provider": format!("provider[\"{HOST}/acme/net\"]"),
+        }],
+    });
+    states.route("/vpc", Reply::json(&state));
+
+    let remote_state = format!(
+        "remote_state {{\n  backend = \"http\"\n  generate = {{ path = \"backend.tf\", if_exists = \"overwrite\" }}\n  config = {{ address = \"{}\" }}\n}}\n",
+        states.url("/vpc")
+    );
+    let dependency = "dependency \"vpc\" { config_path = \"../vpc\" }\ninputs = { vpc = dependency.vpc.outputs.id }\n";
+    live.base.root("modules/vpc", &[(&format!("{HOST}/acme/net"), "")]);
+    context
+        .write("modules/app/main.tf", "variable \"vpc\" {}\noutput \"vpc\" { value = var.vpc }\n");
+    context.write("vpc/terragrunt.hcl", unit("../modules/vpc", "") + &remote_state);
+    context.write("app/terragrunt.hcl", unit("../modules/app", "") + dependency);
+    live.base.provender(&["lock", "--recursive"]);
+    live.base.provender(&["install", "--recursive"]);
+    live.base.provender(&["mirror", "--recursive", "--to=../mirror"]);
+    registry.clear_requests();
+
+    let terragrunt = live.terragrunt.to_str().unwrap();
+    for option in ["--mirror=../mirror", "--offline"] {
+        let plan = ["exec", option, "--", terragrunt, "run", "--working-dir=app", "--", "plan"];
+        let outcome = live.base.provender(&plan);
+
+        assert!(outcome.stdout.contains("vpc-1"), "{outcome}");
+        assert_eq!(registry.request_lines(), [""; 0]);
+    }
 }

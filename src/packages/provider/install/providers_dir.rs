@@ -212,7 +212,7 @@ impl ProvidersDir {
     }
 
     /// Whether the directory of `id` exists.
-    pub(crate) fn contains(&self, id: &PackageId) -> bool {
+    pub fn contains(&self, id: &PackageId) -> bool {
         self.dir(id).unchecked().is_dir()
     }
 
