@@ -53,8 +53,12 @@ fn expands_like_tools(source: &str, url: &str) -> bool {
     let has_subdir = address.matches("//").count() > 1;
     let address = if has_subdir { address } else { &address.replace('%', "") };
 
+    // The tools take the path in `git@HOST:PATH` literally, and escape its `%` as we do. Anywhere
+    // else, they may read a `%` as an escape.
+    let url_part = split_scp(source).map_or(source, |(host, _)| host);
+
     !source.contains(|c: char| c == '#' || c.is_control())
-        && !split_query(source).0.contains('%')
+        && !split_query(url_part).0.contains('%')
         && query != "?"
         && go_url::escape_path(address.as_bytes()) == address
 }
@@ -100,13 +104,14 @@ fn detect_github(source: &str, _: Tool) -> DetectResult {
     Ok(Some(expansion(Some("git"), format!("https://github.com/{repository}{subdir}{query}"))))
 }
 
-/// `git@HOST:PATH`, which has no port. Only the user `git` is recognised.
+/// The host and the rest of `git@HOST:PATH`, which has no port. Only the user `git` is recognised.
+fn split_scp(source: &str) -> Option<(&str, &str)> {
+    let (host, path) = source.strip_prefix("git@")?.split_once(':')?;
+    (!host.is_empty() && !path.is_empty() && !host.contains('/')).then_some((host, path))
+}
+
 fn detect_scp(source: &str, _: Tool) -> DetectResult {
-    let Some((host, path)) = source
-        .strip_prefix("git@")
-        .and_then(|rest| rest.split_once(':'))
-        .filter(|(host, path)| !host.is_empty() && !path.is_empty() && !host.contains('/'))
-    else {
+    let Some((host, path)) = split_scp(source) else {
         return Ok(None);
     };
 

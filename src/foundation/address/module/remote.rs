@@ -298,6 +298,7 @@ mod tests {
             ("/a//x://../é", false),
             ("git@h.example:a?&", false),
             ("git@hé.example:a", false),
+            ("git@%68.example:a", false),
             ("b.s3.amazonaws.com/a b.zip", false),
             ("www.googleapis.com/storage/v1/b/é.zip", false),
         ] {
