@@ -64,6 +64,11 @@ impl<'s> EvalScope<'s> {
         }
     }
 
+    /// The tool whose rules apply.
+    pub(crate) fn tool(&self) -> Tool {
+        self.tool
+    }
+
     /// The scope in which to evaluate the arguments of a call with this `source`. If a Terragrunt
     /// unit may have chosen the called module, with an override file or a local, this is the unit's
     /// restricted scope.

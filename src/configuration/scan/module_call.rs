@@ -226,12 +226,14 @@ impl ModuleBlock {
         if let Some(kind) = unknown_kind(&address, source.location.is_external) {
             return Ok((CallSource::UnsupportedSyntax(kind), None));
         }
+        // OpenTofu has accepted any source in a test since 1.10.
         if self.test_file.is_some()
+            && scope.tool() == Tool::Terraform
             && !ModuleSource::is_local(&address)
             && !ModuleSource::is_registry(&address)
         {
             let text = format!(
-                "the module of the `run` block `{name}` must have a local or registry source"
+                "the module of the `run` block `{name}` must have a local or registry source; only OpenTofu accepts others"
             );
             return Err(problem(&source.location, text));
         }
