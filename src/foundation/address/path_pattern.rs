@@ -2,15 +2,18 @@
 //!
 //! An untrusted source may be written to look like an allowed one. So patterns are matched against
 //! the host and the [`SourcePath`] that would be requested. A source that URL parsers or servers
-//! read in different ways is ambiguous: only `**` is certain to match it.
+//! read in different ways is ambiguous: only `**` and a pattern for its whole host are certain to
+//! match it.
 
 use globset::{GlobBuilder, GlobMatcher};
+use percent_encoding::percent_decode_str;
 use url::{Host, Url};
 
 use crate::address::go_url::split_query;
-use crate::address::module::split_forced_getter;
+use crate::address::module::{Getter, short_repository, split_forced_getter};
 use crate::address::organisation::organisation_segments;
 use crate::address::source_path::SourcePath;
+use crate::secret::redact_url;
 
 /// Aliases of git hosts. Each row has the alias, the main host, and a leading path segment that
 /// only the alias uses.
@@ -69,9 +72,14 @@ impl PathPattern {
     /// Whether the pattern matches `package`: a source without its subdirectory, or an address with
     /// its host.
     pub fn matches(&self, package: &str) -> bool {
-        match package_name(package) {
-            Some(name) => self.0.is_match(name + "/"),
-            None => self.matches_everything(),
+        if let Some(name) = package_name(package) {
+            return self.0.is_match(name + "/");
+        }
+
+        // Whatever an ambiguous path leads to, it is on that host.
+        match package_host(package) {
+            Some(host) if self.covers_whole_hosts() => self.0.is_match(host + "/"),
+            Some(_) | None => self.matches_everything(),
         }
     }
 
@@ -94,6 +102,26 @@ impl PathPattern {
     pub fn matches_everything(&self) -> bool {
         self.0.glob().glob() == "**"
     }
+
+    /// Whether the pattern is `HOST/**`, with or without wildcards in the host.
+    fn covers_whole_hosts(&self) -> bool {
+        self.0.glob().glob().split_once('/').is_some_and(|(_, path)| path == "**")
+    }
+
+    /// Whether programs may read the address of `package` in different ways.
+    pub fn is_ambiguous(package: &str) -> bool {
+        package_name(package).is_none()
+    }
+
+    /// The text of a pattern that matches `package`, for a hint: its own name if a pattern can spell
+    /// that, or else its whole host. `None` if only `**` matches it.
+    pub fn suggest(package: &str) -> Option<String> {
+        let redacted = redact_url(package).to_string();
+        let names = [Some(short_repository(&redacted)), package_host(&redacted)];
+
+        let mut patterns = names.into_iter().flatten().map(|name| format!("{name}/**"));
+        patterns.find(|text| Self::parse(text).is_ok_and(|pattern| pattern.matches(package)))
+    }
 }
 
 impl PartialEq for PathPattern {
@@ -105,16 +133,28 @@ impl PartialEq for PathPattern {
 impl Eq for PathPattern {}
 
 /// `HOST/PATH` in lower case, which all spellings of a package share. It has no getter, scheme,
-/// login, port, query or `.git`. `None` if the package's address is ambiguous.
+/// login, port or query, and only for a bucket a final `.git`. `None` if the package's address is
+/// ambiguous.
 fn package_name(package: &str) -> Option<String> {
-    // URL parsers read a backslash as a slash, but git and the tools do not.
-    if split_query(package).0.contains('\\') {
+    // URL parsers read a backslash as a slash, and resolve `..`. Git, the tools and Terragrunt send
+    // both as they are written.
+    let (address, _) = split_query(package);
+    let decoded = percent_decode_str(address).decode_utf8_lossy();
+    if address.contains('\\') || decoded.contains("/..") {
         return None;
     }
 
     let url = to_url(package)?;
-    let is_git = split_forced_getter(package).0.unwrap_or(url.scheme()) == "git";
-    let path = if is_git { SourcePath::from_git_url(&url)? } else { SourcePath::from_url(&url)? };
+    let path = match Getter::from_name(split_forced_getter(package).0.unwrap_or(url.scheme())) {
+        Getter::Git => SourcePath::from_git_url(&url)?,
+        Getter::S3 | Getter::Gcs => SourcePath::from_bucket_url(&url)?,
+        Getter::Http
+        | Getter::Https
+        | Getter::Hg
+        | Getter::Oci
+        | Getter::File
+        | Getter::Unknown(_) => SourcePath::from_url(&url)?,
+    };
     let mut parts = path.segments().to_vec();
 
     let host = host_name(&url)?;
@@ -129,8 +169,11 @@ fn package_name(package: &str) -> Option<String> {
 
 /// The host in [`package_name`], which is often known even if the path is ambiguous.
 fn package_host(package: &str) -> Option<String> {
-    // The first three parts are the scheme, the gap in `//`, and the login with the host.
-    if package.split('/').take(3).any(|part| part.contains('\\')) {
+    // The first two parts are the scheme, and the login with the host. A URL parser ends the host
+    // at any of these characters, but git reads on. Over ssh, it takes the host from after any `@[`.
+    let mut start = package.split('/').filter(|part| !part.is_empty()).take(2);
+    let has_second_host = percent_decode_str(package).decode_utf8_lossy().contains("@[");
+    if start.any(|part| part.contains(['\\', '?', '#'])) || has_second_host {
         return None;
     }
 
@@ -206,7 +249,7 @@ mod tests {
             "git::https://user:secret@www.github.com:443/acme/%76pc/",
             "git::ssh://git@ssh.github.com:443/acme/vpc.git",
             "git@github.com:acme/vpc.git",
-            "https://github.com./acme/other/../vpc/.git",
+            "https://github.com./acme/./vpc/.git",
         ];
 
         for pattern in spellings {
@@ -260,6 +303,75 @@ mod tests {
         ] {
             assert!(!matches("github.com/acme/**", package), "{package}");
             assert!(matches("**", package), "{package}");
+        }
+    }
+
+    #[test]
+    fn only_a_repository_has_a_second_name_with_git() {
+        for (pattern, package, expected) in [
+            ("h.test/acme/**", "s3::https://h.test/acme/", true),
+            ("h.test/acme/**", "s3::https://h.test/acme.git/", false),
+            ("h.test/acme.git/**", "s3::https://h.test/acme.git/", true),
+            ("h.test/storage/v1/acme/**", "gcs::https://h.test/storage/v1/acme.git/", false),
+            ("s3::https://h.test/acme/net", "s3::https://h.test/acme/net.git", false),
+            ("h.test/acme/**", "git::https://h.test/acme.git", true),
+            // The server and the mirror check the URL of a repository without its getter.
+            ("h.test/acme/**", "https://h.test/acme.git", true),
+        ] {
+            assert_eq!(matches(pattern, package), expected, "{pattern} {package}");
+        }
+    }
+
+    #[test]
+    fn parent_directory_in_the_path_is_ambiguous() {
+        for (package, expected) in [
+            ("https://h.test/other/a%2Fb/../../acme/m.zip", true),
+            ("https://h.test/other/%2E%2e/acme/m.zip", true),
+            ("https://h.test/other/.%2e/acme/m.zip", true),
+            ("https://h.test/acme/other/..", true),
+            ("s3::https://h.test/other/../acme/m.zip", true),
+            ("https://h.test/acme/v1..v2.zip", false),
+            ("git::https://h.test/acme/m?ref=a/../b", false),
+        ] {
+            assert_eq!(PathPattern::is_ambiguous(package), expected, "{package}");
+            assert_eq!(matches("h.test/acme/**", package), !expected, "{package}");
+        }
+    }
+
+    #[test]
+    fn pattern_for_a_whole_host_matches_every_path_on_it() {
+        for (pattern, package, expected) in [
+            ("h.test/**", "https://h.test/job/a%252Fb/m.zip", true),
+            ("https://H.test:8443/**", "https://h.test/a;b/m.zip", true),
+            ("*.test/**", "git::ssh://git@h.test/a/../b", true),
+            ("dev.azure.com/**", "git::ssh://git@ssh.dev.azure.com/v3/o/B%25C3%25BCro/r", true),
+            ("h.test/*/**", "https://h.test/a;b/m.zip", false),
+            ("https://h.test/*", "https://h.test/a;b.zip", false),
+            ("other.test/**", "https://h.test/a;b/m.zip", false),
+            // For git, these have another host.
+            ("h.test/**", "git::https://h.test\\@other.test/a", false),
+            ("h.test/**", "git::https:///h.test\\.other.test/a", false),
+            ("h.test/**", "git::ssh://h.test#@other.test/a", false),
+            ("h.test/**", "git::ssh://h.test?@other.test/a", false),
+            ("h.test/**", "git::ssh://h.test/a;b@%5Bother.test]/a", false),
+        ] {
+            assert_eq!(matches(pattern, package), expected, "{pattern} {package}");
+        }
+    }
+
+    #[test]
+    fn suggested_pattern_is_the_narrowest_that_matches() {
+        for (package, expected) in [
+            ("git::https://user:secret@h.test/Acme/net.git?ref=v1", Some("h.test/Acme/net/**")),
+            ("s3::https://h.test/acme.git/", Some("s3::https://h.test/acme.git/**")),
+            ("git::ssh://git@h.test/v3/o/a%2520b/r", Some("h.test/v3/o/a%2520b/r/**")),
+            ("https://h.test/a%252Fb/m.zip", Some("h.test/**")),
+            ("https://h.test/other/../acme/m.zip", Some("h.test/**")),
+            // A pattern would take the text after `@` for a version.
+            ("https://h.test/net@1.0.0.zip", Some("h.test/**")),
+            ("git::https://h.test\\@other.test/a", None),
+        ] {
+            assert_eq!(PathPattern::suggest(package).as_deref(), expected, "{package}");
         }
     }
 

@@ -19,27 +19,25 @@ const PUNCTUATION: &str = " !$%&'()*+,-.:=@[]_{}~\u{2013}\u{2014}";
 /// (facts/modules 1.6).
 const GIT_QUERY_KEYS: [&str; 5] = ["archive", "checksum", "depth", "ref", "sshkey"];
 
-/// The decoded segments of a path, in lower case and without a final `.git`. None is empty.
+/// The decoded segments of a path, in lower case. None is empty. Only the path of a bucket keeps a
+/// final `.git`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SourcePath(Vec<String>);
 
 impl SourcePath {
     /// The path of a request for `url`; `None` if it is ambiguous.
-    ///
-    /// `%2F` separates segments, too, because GitLab's API spells the path of a project that way.
     pub fn from_url(url: &Url) -> Option<Self> {
-        let path = String::from_utf8(unescape(url.path())?).ok()?;
-        let mut segments = path.split('/').filter(|segment| !segment.is_empty());
-        if !segments.all(is_unambiguous) {
-            return None;
-        }
+        let path = decode(url)?;
 
-        // Git finds a repository as `NAME`, `NAME.git` and `NAME/.git`.
-        let path = path.trim_end_matches('/').to_lowercase();
-        let path = path.strip_suffix(".git").unwrap_or(&path);
+        // Git finds a repository as `NAME`, `NAME.git` and `NAME/.git`. Any URL may be one for git,
+        // since patterns and the values of `--allow-host` have no getter.
+        Some(Self::split(path.strip_suffix(".git").unwrap_or(&path)))
+    }
 
-        let segments = path.split('/').filter(|segment| !segment.is_empty());
-        Some(Self(segments.map(str::to_owned).collect()))
+    /// The path of the bucket or object at `url`; `None` if it is ambiguous. The buckets `NAME` and
+    /// `NAME.git` may have different owners.
+    pub(super) fn from_bucket_url(url: &Url) -> Option<Self> {
+        Some(Self::split(&decode(url)?))
     }
 
     /// The path of the git repository at `url`; `None` if it is ambiguous.
@@ -61,6 +59,25 @@ impl SourcePath {
     pub fn segments(&self) -> &[String] {
         &self.0
     }
+
+    fn split(path: &str) -> Self {
+        let segments = path.split('/').filter(|segment| !segment.is_empty());
+        Self(segments.map(str::to_owned).collect())
+    }
+}
+
+/// The decoded path of `url`, in lower case and without a final slash; `None` if it is ambiguous.
+///
+/// `%2F` separates segments, too, because GitLab's API spells the path of a project that way.
+fn decode(url: &Url) -> Option<String> {
+    let path = String::from_utf8(unescape(url.path())?).ok()?;
+
+    // Azure DevOps wants `%20` for a space also over ssh, where git decodes a URL once. So such a
+    // URL has `%2520`. Decoded twice, it still cannot lead out of its directory.
+    let path = path.replace("%20", " ");
+
+    let mut segments = path.split('/').filter(|segment| !segment.is_empty());
+    segments.all(is_unambiguous).then(|| path.trim_end_matches('/').to_lowercase())
 }
 
 /// Whether all servers take the decoded `segment` for this one name.
@@ -94,6 +111,7 @@ mod tests {
             ("acme/vpc/.git", "acme|vpc"),
             ("acme.git/vpc", "acme.git|vpc"),
             ("acme/My%20Project%20(old)/_git/vpc", "acme|my project (old)|_git|vpc"),
+            ("v3/acme/Cloud%2520Modules/vpc", "v3|acme|cloud modules|vpc"),
             ("projects/acme%2Fvpc/archive.zip", "projects|acme|vpc|archive.zip"),
             ("~ada/vpc@1.0.0+build,2.zip", "~ada|vpc@1.0.0+build,2.zip"),
             ("v2/acme/blobs/sha256:0a", "v2|acme|blobs|sha256:0a"),
@@ -115,6 +133,10 @@ mod tests {
             "a.",
             "%20a",
             "%252e%252e",
+            "..%2520",
+            "a%2520",
+            "a%252520b",
+            "a%252Fb",
             "a%3F",
             "a%23",
             "a%00",

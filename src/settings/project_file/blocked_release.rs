@@ -6,7 +6,9 @@ use std::fmt;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, short_repository};
+use provender_foundation::address::{
+    Hostname, ModuleAddr, PathPattern, ProviderAddr, short_repository,
+};
 use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ErrorKind, ReasonDetail, ReasonKind, Suggestion, hint,
 };
@@ -118,9 +120,7 @@ impl BlockReason {
         let name = short_repository(&redact_url(package).to_string());
         let name = name.escape_debug();
 
-        ErrorKind::NotFound.error(format!("`{name}` is {self}")).hint(format!(
-            "to use it anyway, add `allow \"{name}/**\" {{}}` to the end of that file"
-        ))
+        with_source_hints(ErrorKind::NotFound.error(format!("`{name}` is {self}")), package)
     }
 
     /// When the release reaches the minimum age. `None` if waiting does not unblock it.
@@ -130,6 +130,20 @@ impl BlockReason {
             Self::Denied { .. } | Self::Deleted | Self::AfterCutoff { .. } => None,
         }
     }
+}
+
+/// Adds the ways out to the `error` for a repository or an archive that is or may be denied.
+pub(super) fn with_source_hints(mut error: Diagnostic, package: &str) -> Diagnostic {
+    if PathPattern::is_ambiguous(package) {
+        error = error
+            .context("the URL of the source is ambiguous")
+            .hint("write it without `\\`, `..`, `;`, double escapes and unusual characters; for git, also without unknown query keys");
+    }
+
+    error.with_hints(PathPattern::suggest(package).map(|pattern| {
+        let pattern = pattern.escape_debug();
+        format!("to use it anyway, add `allow \"{pattern}\" {{}}` to the end of that file")
+    }))
 }
 
 /// Formats a time as `2026-12-01 12:00 UTC`.

@@ -9,7 +9,9 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::project_file::age_rules::{AgeLimit, AgeRules};
-use crate::project_file::blocked_release::{BlockReason, BlockedRelease, ReleaseName};
+use crate::project_file::blocked_release::{
+    BlockReason, BlockedRelease, ReleaseName, with_source_hints,
+};
 use crate::project_file::direct::DirectSources;
 use crate::project_file::partly_known_source::PartlyKnownSource;
 use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
@@ -249,11 +251,8 @@ impl ReleaseRules {
             return Err(reason.source_error(package));
         }
 
-        self.check_uncertain(PartlyKnownSource::Url(package)).map_err(|error| {
-            error
-                .context("the URL of the source is ambiguous")
-                .hint("write it without `\\`, `..`, `;`, double escapes and unusual characters; for git, also without unknown query keys")
-        })
+        self.check_uncertain(PartlyKnownSource::Url(package))
+            .map_err(|error| with_source_hints(error, package))
     }
 
     /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It

@@ -1,12 +1,15 @@
 //! `deny` and `allow` blocks for hosts and paths.
 
+use insta::assert_snapshot;
+
 use provender_test_support::exit_code;
-use provender_test_support::fixtures::basic::{CONFIG, required_providers};
+use provender_test_support::fixtures::basic::{CONFIG, Fixture, required_providers};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
+use provender_test_support::fixtures::security::serve_module;
 use provender_test_support::module::call;
 
 const DENY_ALL: &str = "deny \"**\" { reason = \"not approved\" }\n";
@@ -98,4 +101,41 @@ fn ambiguous_url_does_not_get_around_a_rule() {
     }
 
     assert_eq!(modules.requests(), [""; 0]);
+}
+
+#[test]
+fn hint_for_an_ambiguous_path_allows_its_whole_host() {
+    let fixture = Fixture::with_providers([]);
+    let source = serve_module(&fixture, "/job/release%252F1.0/net.zip", "");
+    fixture.cx.write("main.tf", call("net", &source));
+
+    for denied in ["**", "localhost/**", "localhost/other/**"] {
+        let rules = format!("deny \"{denied}\" {{}}\n") + &allow("localhost/job/**");
+        fixture.cx.write("provender.hcl", &rules);
+        let outcome = fixture.install([]).expect_failure(exit_code::NOT_FOUND, "is ambiguous");
+        assert!(outcome.stderr.contains("add `allow \"localhost/**\" {}`"), "{outcome}");
+
+        fixture.cx.write("provender.hcl", rules + &allow("localhost/**"));
+        fixture.install([]).expect_code(0);
+    }
+}
+
+#[test]
+fn rule_for_a_bucket_does_not_admit_its_name_with_git() {
+    let fixture = Fixture::with_providers([]);
+    fixture.cx.write("provender.hcl", DENY_ALL.to_owned() + &allow("localhost/acme/**"));
+    let bucket = fixture.registry.url("/acme.git/");
+    fixture.cx.write("main.tf", call("net", &format!("s3::{bucket}")));
+
+    assert_snapshot!(fixture.install([]), @r#"
+    code: 12
+    --- stdout
+    1 failure
+    --- stderr
+    error: cannot install module `net` (main.tf:1)
+      caused by: `s3::https://localhost:[PORT]/acme.git` is denied: not approved (provender.hcl)
+
+    hint: to use it anyway, add `allow "s3::https://localhost:[PORT]/acme.git/**" {}` to the end of that file
+    "#);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

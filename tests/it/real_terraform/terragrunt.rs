@@ -528,3 +528,22 @@ fn outputs_of_a_dependency_need_no_registry() {
         assert_eq!(registry.request_lines(), [""; 0]);
     }
 }
+
+/// Terragrunt sends the path as it is written, and a server may decode it before it resolves `..`.
+#[test]
+fn source_with_a_parent_directory_matches_no_rule_for_a_path() {
+    let registry = TestRegistry::new([]);
+    let Some(live) = Live::new(&registry) else { return };
+    let context = &live.base.context;
+    let path = "/other/a%2Fb/../../acme/m.zip";
+    let archive = zip(&[ArchiveEntry { name: "main.tf".into(), mode: 0o644, content: "".into() }]);
+    registry.intercept(move |_| Some(Reply::body(archive.clone())));
+    let rules = format!("deny \"**\" {{}}\nallow \"{}/**\" {{}}\n", registry.url("/acme"));
+    context.write("provender.hcl", rules);
+
+    context.write("app/terragrunt.hcl", unit(&registry.url("/acme/m.zip"), ""));
+    live.exec("app", "-- init").expect_code(0);
+
+    context.write("app/terragrunt.hcl", unit(&registry.url(path), ""));
+    live.exec("app", "-- init").expect_failure(exit_code::TOOL_ERROR, "is ambiguous");
+}

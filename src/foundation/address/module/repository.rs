@@ -7,15 +7,20 @@
 use url::Url;
 
 use crate::address::go_url::split_query;
-use crate::address::module::subdir;
+use crate::address::module::{split_forced_getter, subdir};
 
 const GIT_PREFIX: &str = "git::";
 
 /// The repository of a git source or URL as `HOST[:PORT]/PATH`, e.g. `github.com/acme/vpc`. It has
-/// no login, subdirectory or query. A repository on this machine keeps its `file://` URL.
+/// no login, subdirectory or query. A repository on this machine keeps its `file://` URL, and a
+/// source with another getter keeps its whole address.
 pub fn short_repository(source: &str) -> String {
     let package = subdir::split(source).package;
     let (address, _) = split_query(package.strip_prefix(GIT_PREFIX).unwrap_or(&package));
+
+    if split_forced_getter(address).0.is_some() {
+        return address.trim_end_matches('/').to_owned();
+    }
 
     // A short spelling with a port looks like a URL whose scheme is the host.
     let Some(url) = Url::parse(address).ok().filter(|url| !url.cannot_be_a_base()) else {
