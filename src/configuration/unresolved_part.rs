@@ -3,6 +3,8 @@
 //! New releases of the tools add syntax. Unknown syntax is therefore *unresolved*, and not invalid:
 //! commands report it, rely on the lock files, and remove nothing.
 
+use std::fmt;
+
 use provender_foundation::address::{ProviderAddr, RemoteModule, Tool};
 use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ErrorKind, Location, LocationStyle,
@@ -12,37 +14,62 @@ use crate::eval::EvalError;
 use crate::scan::escape_for_message;
 
 /// Syntax that this program does not know, and that may belong to a newer release of the tools.
-/// Holds its name, such as "the function `convert`".
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0} is not understood; `provender` knows the stable features of {known}", known = Tool::NEWEST_KNOWN)]
-pub struct UnsupportedSyntax(pub String);
+pub struct UnsupportedSyntax {
+    subject: String,
+    /// Another spelling that this program understands, escaped for messages.
+    replacement: Option<String>,
+}
+
+impl fmt::Display for UnsupportedSyntax {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} is not understood", self.subject)?;
+
+        // Warnings show no hints, so the message has the replacement, too.
+        if let Some(replacement) = &self.replacement {
+            write!(f, ", unlike `{replacement}`")?;
+        }
+        write!(f, "; `provender` knows the stable features of {}", Tool::NEWEST_KNOWN)
+    }
+}
 
 impl UnsupportedSyntax {
+    /// `subject` names the syntax, such as "the function `convert`".
+    pub fn new(subject: impl Into<String>) -> Self {
+        Self { subject: subject.into(), replacement: None }
+    }
+
     /// Describes a module source that only the tool can download: it has an unknown getter, or
     /// needs the git helper of AWS, which this program does not start. `None` for other sources.
     pub(crate) fn from_source(module: &RemoteModule, tool: Tool) -> Option<Self> {
-        let kind = if module.is_codecommit() {
-            "git::codecommit".to_owned()
-        } else if module.has_getter(tool) {
+        if let Some(https) = module.codecommit_over_https() {
+            return Some(Self {
+                subject: "the kind of source `git::codecommit`".to_owned(),
+                replacement: Some(escape_for_message(&https.redacted().to_string())),
+            });
+        }
+        if module.has_getter(tool) {
             return None;
-        } else {
-            module.getter().to_string()
-        };
+        }
 
-        Some(Self(format!("the kind of source `{}`", escape_for_message(&kind))))
+        let kind = escape_for_message(module.getter().name());
+        Some(Self::new(format!("the kind of source `{kind}`")))
     }
 
     /// Describes the unknown function that has caused `error`; `None` for all other evaluation
     /// errors.
     pub(crate) fn from_evaluation(error: &EvalError) -> Option<Self> {
         let EvalError::UnsupportedFunction { name } = error else { return None };
-        Some(Self(format!("the function `{}`", name.escape_debug())))
+        Some(Self::new(format!("the function `{}`", name.escape_debug())))
     }
 }
 
 impl Classify for UnsupportedSyntax {
     fn classify(&self) -> Classification {
-        ErrorKind::Local.hint("if your tool accepts it, a newer `provender` may understand it")
+        ErrorKind::Local.hint(match &self.replacement {
+            Some(replacement) => format!("write it as `{replacement}`"),
+            None => "if your tool accepts it, a newer `provender` may understand it".to_owned(),
+        })
     }
 }
 
@@ -91,7 +118,7 @@ impl UnresolvedPart {
             subject
         };
 
-        let reason = UnresolvedReason::UnsupportedSyntax(UnsupportedSyntax(subject));
+        let reason = UnresolvedReason::UnsupportedSyntax(UnsupportedSyntax::new(subject));
         Self { kind, reason, location: location.clone() }
     }
 

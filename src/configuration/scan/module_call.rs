@@ -276,7 +276,7 @@ fn unknown_kind(address: &str, is_external: bool) -> Option<UnsupportedSyntax> {
     }
 
     let kind = UnsupportedSyntax::from_source(&module, Tool::Tofu)?;
-    Some(if is_external { UnsupportedSyntax("its kind of source".to_owned()) } else { kind })
+    Some(if is_external { UnsupportedSyntax::new("its kind of source") } else { kind })
 }
 
 fn validate_constraint(text: String) -> Result<String, String> {

@@ -33,7 +33,7 @@ impl ParsedRoot {
     /// Warns about the lock entries that have parts which are not understood.
     pub(super) fn warn_about_extended_entries(&self) {
         for addr in self.locks.on_disk.other_blocks.extended_providers() {
-            let cause = UnsupportedSyntax(format!("a part of the lock entry of `{addr}`"));
+            let cause = UnsupportedSyntax::new(format!("a part of the lock entry of `{addr}`"));
             tracing::warn!("{cause}; that part stays until the version changes");
         }
     }

@@ -98,20 +98,51 @@ impl RemoteModule {
         !matches!(getter, Getter::Unknown(_)) && (getter != Getter::Oci || tool == Tool::Tofu)
     }
 
-    /// Whether this is a source for the git remote helper of AWS:
-    /// `git::codecommit[::REGION]://NAME`. A source with another transport nested in it does not
-    /// count, since that could run a command (promise 1).
-    pub fn is_codecommit(&self) -> bool {
-        let rest = self.package.strip_prefix("git::codecommit");
-        let Some((region, name)) = rest.and_then(|rest| rest.split_once("://")) else {
-            return false;
-        };
+    /// The same module over https, if this is a source for the git remote helper of AWS:
+    /// `git::codecommit[::REGION]://[PROFILE@]NAME`. Without a region, the host has the placeholder
+    /// `REGION`.
+    ///
+    /// `None` also for a source with another transport nested in it, since that could run a command
+    /// (promise 1).
+    pub fn codecommit_over_https(&self) -> Option<Self> {
+        let (region, rest) = self.package.strip_prefix("git::codecommit")?.split_once("://")?;
+        let region = if region.is_empty() { None } else { Some(region.strip_prefix("::")?) };
+        let (address, _) = go_url::split_query(rest);
 
         let is_region = |text: &str| {
             text.contains('-') && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
         };
-        (region.is_empty() || region.strip_prefix("::").is_some_and(is_region))
-            && !go_url::split_query(name).0.contains(':')
+        if !region.is_none_or(is_region) || address.contains(':') {
+            return None;
+        }
+
+        let region = region.unwrap_or("REGION");
+        let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
+        let name = address.rfind('@').map_or(rest, |at| &rest[at + 1..]);
+        let package = format!("git::https://git-codecommit.{region}.{domain}/v1/repos/{name}");
+        Some(Self { package, subdir: self.subdir.clone() })
+    }
+
+    /// The same module with an `ssh://` URL, if this source is `git::HOST:PATH`. The tools take that
+    /// for a URL with the scheme `HOST`, and pass it on to git, which connects by ssh.
+    pub fn scp_address_as_url(&self) -> Option<Self> {
+        let (host, rest) = self.package.strip_prefix("git::")?.split_once(':')?;
+        let (path, _) = go_url::split_query(rest);
+
+        // `NAME::` names a remote helper, and the text before an `@` may be a password.
+        if path.starts_with("//") || path.contains([':', '@']) {
+            return None;
+        }
+
+        // These are more likely a URL that lacks a slash, or a path on Windows.
+        if matches!(host, "file" | "http" | "https" | "ssh") || host.len() == 1 {
+            return None;
+        }
+
+        // Git decodes a URL, but not `HOST:PATH`.
+        let query = &rest[path.len()..];
+        let path = path.trim_start_matches('/').replace('%', "%25");
+        Some(Self { package: format!("git::ssh://{host}/{path}{query}"), ..self.clone() })
     }
 
     /// Parses an address that must already have a scheme.
@@ -319,7 +350,46 @@ mod tests {
             ("git::ext::codecommit://vpc", false),
         ] {
             let module = RemoteModule::parse(text, Tool::Terraform).unwrap();
-            assert_eq!(module.is_codecommit(), expected, "{text}");
+            assert_eq!(module.codecommit_over_https().is_some(), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn unsupported_git_sources_have_a_supported_spelling() {
+        for (text, expected) in [
+            (
+                "git::codecommit::eu-west-1://dev@vpc//a?ref=v1",
+                Some("git::https://git-codecommit.eu-west-1.amazonaws.com/v1/repos/vpc//a?ref=v1"),
+            ),
+            (
+                "git::codecommit::cn-north-1://vpc",
+                Some("git::https://git-codecommit.cn-north-1.amazonaws.com.cn/v1/repos/vpc"),
+            ),
+            ("git::corp:acme/net.git//a?ref=v1", Some("git::ssh://corp/acme/net.git//a?ref=v1")),
+            ("git::h.test:/srv/a%20b?ref=a%2Fb", Some("git::ssh://h.test/srv/a%2520b?ref=a%2Fb")),
+            ("git::user:secret@h.test/net", None),
+            ("git::ext::sh", None),
+            ("git::https:/h.test/net", None),
+            ("git::ftp://h.test/net", None),
+        ] {
+            let module = RemoteModule::parse(text, Tool::Terraform).unwrap();
+            let other = module.codecommit_over_https().or(module.scp_address_as_url());
+            assert_eq!(other.map(|other| other.to_string()).as_deref(), expected, "{text}");
+        }
+    }
+
+    /// The expected texts are those that Terraform 1.11 and OpenTofu 1.11 write to `modules.json`.
+    #[test]
+    fn percent_sign_in_an_scp_path_is_escaped_once_more() {
+        for tool in Tool::ALL {
+            for (text, expected) in [
+                ("git@h.test:v3/a/b%20c/d", "git::ssh://git@h.test/v3/a/b%2520c/d"),
+                ("git::git@h.test:b%20c//d?ref=v1", "git::ssh://git@h.test/b%2520c//d?ref=v1"),
+                ("git@h.test:B%C3%BCro", "git::ssh://git@h.test/B%25C3%25BCro"),
+                ("git@h.test:100%", "git::ssh://git@h.test/100%25"),
+            ] {
+                assert_eq!(RemoteModule::parse(text, tool).unwrap().to_string(), expected);
+            }
         }
     }
 

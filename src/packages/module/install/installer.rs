@@ -664,8 +664,10 @@ impl TreeInstaller<'_, '_> {
         if let Some(key) = self.manifest.foreign_keys().next()
             && self.walk.unresolved_parts().is_empty()
         {
-            let cause =
-                UnsupportedSyntax(format!("the record `{}` in `modules.json`", key.escape_debug()));
+            let cause = UnsupportedSyntax::new(format!(
+                "the record `{}` in `modules.json`",
+                key.escape_debug()
+            ));
             tracing::warn!("{cause}; its package stays, but is not locked or mirrored");
         }
 

@@ -234,3 +234,16 @@ fn codecommit_is_the_only_git_helper_that_is_left_to_the_tool() {
         assert!(outcome.code != 0 && outcome.stderr.contains("are not supported"), "{outcome}");
     }
 }
+
+#[test]
+fn error_for_codecommit_names_its_https_url() {
+    let source = "git::codecommit::eu-west-1://dev@vpc//a?ref=v1";
+    let url = "`git::https://git-codecommit.eu-west-1.amazonaws.com/v1/repos/vpc//a?ref=v1`";
+    let fixture = with_feature("new.tf", &call("vpc", source));
+    fixture.cx.write("unit/terragrunt.hcl", format!("terraform {{ source = \"{source}\" }}\n"));
+
+    assert!(fixture.install([]).expect_code(0).stderr.contains(url));
+    for root in [".", "unit"] {
+        fixture.run(["lock", "--check", "--root", root]).expect_failure(exit_code::DIFFERENCE, url);
+    }
+}
