@@ -12,7 +12,9 @@ use provender_packages::module::prerelease_syntax;
 use crate::candidates::choice::UpgradeBlocker;
 use crate::candidates::files::VersionSpans;
 use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
-use crate::candidates::rewrite::{UpperBounds, lower_bound, rewrite_constraint};
+use crate::candidates::rewrite::{
+    UpperBounds, lower_bound, rewrite_constraint, without_passed_bound,
+};
 
 /// Identifies a dependency within its root module.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -303,8 +305,14 @@ impl Dependency {
             return tag.version_text().to_owned();
         }
 
+        let mut text = constraint.text.as_str();
+        if matches!(release.kind, ReleaseKind::Module) && self.upper_bounds() == UpperBounds::Raise
+        {
+            text = without_passed_bound(text, &release.version);
+        }
+
         let keeps_terms = matches!(constraint.access, Editability::EditableIfNeeded(_));
-        let terms = constraint.text.split(',').map(|term| {
+        let terms = text.split(',').map(|term| {
             if keeps_terms && self.parse([term.trim()]).allows(release) {
                 return term.to_owned();
             }

@@ -1,4 +1,4 @@
-//! Changes the numbers in the text of a constraint, and nothing else.
+//! Edits the text of a constraint, and keeps its style.
 
 use provender_foundation::version::ModuleVersion;
 
@@ -21,14 +21,28 @@ pub(super) fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: Uppe
     terms.collect::<Vec<_>>().join(",")
 }
 
-/// The constraint `text` with `< limit` in place of its own upper bounds, which must be higher.
+/// The constraint `text` with the further term `< limit`. Its own terms stay, so that
+/// [`without_passed_bound`] can restore it.
 pub(super) fn with_upper_bound(text: &str, limit: &ModuleVersion) -> String {
-    let is_upper_bound =
-        |term: &str| split_term(term).is_some_and(|(operator, ..)| operator.starts_with('<'));
+    format!("{}, < {}", text.trim_end(), limit.normalized())
+}
 
-    let bound = format!("< {limit}");
-    let terms = text.split(',').map(str::trim).filter(|term| !is_upper_bound(term));
-    terms.chain([bound.as_str()]).collect::<Vec<_>>().join(", ")
+/// The constraint `text` without a bound from [`with_upper_bound`] that excludes `target`.
+///
+/// Such a bound is the last term, has a whole version, and follows a term that also ends the range.
+/// Raising it would hold back every later release, long after its reason is gone.
+pub(super) fn without_passed_bound<'t>(text: &'t str, target: &ModuleVersion) -> &'t str {
+    let Some((earlier, last)) = text.rsplit_once(',') else { return text };
+    let Some(("<", _, limit)) = split_term(last) else { return text };
+
+    // For a module, `~> 1` allows all later major versions.
+    let ends_range = |(operator, _, version): (&str, &str, ModuleVersion)| {
+        operator.starts_with('<') || (operator == "~>" && version.segment_count() > 1)
+    };
+    let is_added =
+        limit.segment_count() >= 3 && earlier.split(',').filter_map(split_term).any(ends_range);
+
+    if is_added && target.total_cmp(&limit).is_ge() { earlier } else { text }
 }
 
 /// The highest version that `text` names as a minimum.
@@ -84,13 +98,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn upper_bound_replaces_a_higher_one() {
+    fn added_bound_stays_until_a_release_passes_it() {
+        let version = |text: &str| text.parse::<ModuleVersion>().unwrap();
+
         for (text, expected) in [
             ("~> 2.0", "~> 2.0, < 2.1.0"),
-            (">= 1.0, < 3.0", ">= 1.0, < 2.1.0"),
-            ("<= 2.5,!= 1.2", "!= 1.2, < 2.1.0"),
+            (">= 1.0, < 3.0", ">= 1.0, < 3.0, < 2.1.0"),
+            ("<= 2.5,!= 1.2", "<= 2.5,!= 1.2, < 2.1.0"),
         ] {
-            assert_eq!(with_upper_bound(text, &"2.1.0".parse().unwrap()), expected);
+            assert_eq!(with_upper_bound(text, &version("2.1")), expected);
+            assert_eq!(without_passed_bound(expected, &version("2.0.9")), expected);
+            assert_eq!(without_passed_bound(expected, &version("2.1.0")), text);
+        }
+    }
+
+    #[test]
+    fn bound_of_the_user_is_not_removed() {
+        for text in
+            ["< 2.1.0", ">= 1.0.0, < 2.0.0", "~> 1, < 2.0.0", "~> 1.0, < 1.5", "~> 1.0, <= 1.5.0"]
+        {
+            assert_eq!(without_passed_bound(text, &"3.0.0".parse().unwrap()), text);
         }
     }
 

@@ -222,15 +222,15 @@ impl UpgradeChoice {
 
     /// Records the edits that move one constraint to `release`. Returns its new text.
     ///
-    /// A new text excludes the release `conflict`, because a plain `init` ignores the module lock,
-    /// and takes the newest release that the text allows.
+    /// The edit does not open the constraint to the release `conflict`, because a plain `init`
+    /// ignores the module lock, and takes the newest release that the text allows.
     fn edit(&mut self, index: usize, release: &Release, conflict: Option<&Release>) -> String {
         let constraint = &self.constraints[index];
         let mut text = self.dependency.rewrite(constraint, release);
 
         if let Some(conflict) = conflict
-            && text != constraint.text
             && matches!(release.kind, ReleaseKind::Module)
+            && !self.dependency.parse([&constraint.text]).allows(conflict)
             && self.dependency.parse([&text]).allows(conflict)
         {
             text = with_upper_bound(&text, &conflict.version);

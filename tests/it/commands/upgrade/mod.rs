@@ -240,10 +240,35 @@ fn new_module_constraint_excludes_a_release_with_a_conflict() {
         .expect_code(0);
 
     assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"~> 2.0, < 2.1.0\""));
-    assert!(fixture.cx.read("c/main.tf").contains("\">= 1.0, < 2.1.0\""));
+    assert_eq!(
+        fixture.cx.read("c/main.tf"),
+        needs("1.0.0") + &constrained_module_call("\">= 1.0, < 3.0, < 2.1.0\"")
+    );
 
+    // The provider moves, too, so the conflict is gone.
     run_upgrade(&fixture, &["--recursive", "--major"]).expect_code(0);
-    assert!(fixture.cx.read("shared/main.tf").contains("~> 2.1"));
+
+    assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"~> 2.1\""));
+    assert_eq!(
+        fixture.cx.read("c/main.tf"),
+        needs("1.2.0") + &constrained_module_call("\">= 1.0, < 3.0\"")
+    );
+}
+
+#[test]
+fn no_bound_is_added_for_a_release_that_the_old_constraint_allowed() {
+    let fixture = with_module("");
+    let needs = |constraint| required_providers([("acme/net", constraint)]);
+    let write = |constraint| needs("1.0.0") + &constrained_module_call(constraint);
+    publish_module_releases(&fixture, "far", &[("1.0.0", "")]);
+    fixture.cx.write("app/main.tf", write("\"~> 1.0\""));
+    fixture.run(["lock", "-C", "app", "--no-cache", "--platform", LINUX]).expect_code(0);
+
+    let releases = [("1.0.0", ""), ("1.1.0", ""), ("1.2.0", &*needs(">= 1.2"))];
+    publish_module_releases(&fixture, "far", &releases);
+    run_upgrade(&fixture, &["-C", "app", "module.far"]).expect_code(0);
+
+    assert_eq!(fixture.cx.read("app/main.tf"), write("\"~> 1.1\""));
 }
 
 #[test]
