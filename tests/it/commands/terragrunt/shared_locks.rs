@@ -153,3 +153,16 @@ fn registry_check_finds_every_file_that_a_unit_could_use() {
         assert_eq!(outcome.code, code, "{source} {lock_dir}: {outcome}");
     }
 }
+
+/// Terragrunt copies the file with the source, whether git ignores it or not.
+#[test]
+fn source_with_an_ignored_lock_file_is_locked_with_its_units() {
+    let fixture = repository(&format!("{LOCK_FILE}\n"));
+    fixture.root_in("app", [("acme/net", ">= 2.0.0")]);
+
+    let outcome = run_line(&fixture, "lock -r").expect_code(0);
+
+    assert!(outcome.stderr.contains("git ignores"), "{outcome}");
+    assert_eq!(all_versions(&fixture)[0], "2.0.0");
+    assert_checks_pass(&fixture);
+}
