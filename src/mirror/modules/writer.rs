@@ -346,6 +346,7 @@ impl ExpectedModule {
                 identity: Some(identity),
                 hash: None,
                 is_checkout: false,
+                new_registry: None,
             })),
         }
     }

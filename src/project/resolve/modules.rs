@@ -380,7 +380,7 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
     async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, ModuleResult)> {
         let old_entry = |job: &ModuleJob| {
             let tree = self.trees[job.tree_index].as_ref().ok()?;
-            OldEntry::find(tree.locks.modules.as_ref()?, job, tree.overrides)
+            OldEntry::find(tree.locks.modules.as_ref()?, job, tree.overrides, self.reading.files)
         };
         self.reading.fetch(calls, old_entry).await
     }
@@ -429,7 +429,7 @@ async fn hash_module(
     let directory = subdir.locate(&downloaded.root_dir).await?;
     let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
     if let Some(counterpart) = counterpart {
-        check_files(&downloaded, hashes, counterpart)?;
+        check_files(&downloaded, hashes, counterpart, &job.call.source)?;
         check_directory(counterpart, &directory)?;
     }
 

@@ -6,9 +6,10 @@
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    GitModule, ModuleInstallError, ModuleJob, ModuleResolver, RefsCache,
+    GitModule, ModuleInstallError, ModuleJob, ModuleResolver, RefsCache, find_counterpart_entry,
 };
 
+use crate::resolve::options::ModuleReadMode;
 use crate::resolve::overrides::VersionOverrides;
 
 /// The lock entry with the source and the version that a call has selected again. In a move to the
@@ -29,6 +30,7 @@ impl<'l> OldEntry<'l> {
         lock: &'l ModuleLock,
         job: &ModuleJob,
         overrides: &VersionOverrides,
+        files: ModuleReadMode,
     ) -> Option<Self> {
         if job.locked.is_some() {
             return None;
@@ -38,10 +40,15 @@ impl<'l> OldEntry<'l> {
         let source = job.call.source.id();
         let others = (!source.has_unknown_values()).then(|| lock.calls.values());
         let own = lock.calls.get(&job.call.key);
+        let entries = own.into_iter().chain(others.into_iter().flatten());
+        let entries = entries.filter(|entry| entry.source == source);
 
-        let entry = own.into_iter().chain(others.into_iter().flatten()).find(|entry| {
-            (entry.source == source || entry.source.is_counterpart_of(&source))
-                && is_same_release(entry.version.as_ref(), job.version.as_ref())
+        // The two registries may differ. That matters only if this call's entry is to be replaced.
+        let counterpart =
+            if files.may_move_locks() { find_counterpart_entry(lock, &job.call) } else { None };
+
+        let entry = counterpart.into_iter().chain(entries).find(|entry| {
+            is_same_release(entry.version.as_ref(), job.version.as_ref())
                 && job.call.source.matches_dir(&entry.directory)
         })?;
 

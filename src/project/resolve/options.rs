@@ -40,3 +40,14 @@ pub enum ModuleReadMode {
     /// Read each module from a mirror. A package that is not available is a failure, even offline.
     Mirrored,
 }
+
+impl ModuleReadMode {
+    /// Whether the result may stand for lock files that have moved to the other tool. A mirror for
+    /// that tool and a printed tree only borrow the locked versions.
+    pub(super) fn may_move_locks(self) -> bool {
+        match self {
+            Self::Packages | Self::ChangedPackages | Self::Published => true,
+            Self::PackagesOrInstalled | Self::Mirrored => false,
+        }
+    }
+}

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_foundation::address::CallKey;
+use provender_foundation::address::{CallKey, Hostname};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, LockSuggestion, Problems, ReasonKind, Suggestion, hint,
 };
@@ -22,6 +22,9 @@ pub struct ModuleMismatch {
     pub hash: Option<ModuleHash>,
     /// Whether git wrote the files on this machine, so that its settings may explain the mismatch.
     pub is_checkout: bool,
+    /// In a move to the other tool, the registry that the package comes from. `locked` is then from
+    /// the old tool's registry.
+    pub new_registry: Option<Hostname>,
 }
 
 /// The command that accepts another package than `locked` for the call `key`. It names every call
@@ -66,7 +69,7 @@ impl ModuleMismatch {
     /// hint.
     pub(crate) fn error(&self, relock: LockSuggestion) -> Diagnostic {
         let LockedModule { source, version, .. } = &self.locked;
-        let fact = module_fact(source.as_str(), version.as_ref(), self.problem());
+        let fact = module_fact(source.as_str(), version.as_ref(), &self.problem());
 
         ErrorKind::Verification
             .error(format!("{} {}", self.locked.label(), self.problem()))
@@ -82,10 +85,11 @@ impl ModuleMismatch {
     }
 
     /// What is wrong, as the predicate of a sentence about the module.
-    fn problem(&self) -> &'static str {
-        match &self.identity {
-            Some(_) => "has changed since it was locked",
-            None => "is installed, but its files differ from the locked ones",
+    fn problem(&self) -> String {
+        match (&self.new_registry, &self.identity) {
+            (Some(host), _) => format!("is locked with other files than `{host}` has for it"),
+            (None, Some(_)) => "has changed since it was locked".to_owned(),
+            (None, None) => "is installed, but its files differ from the locked ones".to_owned(),
         }
     }
 
@@ -155,6 +159,7 @@ impl ModuleMismatch {
             identity: identity.cloned(),
             hash: Some(hash.clone()),
             is_checkout: false,
+            new_registry: None,
         })
     }
 }

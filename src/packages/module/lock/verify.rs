@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tokio::sync::OnceCell;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_foundation::address::PackageSubdir;
+use provender_foundation::address::{ModuleSource, PackageSubdir};
 use provender_foundation::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
@@ -78,22 +78,30 @@ pub(crate) async fn check_package_of_job(
     job: &ModuleJob,
 ) -> Result<(), ModuleInstallError> {
     match job.counterpart_entry() {
-        Some(old) => Ok(check_files(downloaded, downloaded.hash().await?, old)?),
+        Some(old) => Ok(check_files(downloaded, downloaded.hash().await?, old, &job.call.source)?),
         None => check_package(downloaded, job.locked_package()).await,
     }
 }
 
-/// Like [`check_downloaded`], for an entry in the other tool's registry. Only the files count,
-/// because one registry may name a commit, and the other an archive or another repository.
+/// Like [`check_downloaded`], for a package of `source` and an entry in the other tool's registry.
+/// Only the files count, because one registry may name a commit, and the other an archive or
+/// another repository.
 pub fn check_files(
     downloaded: &UnverifiedModule,
     hashes: &ModuleHashes,
     locked: &LockedModule,
+    source: &ModuleSource,
 ) -> Result<(), Box<ModuleMismatch>> {
     if *hashes.for_package(&locked.identity) == locked.hash {
         return Ok(());
     }
+
+    let new_registry = match source {
+        ModuleSource::Registry(module) => Some(module.addr.hostname().clone()),
+        ModuleSource::Remote(_) | ModuleSource::Local(_) => None,
+    };
     check_downloaded(downloaded, hashes, locked)
+        .map_err(|mismatch| Box::new(ModuleMismatch { new_registry, ..*mismatch }))
 }
 
 /// Fails if the files of the package installed in `dir` differ from the locked ones. Copies may

@@ -350,11 +350,10 @@ fn module_that_keeps_its_version_must_keep_its_files() {
     let fixture = MoveFixture::new(Tool::Terraform, &[LOCKED]);
     publish_module_releases(&fixture.target, "far", &[(LOCKED, "# changed")]);
     let before = fixture.lock_files("app");
+    let message = "`registry.terraform.io/acme/far/any` 1.1.0 is locked with other files than `registry.opentofu.org` has for it";
 
     for command in ["install", "lock", "lock --upgrade", "upgrade"] {
-        fixture
-            .run_for_new(command)
-            .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
+        fixture.run_for_new(command).expect_failure(exit_code::VERIFICATION, message);
 
         assert_eq!(fixture.lock_files("app"), before, "{command}");
     }
@@ -363,12 +362,35 @@ fn module_that_keeps_its_version_must_keep_its_files() {
     {
         provender_test_support::fixtures::basic::write_program(&fixture.repo, "bin/tofu", "exit 0");
         run_line(&fixture.repo, "exec -- tofu -chdir=app init")
-            .expect_failure(exit_code::LOCAL, "has changed since it was locked");
+            .expect_failure(exit_code::LOCAL, message);
     }
     assert!(!fixture.repo.cx.work_dir().join("app/.terraform/modules/far").exists());
 
     fixture.run_for_new("lock --upgrade module.far").expect_code(0);
     assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET, FAR], LOCKED));
+}
+
+#[test]
+fn other_registry_may_have_other_files_as_long_as_nothing_moves() {
+    let fixture = MoveFixture::new(Tool::Terraform, &[LOCKED]);
+    publish_module_releases(&fixture.target, "far", &[(LOCKED, "# changed")]);
+    let before = fixture.lock_files("app");
+
+    fixture.run("mirror --root app --tool both --to mirror").expect_code(0);
+    fixture.run("mirror verify mirror --root app --tool both").expect_code(0);
+    run_line(&fixture.repo, "tree -C app --tool tofu").expect_code(0);
+    assert_eq!(fixture.lock_files("app"), before);
+
+    // A second call takes the module from the other registry by name.
+    let other = call("other", &format!("{}/{FAR}", fixture.new.default_host()));
+    fixture.repo.cx.write("app/other.tf", other);
+    fixture.run("lock -C app --tool terraform").expect_code(0);
+
+    // The tool's own registry still has to match.
+    publish_module_releases(&fixture.repo, "far", &[(LOCKED, "# changed")]);
+    fixture
+        .run("mirror --root app --tool both --to second")
+        .expect_failure(exit_code::VERIFICATION, "has changed since it was locked");
 }
 
 #[test]
