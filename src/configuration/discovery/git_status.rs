@@ -16,47 +16,63 @@ use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 const MAX_HIDDEN_ENTRIES: usize = 2000;
 
 /// What git says about the files of a work tree. All paths are relative to `work_tree`, which is
-/// canonical. Both methods block the thread, and find nothing if git cannot run.
+/// canonical. Both methods block the thread.
 pub trait GitStatus: Debug + Send + Sync {
-    /// The files that git tracks.
-    fn tracked_files(&self, work_tree: &Path) -> Vec<PathBuf>;
+    /// The files and submodules that git tracks; `None` if git cannot run, or cannot read the
+    /// repository.
+    fn tracked_files(&self, work_tree: &Path) -> Option<Vec<PathBuf>>;
 
-    /// Those of `files` that `git add` would skip.
+    /// Those of `files` that `git add` would skip. Finds nothing if git fails.
     fn ignored_files(&self, work_tree: &Path, files: &[PathBuf]) -> Vec<PathBuf>;
 }
 
 /// The directories with a lock file that git tracks. Each work tree is listed at most once.
 pub(super) struct TrackedLockDirs<'g> {
     git: &'g dyn GitStatus,
-    work_trees: BTreeSet<PathBuf>,
-    /// The canonical paths of the directories in `work_trees`.
-    dirs: BTreeSet<PathBuf>,
+    /// The canonical paths of all that git tracks in each work tree; `None` if git has failed.
+    listings: BTreeMap<PathBuf, Option<BTreeSet<PathBuf>>>,
 }
 
 impl<'g> TrackedLockDirs<'g> {
     pub(super) fn new(git: &'g dyn GitStatus) -> Self {
-        Self { git, work_trees: BTreeSet::new(), dirs: BTreeSet::new() }
+        Self { git, listings: BTreeMap::new() }
     }
 
-    /// Whether git tracks a lock file in or below the canonical path `dir`. Blocks the thread.
-    pub(super) fn has_any_below(&mut self, dir: &Path) -> bool {
-        if let Some(work_tree) = find_repository_root(dir, None)
-            && !self.work_trees.contains(&work_tree)
-            && may_have_lock_file(dir)
-        {
-            let files = self.git.tracked_files(&work_tree);
-            let lock_files = files.iter().filter(|file| file.file_name().is_some_and(is_lock_file));
-
-            self.dirs.extend(lock_files.filter_map(|file| Some(work_tree.join(file.parent()?))));
-            self.work_trees.insert(work_tree);
+    /// Whether git tracks a lock file in or below the canonical path `dir`; `None` if there may be
+    /// one, and git cannot tell. Blocks the thread.
+    ///
+    /// The repository around `dir` decides. If `dir` is a repository itself, a fresh clone has it
+    /// only as a submodule.
+    pub(super) fn has_any_below(&mut self, dir: &Path) -> Option<bool> {
+        let mut work_tree = find_repository_root(dir.parent()?, None);
+        let is_listed = work_tree.as_ref().is_some_and(|tree| self.listings.contains_key(tree));
+        if !is_listed && !may_have_lock_file(dir) {
+            return Some(false);
         }
 
-        self.dirs.range(dir.to_owned()..).next().is_some_and(|next| next.starts_with(dir))
+        let is_submodule = self.listing(work_tree.as_deref()?)?.contains(dir);
+        if is_submodule {
+            work_tree = find_repository_root(dir, None);
+        }
+
+        let later = self.listing(&work_tree?)?.range(dir.to_owned()..);
+        let mut below = later.take_while(|path| path.starts_with(dir));
+        Some(below.any(|path| path.file_name().is_some_and(is_lock_file)))
     }
 
     /// Whether git tracks a lock file in `dir` itself. Call [`Self::has_any_below`] first.
     pub(super) fn contains(&self, dir: &Path) -> bool {
-        self.dirs.contains(dir)
+        let files = [LOCK_FILE_NAME, MODULE_LOCK_NAME].map(|name| dir.join(name));
+        let mut listings = self.listings.values().flatten();
+        listings.any(|tracked| files.iter().any(|file| tracked.contains(file)))
+    }
+
+    fn listing(&mut self, work_tree: &Path) -> Option<&BTreeSet<PathBuf>> {
+        let list = || {
+            let files = self.git.tracked_files(work_tree)?;
+            Some(files.iter().map(|file| work_tree.join(file)).collect())
+        };
+        self.listings.entry(work_tree.to_owned()).or_insert_with(list).as_ref()
     }
 }
 

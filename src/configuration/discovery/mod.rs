@@ -8,7 +8,8 @@
 //! lock file. So are the templates of Terragrunt stacks, which must also be readable in place.
 //!
 //! The result is that of a fresh clone. A hidden directory is a root module if git tracks its lock
-//! file, and a lock file that git ignores does not mark a module that another directory calls.
+//! file, and is reported if git cannot tell. A lock file that git ignores does not mark a module
+//! that a `module` block in another directory calls.
 //!
 //! The tree may be untrusted. Attacks and their defences:
 //! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
@@ -46,7 +47,7 @@ use std::sync::Arc;
 
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
-use provender_foundation::fs::{DiskError, ReadRoot};
+use provender_foundation::fs::{DiskError, ReadRoot, WalkLimits, walk};
 use provender_foundation::task::parallel_map;
 use provender_settings::{
     Environment, PROJECT_FILE_NAME, ProjectFiles, find_repository_root, home_dir,
@@ -114,6 +115,9 @@ pub struct DiscoveredRootModules {
     /// The uncalled modules that were not taken for root modules, but need packages. They may be
     /// root modules without a backend.
     pub uncertain_libraries: Vec<String>,
+    /// The hidden directories with a lock file that are left out because git cannot say whether it
+    /// tracks that file.
+    pub uncertain_hidden_dirs: Vec<String>,
     /// The templates of Terragrunt stacks that no check covers, because their generated copies are
     /// excluded, missing or unknown.
     pub unchecked_templates: Vec<String>,
@@ -241,6 +245,7 @@ struct DiscoveryWalk<'s> {
     /// The maximum number of visited directories.
     limit: usize,
     tracked_locks: TrackedLockDirs<'s>,
+    uncertain_hidden_dirs: BTreeSet<String>,
     /// Data directories that are not hidden and would otherwise be visited.
     data_dirs: BTreeSet<PathBuf>,
     /// The directories whose files have to be read, each with its path and its entries.
@@ -278,6 +283,7 @@ impl<'s> DiscoveryWalk<'s> {
             links: Vec::new(),
             limit,
             tracked_locks: TrackedLockDirs::new(&*search.git),
+            uncertain_hidden_dirs: BTreeSet::new(),
             data_dirs: BTreeSet::new(),
             to_read: Vec::new(),
             skipped: Vec::new(),
@@ -401,9 +407,39 @@ impl<'s> DiscoveryWalk<'s> {
             entries.links.clear();
         }
 
-        if queued.link.is_none() {
-            hidden.retain(|name| self.tracked_locks.has_any_below(&queued.real.join(name)));
-            entries.dirs.extend(hidden);
+        if queued.link.is_some() {
+            return;
+        }
+
+        for name in hidden {
+            match self.tracked_locks.has_any_below(&queued.real.join(&name)) {
+                Some(true) => entries.dirs.push(name),
+                Some(false) => {}
+                None => self.record_uncertain_dirs(&queued.relative.join(name)),
+            }
+        }
+    }
+
+    /// Records the directories with a lock file in and below the `hidden` one, except excluded ones.
+    fn record_uncertain_dirs(&mut self, hidden: &Path) {
+        if self.excludes(hidden) {
+            return;
+        }
+
+        let top = self.real_top.clone();
+        let mut entries = walk(&top.join(hidden), WalkLimits::default());
+        while let Some(entry) = entries.next() {
+            // The search would not enter an unreadable hidden directory, either.
+            let Ok(entry) = entry else { continue };
+            let Ok(path) = entry.path().strip_prefix(&top) else { continue };
+
+            if is_lock_file(entry.file_name()) {
+                self.uncertain_hidden_dirs.extend(path.parent().map(display_name));
+            } else if entry.file_type().is_dir()
+                && (is_internal(entry.file_name()) || self.excludes(path))
+            {
+                entries.exclude(&entry);
+            }
         }
     }
 
@@ -573,6 +609,7 @@ impl<'s> DiscoveryWalk<'s> {
             indirect,
             directories,
             uncertain_libraries,
+            uncertain_hidden_dirs: self.uncertain_hidden_dirs.into_iter().collect(),
             unchecked_templates,
             called_dirs,
             skipped,
@@ -697,7 +734,7 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
         }
         entries.has_git_file |= name == ".git" && kind.is_file();
         if is_skipped_as_hidden(&name) {
-            if kind.is_dir() && !INTERNAL_DIRS.iter().any(|internal| name == *internal) {
+            if kind.is_dir() && !is_internal(&name) {
                 entries.hidden_dirs.push(name);
             }
             continue;
@@ -725,6 +762,10 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
 /// Whether `name` is hidden, and is not where Terragrunt generates the units of a stack.
 fn is_skipped_as_hidden(name: &OsStr) -> bool {
     is_hidden(name) && name != GENERATED_UNITS_DIR
+}
+
+fn is_internal(name: &OsStr) -> bool {
+    INTERNAL_DIRS.iter().any(|internal| name == *internal)
 }
 
 fn is_hidden(name: &OsStr) -> bool {

@@ -352,8 +352,8 @@ fn tree_without_root_modules_is_an_error() {
 struct NoGit;
 
 impl GitStatus for NoGit {
-    fn tracked_files(&self, _: &Path) -> Vec<PathBuf> {
-        Vec::new()
+    fn tracked_files(&self, _: &Path) -> Option<Vec<PathBuf>> {
+        None
     }
 
     fn ignored_files(&self, _: &Path, _: &[PathBuf]) -> Vec<PathBuf> {

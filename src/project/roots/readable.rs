@@ -55,6 +55,7 @@ pub async fn find_readable_roots(
 
     let dir = |name: &String| normalize_path(&context.dir.join(name));
     discovered.uncertain_libraries.retain(|name| !is_covered(&dir(name)));
+    discovered.uncertain_hidden_dirs.retain(|name| !is_covered(&dir(name)));
     note_libraries(context, &discovered);
     note_possible_roots(context, &discovered);
 
@@ -119,6 +120,7 @@ async fn follow_links(
         let libraries = found.uncertain_libraries.iter().map(full_name);
         all.uncertain_libraries
             .extend(libraries.filter(|name| known.insert(resolve(Path::new(name)))));
+        all.uncertain_hidden_dirs.extend(found.uncertain_hidden_dirs.iter().map(full_name));
         all.skipped.extend(found.skipped);
         all.ungenerated.extend(found.ungenerated);
         all.stale_stacks.extend(found.stale_stacks.iter().map(full_name));

@@ -50,23 +50,20 @@ struct BlockingGit {
 }
 
 impl BlockingGit {
-    /// The files that `listing` returns, or none if git fails.
-    fn wait_for<T>(&self, listing: impl Future<Output = Result<Vec<T>, GitError>>) -> Vec<T> {
+    /// The files that `listing` returns; `None` if git fails.
+    fn wait_for<T>(&self, listing: impl Future<Output = Result<T, GitError>>) -> Option<T> {
         let files = block_in_place(|| self.runtime.block_on(Box::pin(listing)));
-        files.unwrap_or_else(|error| {
-            tracing::debug!("the search cannot ask git: {error}");
-            Vec::new()
-        })
+        files.inspect_err(|error| tracing::debug!("the search cannot ask git: {error}")).ok()
     }
 }
 
 impl GitStatus for BlockingGit {
-    fn tracked_files(&self, work_tree: &Path) -> Vec<PathBuf> {
+    fn tracked_files(&self, work_tree: &Path) -> Option<Vec<PathBuf>> {
         self.wait_for(self.git.tracked_files(work_tree))
     }
 
     fn ignored_files(&self, work_tree: &Path, files: &[PathBuf]) -> Vec<PathBuf> {
-        let ignored = self.wait_for(self.git.ignored_files(work_tree, files));
+        let ignored = self.wait_for(self.git.ignored_files(work_tree, files)).unwrap_or_default();
         let paths = ignored.iter().filter_map(|file| file.path.strip_prefix(work_tree).ok());
         paths.map(Path::to_owned).collect()
     }

@@ -335,6 +335,14 @@ pub(super) fn note_possible_roots(context: &RunContext<'_>, discovered: &Discove
             names.join(", ")
         ));
     }
+
+    let names = quote(&discovered.uncertain_hidden_dirs);
+    if !names.is_empty() {
+        context.note(&format!(
+            "note: skipped {}, because a hidden directory counts only if git tracks its lock file, and git cannot tell here; pass `--root DIR` for a root module, or else `--exclude DIR`",
+            names.join(", ")
+        ));
+    }
 }
 
 /// Whether `--root` selects the directory that the search calls `name`.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::to_slash_string;
 
 use crate::git::client::GitClient;
@@ -59,10 +60,17 @@ impl GitClient {
     /// The tracked files and submodules of the checkout at the absolute path `work_tree`, relative
     /// to it.
     ///
-    /// Fails if git cannot run or cannot read the checkout's index.
+    /// Fails if git cannot run, or cannot find or read the checkout's index.
     pub async fn tracked_files(&self, work_tree: &Path) -> Result<Vec<PathBuf>, GitError> {
         let checkout = WorkTree::new(self.create_empty_workspace().await?, work_tree)?;
         let files = checkout.tracked_files(work_tree).await?;
+
+        // Git takes a missing index for an empty one. But a file `.git` may name a directory that is
+        // not mounted in this container.
+        if files.is_empty() && !work_tree.join(".git").is_dir() {
+            return Err(ErrorKind::Local.error("the file `.git` leads to no index").into());
+        }
+
         Ok(files.into_iter().map(|file| file.path).collect())
     }
 }

@@ -72,10 +72,7 @@ impl<'g> TrackedFiles<'g> {
         let files = Box::pin(self.git.tracked_files(work_tree)).await;
         let files =
             files.inspect_err(|error| tracing::info!("cannot list tracked files: {error}")).ok()?;
-
-        // A file `.git` may name a directory that is not mounted in this container.
-        let has_repository = !files.is_empty() || work_tree.join(".git").is_dir();
-        has_repository.then(|| files.iter().map(|file| to_lowercase(file)).collect())
+        Some(files.iter().map(|file| to_lowercase(file)).collect())
     }
 }
 

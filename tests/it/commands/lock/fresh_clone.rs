@@ -1,5 +1,9 @@
 //! A checkout with leftovers gives the same root modules and versions as a fresh clone, or says so.
 
+use std::fs;
+
+use insta::assert_snapshot;
+
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MODULE_LOCK};
@@ -7,7 +11,7 @@ use provender_test_support::fixtures::remote_module::registry_with_remote_module
 use provender_test_support::fixtures::terragrunt::init_repository;
 use provender_test_support::fixtures::upgrade::{constrained_module_call, publish_module_releases};
 use provender_test_support::module::call;
-use provender_test_support::repository::git;
+use provender_test_support::repository::{commit_all, git, git_init};
 
 /// Writes a root module that requires `acme/net`, and locks it.
 fn add_locked_root(fixture: &Fixture, dir: &str) {
@@ -49,6 +53,46 @@ fn hidden_directory_is_a_root_module_if_git_tracks_its_lock_file() {
     fixture.cx.write(&path, fixture.cx.read(&path).replace("hashes = [", &forged));
     run_line(&fixture, "verify --registry --recursive").expect_code(exit_code::VERIFICATION);
     run_line(&fixture, "verify --registry --recursive --exclude .github").expect_code(0);
+}
+
+#[test]
+fn repository_in_a_hidden_directory_counts_only_as_a_submodule() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, ".ignored/\n");
+    add_locked_root(&fixture, "infra");
+
+    for name in [".ignored", ".untracked", ".submodule"] {
+        let dir = fixture.cx.work_dir().join(name);
+        add_locked_root(&fixture, &format!("{name}/example"));
+        git_init(&dir);
+        commit_all(&dir, "example");
+    }
+    git(&fixture.cx.work_dir(), &["submodule", "add", "--quiet", "./.submodule", ".submodule"]);
+
+    assert_eq!(found_roots(&fixture), [".submodule/example", "infra"]);
+}
+
+#[test]
+fn checks_name_a_hidden_lock_file_if_git_cannot_tell_whether_it_is_tracked() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, "");
+    for dir in ["infra", ".github/terraform", ".github/terraform/.terraform/modules/a"] {
+        add_locked_root(&fixture, dir);
+    }
+    fixture.root_in(".unlocked", [("acme/net", "")]);
+    let check = |more: &str| run_line(&fixture, &format!("lock --check -r{more}")).expect_code(0);
+    assert!(!check("").stderr.contains(".github"));
+
+    // This is a copy without `.git`.
+    fs::remove_dir_all(fixture.cx.work_dir().join(".git")).unwrap();
+    assert_snapshot!(check("").stderr, @"note: skipped `.github/terraform`, because a hidden directory counts only if git tracks its lock file, and git cannot tell here; pass `--root DIR` for a root module, or else `--exclude DIR`");
+    for option in [" --exclude .github", " --exclude terraform", " --root .github/terraform"] {
+        assert!(!check(option).stderr.contains("note:"), "{option}");
+    }
+
+    // This is a worktree whose repository is not mounted.
+    fixture.cx.write(".git", "gitdir: ../missing/.git/worktrees/a\n");
+    assert!(check("").stderr.contains("note: skipped `.github/terraform`,"));
 }
 
 #[test]
