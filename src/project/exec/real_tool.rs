@@ -99,11 +99,36 @@ impl RealTool {
     }
 }
 
-/// The tool of a line such as `OpenTofu v1.11.5`. A version manager may print other lines first.
+/// The tool of a line such as `OpenTofu v1.11.5`. A version manager or a wrapper may print other
+/// lines first.
 fn parse_version_output(output: &str) -> Option<Tool> {
-    output.lines().find_map(|line| match line.split_once(" v")?.0 {
-        "Terraform" => Some(Tool::Terraform),
-        "OpenTofu" => Some(Tool::Tofu),
-        _ => None,
+    output.lines().find_map(|line| {
+        let (name, version) = line.split_once(" v")?;
+        if !version.starts_with(|c: char| c.is_ascii_digit()) {
+            return None;
+        }
+
+        match name {
+            "Terraform" => Some(Tool::Terraform),
+            "OpenTofu" => Some(Tool::Tofu),
+            _ => None,
+        }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_line_with_a_version_names_the_tool() {
+        for (output, expected) in [
+            ("Terraform v1.11.4\non linux_amd64\n", Some(Tool::Terraform)),
+            ("Terraform variables loaded\nOpenTofu v1.12.0-rc1\n", Some(Tool::Tofu)),
+            ("OpenTofu version manager\nTerraform v1.5.7\n", Some(Tool::Terraform)),
+            ("Terraform validation is off\n", None),
+        ] {
+            assert_eq!(parse_version_output(output), expected, "{output}");
+        }
+    }
 }
