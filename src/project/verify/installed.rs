@@ -14,11 +14,11 @@ use std::path::{Path, PathBuf};
 use futures_util::{StreamExt, stream};
 
 use provender_configuration::RootModule;
-use provender_configuration::lockfile::{ProviderLock, ProviderLocks};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLock, ProviderLocks};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{
-    Classify, Diagnostic, ErrorKind, Suggestion, hint, with_causes,
+    Classify, Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, with_causes,
 };
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, FileFingerprint};
@@ -30,12 +30,14 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{
     CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport,
-    WarningMode, outdated_lock_error, package_span, update_locks_hint,
+    WarningMode, format_names, outdated_lock_error, package_span, update_locks_hint,
 };
 
 use crate::lock::PackageHasher;
 use crate::resolve::{ProviderChange, lock_again};
-use crate::roots::{ConfiguredRoot, HashedPackage, root_requirements};
+use crate::roots::{
+    ConfiguredRoot, HashedPackage, read_lock_file, read_locks_leniently, root_requirements,
+};
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
 };
@@ -104,6 +106,7 @@ pub(crate) async fn verify_installed(
     for note in notes {
         downloader.reporter.note(note);
     }
+    warn_about_unlocked_copies(&request.roots);
 
     let checked: Vec<_> = checks.iter().map(DirToVerify::to_checked_package).collect();
     let groups = stream::iter(group_by_dir(checks).into_values());
@@ -461,4 +464,43 @@ fn skipped_packages_note(root: &RootModule) -> Option<&'static str> {
 
     let has_both = copy.dir != root.dir && root.data_dir.unchecked().is_dir();
     has_both.then_some("note: skipped `.terraform` in units that have a working copy of Terragrunt")
+}
+
+/// Names the units whose working copies have providers that the tool may run, but that are not
+/// verified. Blocks the thread.
+fn warn_about_unlocked_copies(roots: &[ConfiguredRoot<'_>]) {
+    let units = roots.iter().filter(|root| has_unlocked_copy(&root.module));
+    let names: Vec<_> = units.map(|root| root.module.dir.user_display().to_string()).collect();
+    if names.is_empty() {
+        return;
+    }
+
+    let names = format_names(names);
+    hint!("skipped providers that no lock file covers, in Terragrunt's working copy of {names}")
+        .and(hint!("add them to the unit's lock file, for example with ", Suggestion::lock()))
+        .warn();
+}
+
+/// Whether `root` is a unit whose working copy has a provider that the unit's lock file lacks.
+fn has_unlocked_copy(root: &RootModule) -> bool {
+    if !root.is_unit() {
+        return false;
+    }
+    let Some(copy) = root.working_copy() else { return false };
+
+    // `plan_checks` reports a lock file or a directory that it cannot read.
+    let installed = ProvidersDir::new(copy.data_dir.join("providers")).providers();
+    let locked = read_locks_leniently(root).unwrap_or_default().providers;
+    let mut unlocked = installed.unwrap_or_default();
+    unlocked.retain(|addr| !locked.contains_key(addr));
+
+    // `init` leaves the directories of removed providers. The tool runs only those that are in the
+    // lock file of the copy.
+    if root.lock_files.providers.exists() {
+        let path = copy.dir.join(LOCK_FILE_NAME);
+        let selected = read_lock_file(&path, Some(&root.repository), root.tool).unwrap_or_default();
+        unlocked.retain(|addr| selected.providers.contains_key(addr));
+    }
+
+    !unlocked.is_empty()
 }

@@ -14,7 +14,7 @@ use provender_test_support::fixtures::remote_module::{
 use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::module::call;
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::{Outcome, Reply, exit_code, tree};
+use provender_test_support::{Outcome, ProviderSpec, Reply, exit_code, tree};
 
 const LOCK: &str = "unit/.terraform.lock.hcl";
 const UNIT_MODULE_LOCK: &str = "unit/.provender.lock.hcl";
@@ -336,6 +336,31 @@ fn verify_reads_the_packages_in_the_working_copy() {
     run(&fixture, &["verify"]).expect_failure(exit_code::VERIFICATION, "mismatch");
     run(&fixture, &["verify", "--fix"]).expect_code(0);
     assert!(!fixture.installed_in(dir, "1.0.0", "added").exists());
+}
+
+#[test]
+fn verify_names_a_working_copy_with_providers_that_no_lock_file_covers() {
+    let fixture = Fixture::with_providers(
+        ["acme/dns", "acme/net"].map(|name| ProviderSpec::new(name).version("1.0.0")),
+    );
+    fixture.root_in("modules/app", [("acme/net", "")]);
+    write_unit(&fixture, "../modules//app", "");
+    run(&fixture, &["lock"]).expect_code(0);
+
+    // A hook has added a provider, and the unit's lock file is not copied back.
+    let dir = "unit/.terragrunt-cache/a/b/app";
+    fixture.root_in(dir, [("acme/dns", ""), ("acme/net", "")]);
+    fixture.install_in(dir, []).expect_code(0);
+    let warning = run(&fixture, &["verify"]).expect_code(0).stderr;
+    assert_snapshot!(warning, @"warning: skipped providers that no lock file covers, in Terragrunt's working copy of `unit`; add them to the unit's lock file, for example with `provender lock --chdir unit`");
+
+    // The directory of the other provider stays, but the tool no longer runs it.
+    let own = fixture.cx.read("unit/.terraform.lock.hcl");
+    fixture.cx.write(&format!("{dir}/.terraform.lock.hcl"), own);
+    assert_eq!(run(&fixture, &["verify"]).expect_code(0).stderr, "");
+
+    fs::remove_file(fixture.cx.work_dir().join("unit/.terraform.lock.hcl")).unwrap();
+    assert_eq!(run(&fixture, &["verify"]).expect_code(0).stderr, warning);
 }
 
 #[test]
