@@ -17,23 +17,27 @@ const APOSTROPHES: [char; 2] = ['\'', '’'];
 
 /// A command or a part of one. Only text from the program's source enters it without quoting.
 ///
-/// It displays in backticks:
+/// It displays in backticks, followed by a request to replace the placeholder if it has one:
 ///
 /// ```text
 /// format!("run {}", shell::literal("provender mirror").value(address).option("--to", mirror))
 /// ```
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ShellWords(String);
+pub struct ShellWords {
+    text: String,
+    /// Whether [`PLACEHOLDER`] stands for a value in `text`.
+    has_placeholder: bool,
+}
 
 /// Fixed words, such as a program with its subcommand, or a flag.
 pub fn literal(words: &'static str) -> ShellWords {
-    ShellWords(words.to_owned())
+    ShellWords { text: words.to_owned(), has_placeholder: false }
 }
 
 /// One operand. If it starts with `-`, it gets `./`, so that a path is not taken for an option.
 pub fn value(value: impl Display) -> ShellWords {
     let text = value.to_string();
-    ShellWords(word(&if text.starts_with('-') { format!("./{text}") } else { text }))
+    or_placeholder("", word(&if text.starts_with('-') { format!("./{text}") } else { text }))
 }
 
 /// `--name VALUE`, or `-name=VALUE` for an option with one hyphen, as the tools have them.
@@ -41,20 +45,20 @@ pub fn option(name: &'static str, value: impl Display) -> ShellWords {
     let text = value.to_string();
     if name.starts_with("--") {
         let separator = if text.starts_with('-') { '=' } else { ' ' };
-        return ShellWords(format!("{name}{separator}{}", word(&text)));
+        return or_placeholder(&format!("{name}{separator}"), word(&text));
     }
 
     // After one hyphen, `pwsh` may end the word at a comma, and at a dot or a colon outside a URL.
     let start = text.split("://").next().unwrap_or_default();
     let needs_quotes = start.contains(['.', ':']) || text.contains(',');
-    let word = if needs_quotes { or_placeholder(quote(&text)) } else { word(&text) };
-    ShellWords(format!("{name}={word}"))
+    let word = if needs_quotes { quote(&text) } else { word(&text) };
+    or_placeholder(&format!("{name}="), word)
 }
 
 /// A whole argument of the form `--name` or `--name=VALUE`, which repeats what the user has typed.
 pub fn typed_option(text: &str) -> ShellWords {
     let is_plain = text.strip_prefix("--").is_some_and(is_plain) && is_printable(text);
-    ShellWords(if is_plain { text.to_owned() } else { or_placeholder(quote(text)) })
+    or_placeholder("", if is_plain { Some(text.to_owned()) } else { quote(text) })
 }
 
 /// `NAME=VALUE`, for an environment variable whose value is not a path.
@@ -62,8 +66,8 @@ pub fn variable(name: &'static str, value: impl Display) -> ShellWords {
     let text = value.to_string();
 
     // `pwsh` has no such assignments, and would run `NAME=/../script` as a path.
-    let word = if text.contains(['/', '\\']) { PLACEHOLDER.to_owned() } else { word(&text) };
-    ShellWords(format!("{name}={word}"))
+    let word = if text.contains(['/', '\\']) { None } else { word(&text) };
+    or_placeholder(&format!("{name}="), word)
 }
 
 /// Whether a command can show `text`, and needs no placeholder for it.
@@ -93,30 +97,40 @@ impl ShellWords {
     #[must_use]
     pub fn append(mut self, parts: impl IntoIterator<Item = Self>) -> Self {
         for part in parts {
-            self.0.extend([" ", &part.0]);
+            self.text.extend([" ", &part.text]);
+            self.has_placeholder |= part.has_placeholder;
         }
         self
     }
 
     /// The words without backticks, for a line that holds only a command.
     pub fn into_line(self) -> String {
-        self.0
+        self.text
     }
 }
 
 impl Display for ShellWords {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}`", self.0)
+        write!(f, "`{}`", self.text)?;
+
+        // Pasted as it is, the command could succeed, and create a directory of that name.
+        if self.has_placeholder {
+            write!(f, " (replace {PLACEHOLDER} with the real value)")?;
+        }
+        Ok(())
     }
 }
 
-/// Writes `text` as one word, with quotes only if it needs them.
-fn word(text: &str) -> String {
-    if is_plain(text) && is_printable(text) { text.to_owned() } else { or_placeholder(quote(text)) }
+/// Writes `text` as one word, with quotes only if it needs them; `None` if it is not printable.
+fn word(text: &str) -> Option<String> {
+    if is_plain(text) && is_printable(text) { Some(text.to_owned()) } else { quote(text) }
 }
 
-fn or_placeholder(word: Option<String>) -> String {
-    word.unwrap_or_else(|| PLACEHOLDER.to_owned())
+/// The fixed `prefix`, followed by `word` or else by the placeholder.
+fn or_placeholder(prefix: &str, word: Option<String>) -> ShellWords {
+    let has_placeholder = word.is_none();
+    let word = word.unwrap_or_else(|| PLACEHOLDER.to_owned());
+    ShellWords { text: format!("{prefix}{word}"), has_placeholder }
 }
 
 /// Whether no shell gives any character of `text` a meaning.
@@ -192,6 +206,21 @@ mod tests {
             assert_eq!(value(text).into_line(), "VALUE", "{text}");
         }
         assert_eq!(variable("NAME", "/../script").into_line(), "NAME=VALUE");
+    }
+
+    #[test]
+    fn message_asks_to_replace_a_placeholder() {
+        let command = |dir| literal("provender mirror").option("--to", dir).literal("-r");
+
+        assert_eq!(
+            command("Drive – Acme").to_string(),
+            "`provender mirror --to VALUE -r` (replace VALUE with the real value)"
+        );
+        assert_eq!(
+            variable("NAME", "a/b").to_string(),
+            "`NAME=VALUE` (replace VALUE with the real value)"
+        );
+        assert_eq!(command("VALUE").to_string(), "`provender mirror --to VALUE -r`");
     }
 
     #[test]
