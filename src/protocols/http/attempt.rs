@@ -255,6 +255,7 @@ pub(crate) async fn send_following_redirects(
     let mut bearer = request.bearer;
     let mut specified_by = client.specified_by();
     let mut redirect_chain = vec![RedactedUrl::new(&url)];
+    let mut has_left_allowed_paths = false;
 
     loop {
         let http_client = client.client_for(pool, &url, specified_by).await?;
@@ -273,6 +274,7 @@ pub(crate) async fn send_following_redirects(
             };
             if !stream.details.is_redirected {
                 stream.details.netrc = client.netrc_name().map(str::to_owned);
+                stream.details.has_left_allowed_paths = has_left_allowed_paths;
             }
 
             return Ok(ResponseStream { redirect_chain, ..stream });
@@ -293,6 +295,7 @@ pub(crate) async fn send_following_redirects(
             // its host.
             bearer = None;
         } else if client.leaves_allowed_paths(&url, &target) {
+            has_left_allowed_paths = true;
             bearer = None;
             // A relative target inherits the login in `url`. That is right only for the source's own
             // login, which its author knows anyway (promise 6).

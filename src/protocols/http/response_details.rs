@@ -11,6 +11,7 @@ use provender_foundation::diagnostic::{Hint, RequestFailure, hint};
 
 use crate::http::access::host_and_port;
 use crate::http::challenge::{Challenges, Scheme};
+use crate::http::error::allow_host_hint;
 use crate::http::proxy::ProxyUrl;
 use crate::http::response::header_str;
 
@@ -27,6 +28,9 @@ pub struct ResponseDetails {
     pub(crate) host: String,
     /// Whether the response comes from another origin than the requested one, after a redirect.
     pub(crate) is_redirected: bool,
+    /// Whether a redirect within the requested origin has led to a path that `--allow-host` does not
+    /// cover, so that this machine's login stayed behind.
+    pub(crate) has_left_allowed_paths: bool,
     /// The proxy that the request went through.
     pub(crate) proxy: Option<ProxyUrl>,
     pub(crate) sent: SentAuthentication,
@@ -155,6 +159,10 @@ impl ResponseDetails {
 
         let hint = match (resource, &self.sent) {
             _ if self.challenges.are_unsupported() => self.unsupported_login_hint(),
+            (_, SentAuthentication::Nothing) if self.has_left_allowed_paths => {
+                hint!("a redirect leads to a path that you have not allowed, and gets no login")
+                    .and(allow_host_hint(host))
+            }
             (RequestedResource::Api(token), SentAuthentication::Login(source)) => {
                 return vec![self.refused_login_hint(source), token];
             }

@@ -264,6 +264,35 @@ fn redirect_takes_the_machines_login_only_to_the_allowed_path() {
 }
 
 #[test]
+fn hint_after_a_redirect_names_allow_host_only_where_that_helps() {
+    let fixture = OriginFixture::new();
+    let archive = zip(&[archive_file("main.tf", "")]);
+    let refusal = || Reply::status(401).header("WWW-Authenticate", "Basic realm=files");
+    fixture.server.route("/acme/m.zip", Reply::redirect("/store/m.zip"));
+    fixture.server.route_fn("/store/m.zip", move |request| match request.header("authorization") {
+        Some(_) => Reply::body(archive.clone()),
+        None => refusal(),
+    });
+    fixture.write_roots_with_third_party(&[fixture.server.url("/acme/m.zip")]);
+    let mirror =
+        |allowed: &str| fixture.base.cx.run(MIRROR.iter().chain(&["--allow-host", allowed]));
+
+    let outcome = mirror("localhost/acme").expect_code(exit_code::AUTHENTICATION);
+    assert!(outcome.stderr.contains("pass `--allow-host localhost:[PORT]`"), "{outcome}");
+    mirror(&fixture.server.host()).expect_code(0);
+
+    // No option takes a login to another server.
+    let other = TestServer::empty();
+    other.route("/m.zip", refusal());
+    fixture.server.route("/acme/far.zip", Reply::redirect(&other.url("/m.zip")));
+    let fresh = OriginFixture::new();
+    fresh.write_roots_with_third_party(&[fixture.server.url("/acme/far.zip")]);
+
+    let outcome = fresh.base.cx.run(MIRROR.iter().chain(&["--allow-host=localhost"]));
+    assert!(!outcome.expect_code(exit_code::AUTHENTICATION).stderr.contains("--allow-host"));
+}
+
+#[test]
 fn redirect_keeps_the_login_in_the_source() {
     let fixture = OriginFixture::new();
     fixture.server.route("/acme/m.zip", Reply::redirect("/other/m.zip"));
