@@ -2,6 +2,7 @@
 //! on these tests.
 
 use std::os::unix::fs::symlink;
+use std::path::Path;
 
 use provender_test_support::archive::zh;
 use provender_test_support::fixtures::names::HOST;
@@ -10,7 +11,7 @@ use provender_test_support::fixtures::real_tool::{
     RealToolFixture, configuration, portable_provider,
 };
 use provender_test_support::module::call;
-use provender_test_support::repository::create_tagged;
+use provender_test_support::repository::{commit_all, create_tagged, git, git_init};
 use provender_test_support::terraform::find_terragrunt;
 use provender_test_support::{Reply, TestRegistry, exit_code, terraform};
 
@@ -142,4 +143,45 @@ fn terragrunt_copies_only_allowed_versions_from_a_source_and_all_their_hashes() 
     context.write("rules.hcl", format!("deny \"{HOST}/acme/unused\" {{}}\n"));
     fixture.provender(&init);
     assert_eq!(fixture.lock("unit"), locks);
+}
+
+/// The shell script of the `init` step in the guide.
+fn atlantis_step() -> String {
+    let guide = include_str!("../../../docs/guides/integrations/atlantis.md");
+    let (_, rest) = guide.split_once("```yaml\n").unwrap();
+    let settings: serde_json::Value =
+        serde_saphyr::from_str(rest.split("```").next().unwrap()).unwrap();
+
+    let step = &settings["workflows"]["provender"]["plan"]["steps"][0];
+    step["run"]["command"].as_str().unwrap().to_owned()
+}
+
+/// Atlantis keeps the working directory of a pull request between its plans.
+#[test]
+fn atlantis_step_follows_a_branch_only_without_a_tracked_lock_file() {
+    let Some(tool) = terraform::all_without_tls().into_iter().next() else { return };
+    let mut fixture = with_rules_file(&tool, &TestRegistry::new([]));
+    let binary = fixture.context.command(["--version"]).get_program().to_owned();
+    symlink(binary, fixture.context.path("bin/provender")).unwrap();
+    fixture.context.env("ATLANTIS_TERRAFORM_DISTRIBUTION", tool.name);
+    fixture.context.env("ATLANTIS_TERRAFORM_VERSION", "1.0.0");
+    let context = &fixture.context;
+
+    let module = context.path("module");
+    git_init(&module);
+    git_init(&context.work_dir());
+    context.write("main.tf", call("m", &format!("git::file://{}?ref=main", module.display())));
+    let push_and_init = |text: &str| {
+        context.write("../module/main.tf", text);
+        commit_all(&module, "change");
+        context.run_program(Path::new("/bin/sh"), ["-c", &atlantis_step()]).expect_code(0);
+        context.read(".terraform/modules/m/main.tf")
+    };
+
+    assert_eq!(push_and_init("# first"), "# first");
+    assert_eq!(push_and_init("# second"), "# second");
+
+    context.write(".terraform.lock.hcl", "");
+    git(&context.work_dir(), &["add", ".terraform.lock.hcl"]);
+    assert_eq!(push_and_init("# third"), "# second");
 }
