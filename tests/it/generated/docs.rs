@@ -28,6 +28,7 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--pace",
     "--storage",
     "--provider-cache",
+    "--log-level",
     "--bin",
     "--add",
     "--global",
