@@ -17,7 +17,7 @@ use crate::task::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 #[derive(Debug)]
 pub struct FileLock {
     /// `None` if the file system does not support locks. Writes are atomic in any case.
-    _file: Option<File>,
+    file: Option<File>,
 }
 
 impl FileLock {
@@ -51,7 +51,7 @@ impl FileLock {
     ) -> Result<Self, DiskError> {
         match File::open(path.checked()?) {
             Ok(file) => Self::acquire(file, File::try_lock, path, on_wait),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self { _file: None }),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self { file: None }),
             Err(error) => Err(DiskError::wrap("open the lock file", path.unchecked())(error)),
         }
     }
@@ -65,7 +65,7 @@ impl FileLock {
         let mut on_wait = Some(on_wait);
         for attempt in 0_usize.. {
             if let Some(is_locked) = interpret_try_lock(try_lock(&file), path.unchecked())? {
-                return Ok(Self { _file: is_locked.then_some(file) });
+                return Ok(Self { file: is_locked.then_some(file) });
             }
             if IS_CANCELLED.load(Ordering::Relaxed) {
                 break;
@@ -88,12 +88,23 @@ impl FileLock {
     pub fn try_exclusive(path: &ConfinedPath) -> Result<Option<Self>, DiskError> {
         let file = open_lock_file(path)?;
         Ok(interpret_try_lock(file.try_lock(), path.unchecked())?
-            .map(|is_locked| Self { _file: is_locked.then_some(file) }))
+            .map(|is_locked| Self { file: is_locked.then_some(file) }))
     }
 
     /// A lock that is already held on `file`; `None` if the file system does not support locks.
     pub(crate) fn from_locked_file(file: Option<File>) -> Self {
-        Self { _file: file }
+        Self { file }
+    }
+}
+
+impl Drop for FileLock {
+    /// Closing the file is not enough. A child process that another thread is starting has a copy
+    /// of each descriptor until it calls `exec`, and that copy would keep the lock (flock(2)).
+    fn drop(&mut self) {
+        if let Some(file) = &self.file {
+            // If this fails, the lock still ends with the last descriptor.
+            let _ = file.unlock();
+        }
     }
 }
 
@@ -180,6 +191,34 @@ mod tests {
         assert!(FileLock::try_exclusive(&path).unwrap().is_none());
 
         drop(lock);
+        assert!(FileLock::try_exclusive(&path).unwrap().is_some());
+    }
+
+    #[test]
+    fn lock_ends_although_a_copy_of_its_descriptor_is_open() {
+        let root = tempfile::tempdir().unwrap();
+        let path = ConfinedPath::new(root.path()).join("lock");
+
+        for acquire in [FileLock::exclusive, FileLock::shared] {
+            let lock = acquire(&path, || panic!("nobody else holds it")).unwrap();
+            // A child process has such a copy while it starts.
+            let _copy = lock.file.as_ref().unwrap().try_clone().unwrap();
+
+            drop(lock);
+            assert!(FileLock::try_exclusive(&path).unwrap().is_some());
+        }
+    }
+
+    #[test]
+    fn shared_lock_lasts_until_its_last_holder_drops_it() {
+        let root = tempfile::tempdir().unwrap();
+        let path = ConfinedPath::new(root.path()).join("lock");
+        let [first, second] = [(); 2].map(|()| FileLock::shared(&path, || ()).unwrap());
+
+        drop(first);
+        assert!(FileLock::try_exclusive(&path).unwrap().is_none());
+
+        drop(second);
         assert!(FileLock::try_exclusive(&path).unwrap().is_some());
     }
 
