@@ -142,6 +142,18 @@ mod tests {
         TempFile::resume_beside(&ConfinedPath::new(root.path()).join("target"), DIGEST).unwrap()
     }
 
+    /// Opens the partial download that a test has dropped. Its lock lasts while a child process
+    /// that another test is starting has a copy of the descriptor, so this waits like a download.
+    fn reopen_partial(root: &tempfile::TempDir) -> TempFile {
+        let target = ConfinedPath::new(root.path()).join("target");
+        loop {
+            if let Some(file) = TempFile::try_resume_beside(&target, DIGEST).unwrap() {
+                return file;
+            }
+            std::thread::yield_now();
+        }
+    }
+
     fn count_entries(root: &tempfile::TempDir) -> usize {
         fs::read_dir(root.path()).unwrap().count()
     }
@@ -154,7 +166,7 @@ mod tests {
         open_partial(&root).write_all(&large).unwrap();
         assert_eq!(count_entries(&root), 1);
 
-        let resumed = open_partial(&root);
+        let resumed = reopen_partial(&root);
         assert_eq!(fs::read(resumed.path()).unwrap(), large);
 
         resumed
@@ -188,8 +200,8 @@ mod tests {
         drop(file);
 
         // The next run may fail before it knows the size.
-        drop(open_partial(&root));
-        assert_eq!(fs::read(open_partial(&root).path()).unwrap(), b"small");
+        drop(reopen_partial(&root));
+        assert_eq!(fs::read(reopen_partial(&root).path()).unwrap(), b"small");
     }
 
     #[test]
