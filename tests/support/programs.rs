@@ -148,3 +148,21 @@ pub fn git_command() -> Command {
     git.env("PATH", env::join_paths(search_dirs()).expect("they come from such a list"));
     git
 }
+
+/// Writes a script that anybody may run. Creates missing parents.
+///
+/// A shell writes it, and not this process. Otherwise, a child that another test is starting could
+/// have a copy of the descriptor, and running the script would fail with "Text file busy".
+#[cfg(unix)]
+pub fn write_executable(path: &Path, text: &str) {
+    use std::fs::{self, Permissions};
+    use std::os::unix::fs::PermissionsExt as _;
+
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", r#"printf %s "$1" > "$0""#]).arg(path).arg(text);
+    assert!(shell.status().unwrap().success(), "cannot write `{}`", path.display());
+
+    fs::set_permissions(path, Permissions::from_mode(0o755)).unwrap();
+}

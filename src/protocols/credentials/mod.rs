@@ -25,6 +25,9 @@ mod token_variable;
 
 pub(crate) use file::EditOutcome;
 pub use file::{CredentialsFile, CredentialsFileError, CredentialsResponse};
+#[cfg(unix)]
+#[cfg(test)]
+pub(crate) use helper::write_executable;
 pub use helper::{CredentialsHelper, HELPER_NAME, HELPER_PROGRAM};
 pub(crate) use helper::{HelperOutput, error_message, install_helper, run_helper};
 pub use keyring::KeyringError;

@@ -6,6 +6,7 @@ use std::path::Path;
 use provender_foundation::address::{Hostname, Tool};
 use provender_protocols::credentials::{Credentials, CredentialsHelper};
 use provender_settings::{CliConfig, CliConfigProblem, Environment, credentials_file, helper_dirs};
+use provender_test_support::programs;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -148,10 +149,8 @@ fn precedence(case: &Value) -> Result<(), String> {
 }
 
 fn install(program: &Path) {
-    write(
+    programs::write_executable(
         program,
         "#!/bin/sh\necho \"$@\" > \"${0%/*}/calls\"\necho '{\"token\":\"from-helper\"}'\n",
     );
-    #[cfg(unix)]
-    fs::set_permissions(program, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
 }

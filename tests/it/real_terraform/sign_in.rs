@@ -1,7 +1,6 @@
 //! The real tools sign in through npm's `oidc-provider`, and use published releases.
 
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt as _;
+use std::fs;
 use std::path::Path;
 use std::process::Command;
 
@@ -57,9 +56,7 @@ fn publish(cx: &mut TestContext, host: &str, providers: &Path) {
 }
 
 fn log_in(client: &TestContext, tool: &RealTool, host: &str, user: &str) -> Outcome {
-    let browser = client.path("bin/xdg-open");
-    fs::write(&browser, BROWSER).unwrap();
-    fs::set_permissions(&browser, Permissions::from_mode(0o755)).unwrap();
+    programs::write_executable(&client.path("bin/xdg-open"), BROWSER);
 
     // Only its check for updates, which is off, makes `terraform` create this directory.
     fs::create_dir_all(client.home().join(".terraform.d")).unwrap();

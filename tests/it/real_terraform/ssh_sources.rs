@@ -1,13 +1,12 @@
 //! Git sources over ssh give the same modules as the tools install. A script is the ssh server.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 
 use provender_test_support::fixtures::real_tool::RealToolFixture;
 use provender_test_support::module::call;
 use provender_test_support::repository::create_tagged;
 use provender_test_support::terraform::{self, RealTool};
-use provender_test_support::{TestRegistry, exit_code};
+use provender_test_support::{TestRegistry, exit_code, programs};
 
 const AZURE: &str = "git@ssh.dev.azure.com:v3/acme";
 
@@ -29,8 +28,8 @@ fn with_ssh_server(tool: &RealTool) -> RealToolFixture {
         "#!/bin/sh\npath=${{2#*\\'}}\nexec git upload-pack \"{}/${{path%\\'}}\"\n",
         server.display()
     );
-    let ssh = fixture.context.write("../ssh", script);
-    fs::set_permissions(&ssh, fs::Permissions::from_mode(0o755)).unwrap();
+    let ssh = fixture.context.path("ssh");
+    programs::write_executable(&ssh, &script);
     fixture.context.env("GIT_SSH_COMMAND", ssh);
     fixture.context.env("GIT_SSH_VARIANT", "simple");
     fixture

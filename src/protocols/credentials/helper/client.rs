@@ -140,14 +140,13 @@ pub(crate) fn error_message(bytes: &[u8], token: Option<&Secret>) -> String {
 #[cfg(unix)]
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
-
     use tempfile::TempDir;
 
     use provender_foundation::diagnostic::Position;
     use provender_settings::SettingLocation;
 
     use super::*;
+    use crate::credentials::write_executable;
 
     /// A helper that runs `script`, with its working directory.
     fn helper(script: &str, args: &[&str]) -> (CredentialsHelper, TempDir) {
@@ -155,8 +154,7 @@ mod tests {
         let program = root.path().join("terraform-credentials-foo");
         let script =
             format!("#!/bin/sh\nPATH=/usr/bin:/bin\ncd '{}'\n{script}\n", root.path().display());
-        std::fs::write(&program, script).unwrap();
-        std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
+        write_executable(&program, &script);
 
         let location = SettingLocation {
             file: PathBuf::from("/h/.terraformrc"),

@@ -7,9 +7,15 @@ mod client;
 mod install;
 mod process;
 mod search;
+#[cfg(unix)]
+#[cfg(test)]
+mod test_script;
 
 pub(crate) use client::error_message;
 pub use client::{CredentialsHelper, HELPER_NAME};
 pub use install::HELPER_PROGRAM;
 pub(crate) use install::install_helper;
 pub(crate) use process::{HelperOutput, run_helper};
+#[cfg(unix)]
+#[cfg(test)]
+pub(crate) use test_script::write_executable;

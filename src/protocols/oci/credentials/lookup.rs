@@ -268,7 +268,6 @@ mod tests {
 #[cfg(unix)]
 #[cfg(test)]
 mod lookup_tests {
-    use std::os::unix::fs::PermissionsExt;
     use std::path::Path;
 
     use base64::Engine as _;
@@ -280,6 +279,7 @@ mod lookup_tests {
     use provender_settings::CliConfig;
 
     use super::*;
+    use crate::credentials::write_executable;
 
     const PODMAN: &str = ".config/containers/auth.json";
     const DOCKER: &str = ".docker/config.json";
@@ -291,7 +291,6 @@ mod lookup_tests {
             let file = home.path().join(name);
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             std::fs::write(&file, text).unwrap();
-            std::fs::set_permissions(&file, PermissionsExt::from_mode(0o755)).unwrap();
         }
         home
     }
@@ -385,11 +384,8 @@ mod lookup_tests {
             [ "$server" = x.example ] && echo '{"Username": "helper", "Secret": "p"}'
         "#;
         let default = auths(&[("x.example", "default"), ("y.example", "default")]);
-        let home = home(&[
-            (DOCKER, &default),
-            ("ci/config.json", r#"{"credsStore": "fake"}"#),
-            ("bin/docker-credential-fake", script),
-        ]);
+        let home = home(&[(DOCKER, &default), ("ci/config.json", r#"{"credsStore": "fake"}"#)]);
+        write_executable(&home.path().join("bin/docker-credential-fake"), script);
         let store = credential_store(home.path());
 
         assert_eq!(find_username(&store, "x.example", "a").await, "helper");
@@ -412,7 +408,8 @@ mod lookup_tests {
             esac
         "#;
         let config = r#"{"credsStore": "fake", "credHelpers": {"g.example": "gone", "h.example": "../bin/fake", "i.example/a": "gone"}}"#;
-        let home = home(&[(DOCKER, config), ("bin/docker-credential-fake", script)]);
+        let home = home(&[(DOCKER, config)]);
+        write_executable(&home.path().join("bin/docker-credential-fake"), script);
         let credential_store = credential_store(home.path());
 
         let token = OciCredential::Token { access: None, refresh: Some(Secret::new("t")) };

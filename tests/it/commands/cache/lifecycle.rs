@@ -202,11 +202,10 @@ fn package_that_is_read_or_kept_counts_as_used() {
 #[cfg(unix)]
 #[test]
 fn package_that_a_plan_runs_counts_as_used() {
-    use std::os::unix::fs::PermissionsExt;
+    use provender_test_support::programs;
 
     for mut job in all_jobs() {
-        let tool = job.base.cx.write("../tools/terraform", "#!/bin/sh\n");
-        fs::set_permissions(&tool, PermissionsExt::from_mode(0o700)).unwrap();
+        programs::write_executable(&job.base.cx.path("tools/terraform"), "#!/bin/sh\n");
         job.base.cx.env("PATH", job.base.cx.path("tools"));
         if job.package == PackageKind::Provider {
             job.base.run(["install"]).expect_code(0);

@@ -187,8 +187,6 @@ fn ctrl_c_ends_the_wait_at_once() {
 #[cfg(unix)]
 #[test]
 fn browser_gets_the_url_and_the_environment() {
-    use std::os::unix::fs::PermissionsExt;
-
     use provender_test_support::process::with_timeout;
 
     let mut fixture = LoginFixture::new();
@@ -199,8 +197,7 @@ fn browser_gets_the_url_and_the_environment() {
     assert!(made.unwrap().success());
 
     let text = format!("#!/bin/sh\n{{ echo \"$@\"; env; }} > '{}'\n", pipe.display());
-    fs::write(&script, text).unwrap();
-    fs::set_permissions(&script, PermissionsExt::from_mode(0o755)).unwrap();
+    programs::write_executable(&script, &text);
     fixture.cx.env("BROWSER", format!("{} --new-window", script.display()));
     fixture.cx.env("VSCODE_IPC_HOOK_CLI", "socket");
 

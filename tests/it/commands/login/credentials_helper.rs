@@ -1,12 +1,12 @@
 //! Credentials helpers: calling an external helper, and running `provender` as a helper.
 
 use std::fs;
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::Command;
 
 use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN};
-use provender_test_support::{InteractiveProcess, Outcome, exit_code};
+use provender_test_support::{InteractiveProcess, Outcome, exit_code, programs};
 
 /// A helper that stores each host's token in a file, and logs its calls.
 const SCRIPT: &str = "#!/bin/sh
@@ -30,10 +30,7 @@ fn configure(fixture: &LoginFixture, name: &str) {
 }
 
 fn install(fixture: &LoginFixture, script: &str) {
-    fs::create_dir_all(plugins(fixture)).unwrap();
-    let program = plugins(fixture).join("terraform-credentials-foo");
-    fs::write(&program, script).unwrap();
-    fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
+    programs::write_executable(&plugins(fixture).join("terraform-credentials-foo"), script);
     configure(fixture, "foo");
 }
 
@@ -134,10 +131,7 @@ fn helper_in_the_repository_never_runs() {
     // Some CI systems only keep what is in the checkout.
     fixture.cx.env("XDG_DATA_HOME", work.join(".local"));
     let plugins = work.join(".local/opentofu/plugins");
-    fs::create_dir_all(&plugins).unwrap();
-    let program = plugins.join("terraform-credentials-foo");
-    fs::write(&program, SCRIPT).unwrap();
-    fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
+    programs::write_executable(&plugins.join("terraform-credentials-foo"), SCRIPT);
     let host = fixture.host();
 
     // The author of a repository also chooses its submodules.
@@ -382,7 +376,7 @@ fn helper_that_fails_is_reported_before_the_login() {
 #[cfg(target_os = "linux")]
 #[test]
 fn helper_can_ask_on_the_terminal() {
-    use provender_test_support::{programs, terminal};
+    use provender_test_support::terminal;
 
     let Some(setsid) = programs::find("setsid") else { return };
     let fixture = LoginFixture::new();
@@ -402,7 +396,7 @@ fn helper_can_ask_on_the_terminal() {
 #[cfg(target_os = "linux")]
 #[test]
 fn terminal_is_restored_only_after_a_killed_helper() {
-    use provender_test_support::{programs, terminal};
+    use provender_test_support::terminal;
 
     const SCRIPT: &str = r#"stty -echo; "$0" auth token example.test; stty -a"#;
 

@@ -1,7 +1,6 @@
 //! Git runs with the user's settings and environment, as it does for the tools.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use provender_test_support::fixtures::git::{
@@ -12,7 +11,7 @@ use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::private_server::PrivateServerFixture;
 use provender_test_support::module::call;
 use provender_test_support::repository::{Repository, git};
-use provender_test_support::{Reply, exit_code, tree};
+use provender_test_support::{Reply, exit_code, programs, tree};
 
 /// `ci:hunter2`
 const HEADER: &str = "Basic Y2k6aHVudGVyMg==";
@@ -43,8 +42,7 @@ fn write_settings(fixture: &ModuleFixture, text: &str) {
 }
 
 fn write_script(path: &Path, text: &str) {
-    fs::write(path, format!("#!/bin/sh\n{text}\n")).unwrap();
-    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
+    programs::write_executable(path, &format!("#!/bin/sh\n{text}\n"));
 }
 
 #[test]

@@ -1,14 +1,15 @@
 //! Options of module sources: checksums, submodules, depths, SSH keys, and the registry's token.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 
 use provender_test_support::archive::{archive_file, zh, zip};
 use provender_test_support::fixtures::git::{add_submodule, mirror_root_a};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::repository::git;
-use provender_test_support::{Fault, Reply, Request, TestServer, When, exit_code, server, tree};
+use provender_test_support::{
+    Fault, Reply, Request, TestServer, When, exit_code, programs, server, tree,
+};
 
 #[test]
 fn archive_with_another_checksum_is_not_installed() {
@@ -147,8 +148,7 @@ fn key_of_the_source_is_given_to_ssh_and_removed() {
         "#!/bin/sh\necho \"$@\" >> {log}\nwhile [ $# -gt 0 ]; do\n  if [ \"$1\" = -i ]; then cat \"$2\" >> {log}; ls -l \"$2\" >> {log}; fi\n  shift\ndone\nexit 1\n",
         log = log.display()
     );
-    fs::write(&script, text).unwrap();
-    fs::set_permissions(&script, fs::Permissions::from_mode(0o755)).unwrap();
+    programs::write_executable(&script, &text);
     let command = format!("{} -o User=x", script.display());
     fixture.base.cx.env("GIT_SSH_COMMAND", command);
 

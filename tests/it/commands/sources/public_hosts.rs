@@ -1,7 +1,6 @@
 //! Packages on GitHub, through a proxy and without `--allow-host`. No host is looked up in the DNS.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
@@ -68,8 +67,8 @@ fn use_git_2_34(fixture: &mut Fixture) {
         esac
     "#;
 
-    let script = fixture.cx.write("old/git", SCRIPT);
-    fs::set_permissions(&script, fs::Permissions::from_mode(0o755)).unwrap();
+    let script = fixture.cx.work_dir().join("old/git");
+    programs::write_executable(&script, SCRIPT);
     fixture.cx.env("REAL_GIT", programs::find("git").unwrap());
     fixture.cx.env("PATH", format!("{}:/usr/bin:/bin", script.parent().unwrap().display()));
 }
