@@ -327,7 +327,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
 const CONFIGURATION_FILES: &[(&str, &str)] = &[
     (
         "provender.hcl",
-        "The project file, in the directory of `--chdir` or above, up to the top of the repository. It sets the tool, platforms \
+        "The project file, in the directory of `--chdir` or above, up to the top of the repository. Outside of a \
+         repository, a directory without one may take that of the directory where you have started. It sets the tool, platforms \
          and excluded directories for all commands, says what `mirror` mirrors, and denies releases.",
     ),
     (

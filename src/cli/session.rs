@@ -13,7 +13,7 @@ use provender_foundation::fs;
 use provender_mirror::MirrorContext;
 use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
-use provender_settings::Environment;
+use provender_settings::{Environment, RunStart};
 
 use crate::args::{GlobalArgs, KeyArgs, RootModuleArgs, ToolName, VariableArgs};
 use crate::output::{Abbreviations, Format, Printer, ProgressReporter, RunArguments, hint_text};
@@ -179,6 +179,7 @@ fn run_options<'a>(
 
     RunOptions {
         working_dir,
+        start: args.shim_start.clone().unwrap_or_else(|| RunStart::new(working_dir)),
         chdir: args.chdir.as_deref(),
         config: args.config.as_deref(),
         ignores_project_file: command.ignores_project_file,

@@ -129,6 +129,16 @@ fn linked_git_dir(root: &Path) -> Option<PathBuf> {
     Some(normalize_path(&root.join(text.strip_prefix("gitdir:")?.trim())))
 }
 
+/// Whether `dir` is outside of `start`, but may belong to the same copy of a repository without
+/// `.git`. Both paths are canonical.
+pub(crate) fn is_beside_non_git_dir(dir: &Path, start: &Path, home: Option<&Path>) -> bool {
+    let home = home.and_then(|home| provender_foundation::fs::canonicalize(home).ok());
+
+    !dir.starts_with(start)
+        && nearest_repository_root(start, home.as_deref()).is_none()
+        && non_git_root(start, home.as_deref()).is_some_and(|root| dir.starts_with(root))
+}
+
 /// The topmost directory that may have been unpacked together with `dir`. The result never contains
 /// the user's home, and is a system directory such as `/usr` only if the command works there.
 fn non_git_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {

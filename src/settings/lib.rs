@@ -40,7 +40,7 @@ pub use netrc::{NetrcEntry, netrc_passwords, read_netrc};
 pub use project_file::{
     AgeLimit, BlockReason, BlockedRelease, DirectSources, KnownProviders, LoadedProjectFile,
     PROJECT_FILE_NAME, PartlyKnownSource, ProjectFile, ProjectFiles, ProjectSettings, ReleaseName,
-    ReleaseRules, Rule, RuleAction, format_utc_minute,
+    ReleaseRules, Rule, RuleAction, RunStart, format_utc_minute,
 };
 pub use retry::{RetrySettings, find_invalid_duration_variable};
 pub use user_dirs::{default_cache_dir, home_dir, implied_mirror_dir, temp_dir, user_data_dir};

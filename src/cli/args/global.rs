@@ -7,6 +7,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Error, ValueEnum};
 
 use provender_foundation::address::Tool;
+use provender_settings::RunStart;
 
 use crate::args::format::{FORMAT, format_parser};
 use crate::args::shared::SharedArgs;
@@ -18,11 +19,21 @@ use crate::output::Format;
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct GlobalArgs {
     /// Run as if `provender` was started in DIR (the root module)
+    ///
+    /// If DIR is below the current directory, is in no repository and has no project file, the
+    /// project file of the current directory applies.
     #[arg(short = 'C', long, value_name = "DIR", global = true, hide_short_help = true)]
     pub(crate) chdir: Option<PathBuf>,
 
+    // No option sets this field. A shim sets it together with `chdir`.
+    #[arg(skip)]
+    pub(crate) shim_start: Option<RunStart>,
+
     /// Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to
     /// the top of the repository]
+    ///
+    /// Outside of a repository, a subdirectory without a project file takes that of the current
+    /// directory. Under `exec`, so does a wrapper's temporary directory.
     #[arg(long, value_name = "FILE", global = true, hide_short_help = true)]
     pub(crate) config: Option<PathBuf>,
 

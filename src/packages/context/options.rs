@@ -9,6 +9,7 @@ use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_protocols::http::AllowedHost;
 use provender_protocols::signature::ExpiredKeyPolicy;
+use provender_settings::RunStart;
 
 use crate::cache::LinkMode;
 
@@ -17,6 +18,8 @@ use crate::cache::LinkMode;
 pub struct RunOptions<'a> {
     /// The absolute path of the directory in which the process runs.
     pub working_dir: &'a Path,
+    /// Where the user has started. That is `working_dir`, unless a shim runs under `exec`.
+    pub start: RunStart,
     pub chdir: Option<&'a Path>,
     pub config: Option<&'a Path>,
     pub ignores_project_file: bool,

@@ -266,7 +266,7 @@ fn project_files(
     match (options.config, environment.non_empty(environment::PROVENDER_CONFIG)) {
         (Some(path), _) => ProjectFiles::named(dir.join(path), home.as_deref()),
         (None, Some(path)) => ProjectFiles::named(working_dir.join(path), home.as_deref()),
-        (None, None) => ProjectFiles::discover(dir, home.as_deref()),
+        (None, None) => ProjectFiles::discover_from(&options.start, dir, home.as_deref()),
     }
 }
 

@@ -10,7 +10,7 @@ use provender_configuration::is_working_copy;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
-use provender_settings::{Environment, environment};
+use provender_settings::{Environment, RunStart, environment};
 
 use crate::exec::command::ExecRequest;
 
@@ -93,6 +93,21 @@ impl Invocation {
     /// `exec`.
     pub fn user_dir(&self) -> Option<&Path> {
         self.user_dir.as_deref()
+    }
+
+    /// Where the command that has called the shim was started. Without `exec`, that is the current
+    /// directory. Blocks the thread.
+    ///
+    /// `None` for a working copy of Terragrunt, because its project file has come with the unit's
+    /// source, which may be untrusted.
+    pub fn run_start(&self) -> Option<RunStart> {
+        let command_dir = self.dir.clone().or_else(|| std::env::current_dir().ok())?;
+        if is_working_copy(&command_dir) {
+            return None;
+        }
+
+        let user_dir = self.user_dir.clone().unwrap_or_else(|| command_dir.clone());
+        Some(RunStart { user_dir, command_dir: Some(command_dir) })
     }
 
     /// The absolute directories in which Terragrunt may have started. It passes its own `PWD` on to

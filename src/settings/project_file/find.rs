@@ -4,8 +4,8 @@
 //! defences:
 //! - *A link to a file of this machine*, so that messages quote it: problems of a file outside the
 //!   repository are not shown.
-//! - *A file in a directory that all users share*, such as `/tmp`: only the directory itself and
-//!   the repository around it are searched.
+//! - *A file in a directory that all users share*, such as `/tmp`: outside of a repository, no
+//!   directory above the one where the user has started is searched.
 //! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the
 //!   size of the file is limited.
 //! - *A `tool` that makes other rules apply*: it is trusted no more than other tool hints in the
@@ -19,14 +19,32 @@ use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 
-use crate::checkout::find_repository_root;
+use crate::checkout::{find_repository_root, is_beside_non_git_dir};
 use crate::project_file::file::PROJECT_FILE_NAME;
 use crate::project_file::loaded::LoadedProjectFile;
 use crate::project_file::nested::{ProjectSettings, canonical};
 
+/// Where the user has started a run. A directory that is in no repository, and has no project file
+/// of its own, takes the project files from here. All paths are absolute.
+#[derive(Debug, Clone)]
+pub struct RunStart {
+    /// The user's directory, before any `--chdir`. Its files apply only below it.
+    pub user_dir: PathBuf,
+    /// For a shim, the directory of the command that has called it. Its files also apply elsewhere,
+    /// because wrappers run the tool in temporary directories.
+    pub command_dir: Option<PathBuf>,
+}
+
+impl RunStart {
+    /// The start of a run that is not a shim.
+    pub fn new(user_dir: &Path) -> Self {
+        Self { user_dir: user_dir.to_owned(), command_dir: None }
+    }
+}
+
 /// Finds and caches the project files of a run.
 ///
-/// [`Self::discover`] creates it for a repository, and [`Self::named`] for `--config`. Commands
+/// [`Self::discover_from`] creates it by a search, and [`Self::named`] for `--config`. Commands
 /// then ask for the settings of each root module's directory. Clones share the cache, so each file
 /// is read once. The default value has no files.
 #[derive(Debug, Clone, Default)]
@@ -54,9 +72,49 @@ impl ProjectFiles {
     /// Fails if a file that applies to `dir` is unreadable, too large or invalid.
     pub fn discover(dir: &Path, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let top = find_repository_root(dir, home).unwrap_or_else(|| canonical(dir));
-        let files = Self { top: Some(top), ..Self::default() };
+        Self { top: Some(top), ..Self::default() }.with_run_in(dir)
+    }
 
-        Ok(Self { run: files.for_dir(dir)?, ..files })
+    /// Like [`Self::discover`], but if `dir` is in no repository and has no project file, takes the
+    /// files of `start`. Below the start, the files on the way to `dir` apply, too. A start without
+    /// a project file changes nothing, since it may be a directory that all users share.
+    ///
+    /// Fails if a file that applies to `dir` is unreadable, too large or invalid.
+    pub fn discover_from(
+        start: &RunStart,
+        dir: &Path,
+        home: Option<&Path>,
+    ) -> Result<Self, Diagnostic> {
+        let own = Self::discover(dir, home)?;
+        if own.run.path().is_some() || find_repository_root(dir, home).is_some() {
+            return Ok(own);
+        }
+        let real = canonical(dir);
+
+        // Without `.git`, the command may run in one unit of a larger tree. The file of that unit
+        // must not apply to a `dependency` beside it.
+        if let Some(command_dir) = &start.command_dir
+            && !is_beside_non_git_dir(&real, &canonical(command_dir), home)
+        {
+            let files = Self::discover_from(&RunStart::new(&start.user_dir), command_dir, home)?;
+            if files.run.path().is_some() {
+                return files.with_run_in(dir);
+            }
+        }
+
+        if real.starts_with(canonical(&start.user_dir)) {
+            let files = Self::discover(&start.user_dir, home)?;
+            if files.run.path().is_some() {
+                return files.with_run_in(dir);
+            }
+        }
+
+        Ok(own)
+    }
+
+    /// The same files, for a command that runs in `dir`.
+    fn with_run_in(self, dir: &Path) -> Result<Self, Diagnostic> {
+        Ok(Self { run: self.for_dir(dir)?, ..self })
     }
 
     /// Whether the files came with the checkout, so that a pull request can change them.
@@ -69,8 +127,8 @@ impl ProjectFiles {
         &self.run
     }
 
-    /// The settings of `dir`, or those of the run if `dir` is outside of the repository. Blocks the
-    /// thread.
+    /// The settings of `dir`, or those of the run if `dir` is outside of the searched directories.
+    /// Blocks the thread.
     ///
     /// Fails if a file in `dir` or above is unreadable, too large or invalid.
     pub fn for_dir(&self, dir: &Path) -> Result<ProjectSettings, Diagnostic> {
@@ -162,6 +220,72 @@ mod tests {
             ("home/b", &["home/.git/HEAD", "home/provender.hcl"], None),
         ] {
             assert_eq!(discovered_path(dir, files).as_deref(), expected, "{dir} {files:?}");
+        }
+    }
+
+    /// The directories whose project files apply to a run in `dir`, outermost first. `start` is the
+    /// user's directory, and for a shim also that of the command.
+    fn applied_dirs(start: &[&str], dir: &str) -> Vec<String> {
+        let root = tempfile::tempdir().unwrap();
+        let root = provender_foundation::fs::canonicalize(root.path()).unwrap();
+        let home = root.join("home");
+        let path = |dir: &str| home.join(dir);
+
+        for dir in start.iter().chain(&[dir, "clone/.git", "copy/nested/.git"]) {
+            fs::create_dir_all(path(dir)).unwrap();
+        }
+        for dir in ["..", "clone", "copy", "copy/envs", "copy/live/legacy", "bare/envs"] {
+            fs::create_dir_all(path(dir)).unwrap();
+            fs::write(path(dir).join(PROJECT_FILE_NAME), "").unwrap();
+        }
+
+        let start =
+            RunStart { user_dir: path(start[0]), command_dir: start.get(1).copied().map(path) };
+        let files = ProjectFiles::discover_from(&start, &path(dir), Some(&home)).unwrap();
+
+        let dirs = files.for_run().files().iter().map(|loaded| loaded.path.parent().unwrap());
+        dirs.map(|dir| provender_foundation::fs::to_slash_string(dir.strip_prefix(&home).unwrap()))
+            .collect()
+    }
+
+    #[test]
+    fn chdir_takes_the_files_of_the_start_only_below_it() {
+        for (start, dir, expected) in [
+            ("copy", "copy/app", &["copy"][..]),
+            ("copy", "copy/envs/prod", &["copy", "copy/envs"]),
+            ("copy", "temp", &[]),
+            ("clone", "temp", &[]),
+            // A directory with its own file and another repository stay as they are.
+            ("copy", "copy/envs", &["copy/envs"]),
+            ("copy", "copy/nested/app", &[]),
+            // A start without a file changes nothing, and its parents are not read.
+            ("bare", "bare/envs/prod", &[]),
+            ("copy/live", "copy/live/app", &[]),
+        ] {
+            assert_eq!(applied_dirs(&[start], dir), expected, "{start} {dir}");
+        }
+    }
+
+    #[test]
+    fn shim_takes_the_files_of_its_command_except_beside_a_start_without_git() {
+        for (user_dir, command_dir, dir, expected) in [
+            ("copy", "copy", "copy/envs/prod", &["copy", "copy/envs"][..]),
+            ("copy", "copy", "temp", &["copy"]),
+            ("clone/test", "clone/test", "temp", &["clone"]),
+            ("copy", "copy", "clone/app", &["clone"]),
+            ("copy", "copy", "copy/nested", &[]),
+            ("bare", "bare", "temp", &[]),
+            ("copy/live/legacy", "copy/live/legacy", "copy/live/network", &[]),
+            // The user has passed `--chdir` to `exec`.
+            ("copy", "copy/app", "copy/app", &["copy"]),
+            ("copy", "copy/app", "temp", &["copy"]),
+            ("copy", "copy/envs", "copy/envs/prod", &["copy/envs"]),
+            ("copy", "copy/live/legacy", "copy/live/network", &["copy"]),
+            ("temp", "copy", "copy/app", &["copy"]),
+            ("copy", "temp", "temp", &[]),
+        ] {
+            let applied = applied_dirs(&[user_dir, command_dir], dir);
+            assert_eq!(applied, expected, "{user_dir} {command_dir} {dir}");
         }
     }
 

@@ -22,7 +22,7 @@ pub use age_rules::AgeLimit;
 pub use blocked_release::{BlockReason, BlockedRelease, ReleaseName, format_utc_minute};
 pub use direct::DirectSources;
 pub use file::{PROJECT_FILE_NAME, ProjectFile};
-pub use find::ProjectFiles;
+pub use find::{ProjectFiles, RunStart};
 pub use loaded::LoadedProjectFile;
 pub use nested::ProjectSettings;
 pub use partly_known_source::PartlyKnownSource;

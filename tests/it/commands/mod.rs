@@ -10,6 +10,8 @@ mod exec;
 #[cfg(unix)]
 mod exec_gate;
 #[cfg(unix)]
+mod exec_project_file;
+#[cfg(unix)]
 mod exec_state;
 mod inspect;
 mod install;

@@ -527,6 +527,16 @@ fn outputs_of_a_dependency_need_no_registry() {
         assert!(outcome.stdout.contains("vpc-1"), "{outcome}");
         assert_eq!(registry.request_lines(), [""; 0]);
     }
+
+    // Without `.git`, no unit has a project file, and neither has a directory outside of the copy.
+    fs::remove_dir_all(context.work_dir().join(".git")).unwrap();
+    context.write("provender.hcl", "mirror = \"../mirror\"\n");
+    let downloads = format!("--download-dir {}", context.path("downloads").display());
+
+    let outcome = live.exec("app", &format!("{downloads} -- plan")).expect_code(0);
+
+    assert!(outcome.stdout.contains("vpc-1"), "{outcome}");
+    assert_eq!(registry.request_lines(), [""; 0]);
 }
 
 /// Terragrunt sends the path as it is written, and a server may decode it before it resolves `..`.

@@ -92,10 +92,16 @@ fn project_file_is_searched_up_to_the_repository_root_unless_named() {
     let mut fixture = fixture("tol = 1\n");
     fixture.root_in("infra/prod", [("acme/net", "")]);
     let list = ["-C", "infra/prod", "list"];
-    fixture.run(list).expect_code(0);
-
-    fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     fixture.run(list).expect_failure(exit_code::USAGE, "unknown argument `tol`");
+
+    // Without `.git`, nothing above the start is read.
+    let top = fixture.cx.work_dir();
+    fixture.cx.set_work_dir(top.join("infra"));
+    fixture.run(["-C", "prod", "list"]).expect_code(0);
+
+    fs::create_dir(top.join(".git")).unwrap();
+    fixture.run(["-C", "prod", "list"]).expect_failure(exit_code::USAGE, "unknown argument `tol`");
+    fixture.cx.set_work_dir(top);
 
     fixture.cx.write("other.hcl", "");
     fixture.run(["-C", "infra/prod", "--config", "../../other.hcl", "list"]).expect_code(0);
