@@ -7,13 +7,14 @@ use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
 use crate::module::fetch::scratch_dir::ScratchDir;
 use crate::module::job::ModuleJob;
-use crate::module::lock::verify::{check_directory, check_package};
+use crate::module::lock::verify::{check_directory, check_files, check_package};
 use crate::module::resolve::resolver::ModuleResolver;
 
 /// Downloads the package that the source of `call` serves for the locked version now, without the
 /// cache.
 ///
-/// Fails if that is not the package `locked`, or cannot be downloaded.
+/// Fails if that is not the package `locked`, or cannot be downloaded. If `locked` is in the other
+/// tool's registry, only its files and its directory count.
 pub async fn check_current_package(
     resolver: &ModuleResolver,
     scratch: &ScratchDir,
@@ -28,6 +29,12 @@ pub async fn check_current_package(
         resolver.resolve(job, fetcher.offline_versions()).await.map_err(|(_, error)| error)?;
 
     let package = Box::pin(fetcher.fetch(&job, scratch)).await?;
-    check_package(&package.downloaded, Some(locked)).await?;
-    check_directory(locked, &package.subdir.locate(&package.downloaded.root_dir).await?)
+    let downloaded = &package.downloaded;
+    if locked.source.is_counterpart_of(&call.source.id()) {
+        check_files(downloaded, downloaded.hash().await?, locked, &call.source)?;
+    } else {
+        check_package(downloaded, Some(locked)).await?;
+    }
+
+    check_directory(locked, &package.subdir.locate(&downloaded.root_dir).await?)
 }

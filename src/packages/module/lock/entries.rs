@@ -125,6 +125,16 @@ pub fn find_counterpart_entry<'l>(
     lock.calls.get(&call.key).filter(|locked| locked.source.is_counterpart_of(&call.source.id()))
 }
 
+/// The entry that fixes the files of a call: that of [`find_lock_entry`], or else one in the other
+/// tool's registry that matches the call in all but its host (promise 4).
+pub fn find_binding_entry<'l>(
+    lock: &'l ModuleLock,
+    call: &UnresolvedCall,
+) -> Option<&'l LockedModule> {
+    let entry = find_lock_entry(lock, call).or_else(|| find_counterpart_entry(lock, call));
+    entry.filter(|locked| fits_version_and_dir(locked, call))
+}
+
 /// Finds a lock entry for a renamed or added `call` to reuse: the entry of another call with the
 /// same source, if it matches and is not denied. `call` must be unresolved in `walk`.
 pub fn find_entry_of_source<'l>(
@@ -163,6 +173,10 @@ pub fn find_entry_of_source<'l>(
 }
 
 fn fits_call(locked: &LockedModule, call: &UnresolvedCall) -> bool {
+    fits_version_and_dir(locked, call) && locked.source == call.source.id()
+}
+
+fn fits_version_and_dir(locked: &LockedModule, call: &UnresolvedCall) -> bool {
     let constraints = call.constraints.as_ref();
     let is_allowed = match (&call.source, &locked.version) {
         (ModuleSource::Registry(_), Some(version)) => {
@@ -174,7 +188,7 @@ fn fits_call(locked: &LockedModule, call: &UnresolvedCall) -> bool {
         | (ModuleSource::Local(_), _) => false,
     };
 
-    is_allowed && locked.source == call.source.id() && call.source.matches_dir(&locked.directory)
+    is_allowed && call.source.matches_dir(&locked.directory)
 }
 
 /// Whether a lock entry identifies the package of a call. Only a local directory has neither a

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
-    DownloadedSource, RootModule, UnitDownload, UnresolvedCall, data_dir,
+    DownloadedSource, RootModule, ToolChoice, UnitDownload, UnresolvedCall, data_dir,
 };
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList};
@@ -26,6 +26,7 @@ use crate::exec::unit_source::decision::{
 };
 use crate::exec::unit_source::files::{FileDifference, UnitDownloadDiffer, VerificationRecord};
 use crate::exec::unit_source::loaded::LoadedModules;
+use crate::exec::unit_source::locked_call;
 use crate::roots::UnpinnedSource;
 
 pub(crate) const UPDATE_HINT: &str =
@@ -141,9 +142,20 @@ impl UnitSourceVerifier<'_> {
         }
     }
 
+    /// Whether the entry is in the other tool's registry, as when Terragrunt finds `tofu` on the
+    /// machine of a team that locks for Terraform.
+    fn is_counterpart(&self) -> bool {
+        self.locked.source.is_counterpart_of(&self.call.source.id())
+    }
+
     /// Fails if the download is a git clone at another commit than the locked one. Returns `None`
     /// if no commit can identify the download.
     async fn check_commit(&self) -> Result<Option<DownloadEvidence>, Diagnostic> {
+        // The two registries may have the same files in different repositories.
+        if self.is_counterpart() {
+            return Ok(None);
+        }
+
         let Some(locked) = self.locked.identity.commit() else { return Ok(None) };
         let Some(commit) = checked_out_commit(&self.downloaded.dir) else { return Ok(None) };
         if commit != *locked {
@@ -167,19 +179,39 @@ impl UnitSourceVerifier<'_> {
             return Ok(package);
         }
 
+        if !self.is_counterpart() {
+            return self.fetch_files(self.context, self.call).await;
+        }
+
+        // A mirror and the cache have the package under the entry's own address, and for the tool
+        // that has locked it. During a move, they may have it only for the tool that runs.
+        let tool = self.context.tool.other();
+        let context = self.context.with_tool(ToolChoice { tool, ..self.context.tool_choice() });
+        match self.fetch_files(&context, &locked_call(self.unit, self.locked)?).await {
+            Ok(package) => Ok(package),
+            Err(error) => self.fetch_files(self.context, self.call).await.or(Err(error)),
+        }
+    }
+
+    /// Lists the locked package, which the tool of `context` gets from the source of `call`.
+    async fn fetch_files(
+        &self,
+        context: &RunContext<'_>,
+        call: &UnresolvedCall,
+    ) -> Result<FileList, ModuleInstallError> {
         let resolver = match self.mode {
-            ShimCheck::Full => &self.context.clients(FetchRules::INSTALL)?.modules,
-            ShimCheck::SavedPlan => &offline_resolver(self.context, self.unit.tool),
+            ShimCheck::Full => &context.clients(FetchRules::INSTALL)?.modules,
+            ShimCheck::SavedPlan => &offline_resolver(context, context.tool),
         };
-        let cache = self.context.writable_cache();
+        let cache = context.writable_cache();
         let finder = ChangeFinder {
             fetcher: &CachedModuleFetcher::for_install(resolver, cache.as_ref()),
-            scratch: &ScratchDir::new(&self.context.temp_dir()),
+            scratch: &ScratchDir::new(&context.temp_dir()),
             modules_dir: &ModulesDir::for_root(self.unit),
             lock: self.lock,
         };
 
-        let package = finder.fetch(self.call, self.locked).await?;
+        let package = finder.fetch(call, self.locked).await?;
         Ok(FileList::read(&package, &self.locked.identity)?)
     }
 

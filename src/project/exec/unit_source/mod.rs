@@ -21,7 +21,7 @@ use provender_configuration::{
 use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
 use provender_foundation::diagnostic::{Diagnostic, Location, Suggestion, UserDisplay, hint};
 use provender_packages::context::RunContext;
-use provender_packages::module::{find_lock_entry, read_module_lock};
+use provender_packages::module::{find_binding_entry, read_module_lock};
 use provender_packages::report::WarningMode;
 
 use crate::exec::denied::check_source_rules;
@@ -45,7 +45,7 @@ pub(super) async fn check_unit_source(
     let call = source_call(unit);
 
     let locked =
-        lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_lock_entry(lock, call));
+        lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
     let version = locked.and_then(|locked| locked.version.as_ref());
     check_source_rules(unit, &context.policy().rules, version)?;
 
@@ -107,7 +107,7 @@ pub(crate) async fn verify_unit_source(
 
     let call = &source_call(unit).map_or_else(|| locked_call(unit, locked), Ok)?;
     let download = &unit.read_download();
-    if find_lock_entry(lock, call).is_none() || downloaded.is_replaced(download, &call.source) {
+    if find_binding_entry(lock, call).is_none() || downloaded.is_replaced(download, &call.source) {
         tracing::warn!(
             "skipped the source of `{}`, because Terragrunt last ran with another address than the locked one",
             unit.dir.user_display()

@@ -1,6 +1,7 @@
 //! The commands on Terragrunt units and stacks.
 
 mod moving_sources;
+mod other_tool;
 mod remote_locks;
 mod shared_locks;
 mod stacks;
