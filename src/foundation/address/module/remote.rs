@@ -129,8 +129,14 @@ impl RemoteModule {
         let (host, rest) = self.package.strip_prefix("git::")?.split_once(':')?;
         let (path, _) = go_url::split_query(rest);
 
-        // `NAME::` names a remote helper, and the text before an `@` may be a password.
-        if path.starts_with("//") || path.contains([':', '@']) {
+        // `NAME://` starts a URL, and `NAME::` names a remote helper.
+        if path.starts_with("//") || path.contains(':') {
+            return None;
+        }
+
+        // The text before an `@` may be a password. A `?`, `#` or `//` in it moves the `@` into the
+        // query or the subdirectory (promise 5).
+        if rest.contains('@') || self.subdir.contains('@') {
             return None;
         }
 
@@ -368,6 +374,9 @@ mod tests {
             ("git::corp:acme/net.git//a?ref=v1", Some("git::ssh://corp/acme/net.git//a?ref=v1")),
             ("git::h.test:/srv/a%20b?ref=a%2Fb", Some("git::ssh://h.test/srv/a%2520b?ref=a%2Fb")),
             ("git::user:secret@h.test/net", None),
+            ("git::user:sec#ret@h.test:acme/net.git", None),
+            ("git::user:sec?ret@h.test:acme/net.git", None),
+            ("git::user:sec//ret@h.test:acme/net.git", None),
             ("git::ext::sh", None),
             ("git::https:/h.test/net", None),
             ("git::ftp://h.test/net", None),

@@ -592,6 +592,20 @@ fn messages_mask_passwords_in_every_position() {
     refuse(&fixture, &format!("git::http://{host}/net.git"));
 }
 
+/// No tool can log in with `USER:PASSWORD@HOST:PATH`, and it looks like `HOST:PATH`.
+#[test]
+fn refusal_of_an_ssh_address_shows_no_part_of_a_password() {
+    let fixture = ModuleFixture::new();
+
+    for mark in ["", "#", "?", "/", "//", "?ref="] {
+        fixture.root("a", [("x", &format!("git::ci:hunter{mark}hunter@git.test:acme/net.git"))]);
+
+        let outcome = fixture.install("a", []).expect_failure(exit_code::LOCAL, "module `x`");
+
+        assert!(!outcome.to_string().contains("hunter"), "{mark}: {outcome}");
+    }
+}
+
 #[test]
 fn password_that_a_proxy_repeats_is_not_shown() {
     let mut fixture = ModuleFixture::new();
