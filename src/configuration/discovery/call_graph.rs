@@ -38,8 +38,6 @@ struct DirNode<'c> {
     /// The indices of the directories that this directory calls, or uses as its Terragrunt source.
     calls: Vec<usize>,
     test_calls: Vec<usize>,
-    /// The index of its Terragrunt source, if it is a unit.
-    unit_source: Option<usize>,
     /// The role that the directory has because a unit or a stack refers to it, e.g. as a source.
     assigned_role: Option<DirectoryRole>,
 }
@@ -65,7 +63,6 @@ impl<'c> CallGraph<'c> {
                 candidate,
                 calls: called(&candidate.calls.configuration, candidate.unit.source.as_ref()),
                 test_calls: called(&candidate.calls.tests, None),
-                unit_source: candidate.unit.source.as_ref().and_then(find),
                 assigned_role: None,
             }
         };
@@ -77,7 +74,7 @@ impl<'c> CallGraph<'c> {
             }
 
             let name = &candidate.root.name;
-            if let Some(source) = graph.nodes[index].unit_source {
+            if let Some(source) = candidate.unit.source.as_ref().and_then(find) {
                 graph.assign(source, DirectoryRole::UnitSource(name.clone()));
             }
             for parent in
@@ -174,13 +171,9 @@ impl<'c> CallGraph<'c> {
     }
 
     /// The canonical paths of the directories that have a lock file, and are called from outside.
-    /// The source of a unit does not count, because Terragrunt copies its lock file and uses it.
     pub(super) fn called_dirs_with_lock_file(&self) -> Vec<&'c Path> {
-        let mut called: BTreeSet<usize> =
+        let called: BTreeSet<usize> =
             self.nodes.iter().flat_map(|node| self.called_from_outside(node)).collect();
-        for source in self.nodes.iter().filter_map(|node| node.unit_source) {
-            called.remove(&source);
-        }
 
         let candidates = called.into_iter().map(|index| self.nodes[index].candidate);
         candidates.filter(|dir| dir.has_lock_file).map(|dir| dir.real.as_path()).collect()

@@ -7,10 +7,12 @@ use std::ffi::OsStr;
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::fs::{WalkLimits, walk};
+use provender_foundation::fs::{WalkLimits, canonicalize, walk};
 use provender_settings::find_repository_root;
 
+use crate::discovery::candidate::CandidateDir;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::terragrunt::stack_lock_dir;
 
 /// For a hidden directory with more entries, asking git is faster than looking for a lock file.
 const MAX_HIDDEN_ENTRIES: usize = 2000;
@@ -76,8 +78,46 @@ impl<'g> TrackedLockDirs<'g> {
     }
 }
 
-/// Those of the canonical `dirs` whose lock files are all ignored by git. Blocks the thread.
-pub(super) fn dirs_with_ignored_locks(git: &dyn GitStatus, dirs: &[&Path]) -> BTreeSet<PathBuf> {
+/// Those of the canonical `dirs` whose lock files are all ignored by git, and used by none of
+/// `units`. Blocks the thread.
+///
+/// Terragrunt copies a lock file together with the source. So a unit may use that file, unless it
+/// has one of its own that git does not ignore.
+pub(super) fn dirs_with_leftover_locks(
+    git: &dyn GitStatus,
+    dirs: &[&Path],
+    units: &[&CandidateDir],
+) -> BTreeSet<PathBuf> {
+    let ignored = ignored_lock_files(git, dirs.iter().copied());
+    let is_ignored = |dir: &&&Path| lock_files(dir, dir).all(|file| ignored.contains(&file));
+    let mut leftovers: BTreeSet<_> =
+        dirs.iter().filter(is_ignored).map(|dir| dir.to_path_buf()).collect();
+
+    // Maps the directory with a unit's own lock files to the unit's source.
+    let mut sources = BTreeMap::new();
+    for unit in units {
+        let source = unit.unit.source.as_ref().and_then(|dir| canonicalize(dir).ok());
+        if let Some(source) = source.filter(|source| leftovers.contains(source)) {
+            let own = stack_lock_dir(&unit.real).map(|dir| dir.unchecked().to_owned());
+            sources.insert(own.unwrap_or_else(|| unit.real.clone()), source);
+        }
+    }
+
+    let ignored = ignored_lock_files(git, sources.keys().map(PathBuf::as_path));
+    for (own, source) in &sources {
+        if lock_files(source, own).any(|file| !file.exists() || ignored.contains(&file)) {
+            leftovers.remove(source);
+        }
+    }
+
+    leftovers
+}
+
+/// The lock files in the canonical `dirs` that git ignores.
+fn ignored_lock_files<'d>(
+    git: &dyn GitStatus,
+    dirs: impl Iterator<Item = &'d Path>,
+) -> BTreeSet<PathBuf> {
     let mut by_work_tree: BTreeMap<PathBuf, Vec<PathBuf>> = BTreeMap::new();
     for dir in dirs {
         if let Some(work_tree) = find_repository_root(dir, None)
@@ -93,8 +133,7 @@ pub(super) fn dirs_with_ignored_locks(git: &dyn GitStatus, dirs: &[&Path]) -> BT
         ignored.extend(files.iter().map(|file| work_tree.join(file)));
     }
 
-    let is_ignored = |dir: &&&Path| lock_files(dir, dir).all(|file| ignored.contains(&file));
-    dirs.iter().filter(is_ignored).map(|dir| dir.to_path_buf()).collect()
+    ignored
 }
 
 pub(super) fn is_lock_file(name: &OsStr) -> bool {

@@ -61,7 +61,7 @@ use crate::discovery::error::{
     GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
     stale_error, ungenerated_error,
 };
-use crate::discovery::git_status::{TrackedLockDirs, dirs_with_ignored_locks, is_lock_file};
+use crate::discovery::git_status::{TrackedLockDirs, dirs_with_leftover_locks, is_lock_file};
 use crate::discovery::templates::StackTemplates;
 use crate::root_module::RootModule;
 use crate::scan::{LocalCalls, is_stack_file};
@@ -551,11 +551,12 @@ impl<'s> DiscoveryWalk<'s> {
         let mut graph = CallGraph::new(&Vec::from_iter(&candidates));
 
         // A linter's `init` leaves a lock file in a module, which the team does not commit.
-        let ignored =
-            dirs_with_ignored_locks(&*self.search.git, &graph.called_dirs_with_lock_file());
-        if !ignored.is_empty() {
+        let called = graph.called_dirs_with_lock_file();
+        let units = running_units(&candidates, &graph, &templates);
+        let leftovers = dirs_with_leftover_locks(&*self.search.git, &called, &units);
+        if !leftovers.is_empty() {
             for (queued, _, entries) in &mut self.to_read {
-                entries.has_lock_file &= !ignored.contains(&queued.real);
+                entries.has_lock_file &= !leftovers.contains(&queued.real);
             }
             candidates = self.read_candidates();
             graph = CallGraph::new(&Vec::from_iter(&candidates));
@@ -620,6 +621,23 @@ impl<'s> DiscoveryWalk<'s> {
             links: visited_links,
         }
     }
+}
+
+/// The units in which Terragrunt runs the tool. Templates and included files name a source, too,
+/// but never need a lock file.
+fn running_units<'c>(
+    candidates: &'c [CandidateDir],
+    graph: &CallGraph<'_>,
+    templates: &StackTemplates,
+) -> Vec<&'c CandidateDir> {
+    let mut units = Vec::new();
+    for (candidate, role) in candidates.iter().zip(graph.roles()) {
+        let role = role.map(|role| terragrunt_role(candidate, role, templates));
+        if role == Some(DirectoryRole::Root(RootModuleReason::Unit)) {
+            units.push(candidate);
+        }
+    }
+    units
 }
 
 /// Corrects `role` for a unit in which Terragrunt would not run the tool: a stack's template, or an

@@ -1,5 +1,7 @@
 //! Units that use the lock files of their source.
 
+use std::fs;
+
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{
     Fixture, required_providers, run_line, write_program,
@@ -164,5 +166,77 @@ fn source_with_an_ignored_lock_file_is_locked_with_its_units() {
 
     assert!(outcome.stderr.contains("git ignores"), "{outcome}");
     assert_eq!(all_versions(&fixture)[0], "2.0.0");
+    assert_checks_pass(&fixture);
+}
+
+/// Commits the lock files of the units, and then leaves a stale one in their source `app`, as a
+/// linter's `init` does.
+fn lock_units_and_leave_a_file_in_the_source(fixture: &Fixture) {
+    let path = format!("app/{LOCK_FILE}");
+    let leftover = fixture.cx.read(&path);
+    fs::remove_file(fixture.cx.work_dir().join(&path)).unwrap();
+
+    fixture.root_in("app", [("acme/net", ">= 2.0.0")]);
+    run_line(fixture, "lock -r").expect_code(0);
+    fixture.cx.write(&path, leftover);
+}
+
+#[test]
+fn ignored_file_of_a_source_counts_only_if_a_unit_may_use_it() {
+    let fixture = repository(&format!("/app/{LOCK_FILE}\n"));
+    lock_units_and_leave_a_file_in_the_source(&fixture);
+
+    for check in CHECKS {
+        let outcome = run_line(&fixture, check).expect_code(0);
+        assert!(!outcome.stderr.contains("git ignores"), "{outcome}");
+    }
+
+    // A new unit has no file of its own, so Terragrunt would copy that of the source.
+    fixture.cx.write("live/c/terragrunt.hcl", unit_with_source("../../app"));
+    run_line(&fixture, "lock -r").expect_code(0);
+    assert_eq!(all_versions(&fixture)[0], "2.0.0");
+}
+
+#[test]
+fn ignored_file_of_a_source_counts_if_git_ignores_those_of_its_units_too() {
+    let fixture = repository(&format!("{LOCK_FILE}\n"));
+    lock_units_and_leave_a_file_in_the_source(&fixture);
+
+    run_line(&fixture, "lock -r").expect_code(0);
+
+    assert_eq!(all_versions(&fixture)[0], "2.0.0");
+}
+
+/// A generated unit keeps its file in `.provender-locks`, and its template needs none.
+#[test]
+fn stack_does_not_use_the_ignored_file_of_a_source() {
+    let fixture = repository(&format!("/app/{LOCK_FILE}\n.terragrunt-stack\n"));
+    let stack = "unit \"c\" {\n  source = \"../template\"\n  path = \"c\"\n}\n";
+    fixture.cx.write("stack/terragrunt.stack.hcl", stack);
+    for dir in ["template", "stack/.terragrunt-stack/c"] {
+        let unit = unit_with_source("${get_repo_root()}/app");
+        fixture.cx.write(&format!("{dir}/terragrunt.hcl"), unit);
+    }
+
+    lock_units_and_leave_a_file_in_the_source(&fixture);
+
+    assert_checks_pass(&fixture);
+}
+
+#[test]
+fn units_lock_a_new_module_call_beside_the_ignored_file_of_their_source() {
+    let mut fixture = registry_with_remote_module();
+    init_repository(&mut fixture, &format!("/app/{LOCK_FILE}\n"));
+    fixture.root_in("app", [("acme/net", "")]);
+    fixture.cx.write("live/terragrunt.hcl", unit_with_source("../app"));
+    run_line(&fixture, "lock -r").expect_code(0);
+    fixture.cx.write(&format!("app/{LOCK_FILE}"), fixture.cx.read(&format!("live/{LOCK_FILE}")));
+
+    fixture.cx.write("app/call.tf", remote_module_call());
+    run_line(&fixture, "lock -r").expect_code(0);
+
+    // A fresh clone lacks the ignored file.
+    assert_checks_pass(&fixture);
+    fs::remove_file(fixture.cx.work_dir().join("app").join(LOCK_FILE)).unwrap();
     assert_checks_pass(&fixture);
 }
