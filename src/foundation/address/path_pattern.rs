@@ -136,15 +136,21 @@ impl Eq for PathPattern {}
 /// login, port or query, and only for a bucket a final `.git`. `None` if the package's address is
 /// ambiguous.
 fn package_name(package: &str) -> Option<String> {
-    // URL parsers read a backslash as a slash, and resolve `..`. Git, the tools and Terragrunt send
-    // both as they are written.
+    let url = to_url(package)?;
     let (address, _) = split_query(package);
     let decoded = percent_decode_str(address).decode_utf8_lossy();
-    if address.contains('\\') || decoded.contains("/..") {
+
+    // A local path has no server that could resolve `..` in another way. But an escaped slash makes
+    // two directories out of what a URL parser removes as one.
+    let has_escaped_slash = decoded.matches('/').count() != address.matches('/').count();
+    let is_plain_local_path = url.scheme() == "file" && !has_escaped_slash;
+
+    // URL parsers read a backslash as a slash, and resolve `..`. Git, the tools and Terragrunt send
+    // both as they are written.
+    if address.contains('\\') || (decoded.contains("/..") && !is_plain_local_path) {
         return None;
     }
 
-    let url = to_url(package)?;
     let path = match Getter::from_name(split_forced_getter(package).0.unwrap_or(url.scheme())) {
         Getter::Git => SourcePath::from_git_url(&url)?,
         Getter::S3 | Getter::Gcs => SourcePath::from_bucket_url(&url)?,
@@ -335,6 +341,21 @@ mod tests {
         ] {
             assert_eq!(PathPattern::is_ambiguous(package), expected, "{package}");
             assert_eq!(matches("h.test/acme/**", package), !expected, "{package}");
+        }
+    }
+
+    #[test]
+    fn local_path_is_matched_by_the_directory_that_it_leads_to() {
+        for (package, expected) in [
+            ("git::file:///srv/live/net/../../acme/net?ref=v1", Some(true)),
+            ("file:///srv/live/%2e%2e/acme/m.zip", Some(true)),
+            ("git::file:///srv/acme/../other/net", Some(false)),
+            ("git::file:///srv/other/a%2Fb/../../acme/net", None),
+            ("file::https://localhost/srv/other/../acme/m.zip", None),
+        ] {
+            let is_match = matches("file:///srv/acme/**", package);
+            let actual = (!PathPattern::is_ambiguous(package)).then_some(is_match);
+            assert_eq!(actual, expected, "{package}");
         }
     }
 
