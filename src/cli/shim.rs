@@ -20,7 +20,9 @@ use provender_settings::Environment;
 use crate::args::{ColorChoice, ToolName};
 use crate::definition::{Cli, Command};
 use crate::exit_codes::exit_code;
-use crate::output::{Format, Printer, Verbosity, install_logger, tool_diagnostic};
+use crate::output::{
+    Format, Printer, Verbosity, install_logger, tool_message, validation_document,
+};
 use crate::panics::catch_panics;
 use crate::runtime::{plain_printer, printer_options, with_session};
 
@@ -93,12 +95,14 @@ fn fail_like_tool(
     errors: &[Diagnostic],
     printer: &Printer,
 ) -> ErrorKind {
-    if call.switch("json") == Some(true) {
-        for error in errors {
-            printer.json_line(&tool_diagnostic(tool, error));
-        }
-    } else {
+    if call.switch("json") != Some(true) {
         printer.errors(errors);
+    } else if call.name == "validate" {
+        printer.json(&validation_document(errors));
+    } else {
+        for error in errors {
+            printer.json_line(&tool_message(tool, error));
+        }
     }
 
     ErrorKind::Local

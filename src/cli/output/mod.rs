@@ -47,4 +47,4 @@ pub(crate) use terminal::{is_interactive, stdout_width};
 pub(crate) use text::{
     confirm_delete, confirm_digest, confirm_keys, confirm_prune, print_server_start,
 };
-pub(crate) use tool_json::tool_diagnostic;
+pub(crate) use tool_json::{tool_message, validation_document};

@@ -291,7 +291,11 @@ impl<'a> CallInstaller<'a> {
         }
 
         let hint: Hint = match (unit, mode) {
-            (None, _) => hint!("run ", Suggestion::Install),
+            // Some wrappers run `init` again if an error names it, as the tool's own error does.
+            (None, _) => {
+                let init = shell::literal(self.context.tool.name()).literal("init");
+                hint!("run ", Suggestion::Install, ", or {init} through `exec`")
+            }
             (Some(_), ShimCheck::Full) => UPDATE_HINT.into(),
             (Some(_), ShimCheck::SavedPlan) => "run Terragrunt's `init` through `exec`".into(),
         };

@@ -67,6 +67,8 @@ pub(super) enum ToolCommand {
 /// A call of a tool that downloads or runs packages.
 #[derive(Debug)]
 pub struct ToolCall {
+    /// The name of the command, such as `plan`.
+    pub name: String,
     pub(super) command: ToolCommand,
     /// The value of `-chdir`; empty if the option is absent.
     pub dir: PathBuf,
@@ -129,7 +131,15 @@ impl ToolCall {
             && plan_argument(&words).is_some_and(|file| Path::new(dir).join(file).is_file());
         let check_mode = if applies_plan { ShimCheck::SavedPlan } else { ShimCheck::Full };
 
-        Some(Self { command, dir: dir.into(), check_mode, words, parsed, unreadable_variable })
+        Some(Self {
+            name: name.clone(),
+            command,
+            dir: dir.into(),
+            check_mode,
+            words,
+            parsed,
+            unreadable_variable,
+        })
     }
 
     /// If the command line has no command, the tools take it from `TF_CLI_ARGS`.

@@ -65,6 +65,36 @@ fn newer_lock_stops_every_command_that_may_evaluate_the_configuration() {
     assert_eq!(modules.requests(), [""; 0]);
 }
 
+/// Hooks and editors read the document, and some wrappers run `init` if an error names it.
+#[test]
+fn refusal_of_a_stale_module_has_the_format_of_the_command_and_names_init() {
+    let (modules, net) = installed();
+    net.commit([("env.txt", "two")], "v2");
+    lock(&modules);
+    let json = |arguments| -> serde_json::Value {
+        let outcome = tool(&modules, arguments).expect_code(exit_code::TOOL_ERROR);
+        serde_json::from_str(&outcome.stdout).unwrap()
+    };
+
+    let message = json("plan -json");
+    assert_eq!(message["type"], "diagnostic");
+    let detail = message["diagnostic"]["detail"].as_str().unwrap();
+    assert!(detail.contains("or `terraform init` through `exec`"), "{detail}");
+
+    let expected = serde_json::json!({
+        "format_version": "1.0",
+        "valid": false,
+        "error_count": 1,
+        "warning_count": 0,
+        "diagnostics": [message["diagnostic"]],
+    });
+    assert_eq!(json("validate -json"), expected);
+    assert_eq!(tool(&modules, "validate").expect_code(exit_code::TOOL_ERROR).stdout, "");
+
+    tool(&modules, "init").expect_code(0);
+    assert_eq!(tool(&modules, "validate -json").expect_code(0).stdout, "started\n");
+}
+
 #[test]
 fn changed_data_is_named_and_changed_configuration_stops_the_tool() {
     let (modules, _) = installed();
