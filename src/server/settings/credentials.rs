@@ -32,7 +32,7 @@ impl ClientSettings {
             text.extend(own_host.iter().map(login_comment));
         } else {
             text.extend(own_host.iter().map(|host| credentials_block(host, &identity.secret())));
-            text.extend(provider_cache_comment(url));
+            text.extend(terragrunt_comment(url));
         }
 
         let mut derived = String::new();
@@ -72,15 +72,16 @@ impl ClientSettings {
     }
 }
 
-/// Explains how to give Terragrunt's provider cache a token. A real `credentials` block for the
-/// hostname without its port could send the token to another service (promise 5).
-fn provider_cache_comment(url: &BaseUrl) -> Option<String> {
+/// Explains how to give Terragrunt a token for its own downloads. A real `credentials` block for
+/// the hostname without its port could send the token to another service (promise 5).
+fn terragrunt_comment(url: &BaseUrl) -> Option<String> {
     let port = url.as_url().port()?;
     let name = url.as_url().host_str()?;
 
     Some(format!(
-        "# Terragrunt's `--provider-cache` ignores the port {port} when it looks for a token.\n\
-         # If you use it, and no other registry is named {name}, repeat the line for that name.\n"
+        "# For `tfr://` sources and `--provider-cache`, Terragrunt looks for a token without the \
+         port {port}.\n\
+         # If you use either, and no other registry is named {name}, repeat the line for that name.\n"
     ))
 }
 

@@ -84,6 +84,10 @@ impl ServerFixture {
         let Some(terragrunt) = find_terragrunt() else { return };
 
         // As the settings advise for a port other than 443.
+        let settings = client.read("../home/.terraform.d/provender.tfrc");
+        let has_advice = settings.contains("# For `tfr://` sources and `--provider-cache`");
+        assert_eq!(has_advice, settings.contains(TOKEN), "{settings}");
+
         let credentials = format!("credentials \"127.0.0.1\" {{ token = \"{TOKEN}\" }}\n");
         std::fs::write(client.home().join(".terraform.d/terragrunt.tfrc"), credentials)
             .expect("the home can be written");
