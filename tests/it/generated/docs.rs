@@ -25,6 +25,7 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--retry",
     "--retry-connrefused",
     "--skip",
+    "--skip-provider-lock",
     "--pace",
     "--storage",
     "--provider-cache",
