@@ -105,6 +105,8 @@ pub(crate) fn run_arguments(
         subcommand: own.subcommand,
         own: own.words.iter().cloned().chain(min_age).collect(),
         common,
+        dir_before_chdir: (options.dir() != options.working_dir)
+            .then(|| options.working_dir.to_owned()),
         source,
         secret_options,
         platforms: own.platforms.clone(),

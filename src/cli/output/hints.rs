@@ -2,6 +2,7 @@
 //! for the directory, the root modules and the mirror, so that it can be pasted on another machine.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use parking_lot::RwLock;
@@ -12,6 +13,7 @@ use provender_foundation::diagnostic::{
     UpgradeTarget, shell,
 };
 use provender_foundation::secret::register_path_tokens;
+use provender_packages::context::resolve_mirror;
 
 use crate::output::hint_source::{HintSource, RunSource};
 
@@ -27,6 +29,8 @@ pub(crate) struct RunArguments {
     pub(crate) own: Vec<ShellWords>,
     /// The options that every command for root modules takes, such as `--chdir DIR`.
     pub(crate) common: Vec<ShellWords>,
+    /// The base of the relative paths in messages, if the run has changed to another directory.
+    pub(crate) dir_before_chdir: Option<PathBuf>,
     pub(crate) source: RunSource,
     /// The names of the options whose values may be secrets. The user has to add them.
     pub(crate) secret_options: Vec<&'static str>,
@@ -137,6 +141,7 @@ impl RunArguments {
 
         let mut words = Vec::new();
         let mut platforms = BTreeSet::new();
+        let mut mirror = additions[0].mirror.clone();
         match packages {
             Some(packages) if !self.is_mirrored_by_roots => {
                 words.extend(packages);
@@ -150,16 +155,20 @@ impl RunArguments {
                 words.extend(self.mirror_selection());
                 words.extend(self.common.iter().cloned());
                 platforms = self.mirror_platforms(additions);
+
+                // After `--chdir`, a relative path would name a new mirror in that directory.
+                if let Some(base) = &self.dir_before_chdir {
+                    mirror = resolve_mirror(base, &mirror);
+                }
             }
         }
 
         words.extend(platform_list(platforms));
 
         // Nothing can be added through a web server. Only its operator knows its storage.
-        let mirror = additions[0].mirror.as_str();
         words.push(shell::option(
             "--to",
-            if parse_http_url(mirror).is_some() { "MIRROR" } else { mirror },
+            if parse_http_url(&mirror).is_some() { "MIRROR" } else { &mirror },
         ));
         shell::literal("provender mirror").append(words).to_string()
     }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use provender_test_support::fixtures::basic::{Fixture, write_program};
+use provender_test_support::fixtures::basic::{Fixture, run_line, write_program};
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::portable_provider;
 use provender_test_support::repository::git;
@@ -134,6 +134,26 @@ fn file_in_between_applies_only_below_its_directory() {
     let command = ["exec", "terraform", &format!("-chdir={WORKING_COPY}"), "init"];
     let (outcome, requests) = run_in_both(&fixture, &files, &command);
     assert_eq!((outcome.code, requests), (0, 0), "{outcome}");
+}
+
+#[test]
+fn hint_with_chdir_updates_the_mirror_of_the_start() {
+    let fixture = fixture();
+
+    for command in [COMMANDS[0], &["install", "--chdir=envs/prod"]] {
+        check_out(&fixture, Checkout::CopyWithoutGit, &[(".", "mirror = \"store\"")]);
+        fs::create_dir(fixture.cx.work_dir().join("store")).unwrap();
+
+        let outcome = fixture.cx.run(command);
+        let (_, hint) = outcome.stderr.split_once("update the mirror with `provender ").unwrap();
+
+        let top = fixture.cx.work_dir().display().to_string();
+        let hint = hint.split('`').next().unwrap().replace("[TEMP]/place", &top);
+        run_line(&fixture, &hint).expect_code(0);
+
+        fixture.cx.run(command).expect_code(0);
+        assert!(!fixture.cx.work_dir().join("envs/prod/store").exists());
+    }
 }
 
 #[test]
