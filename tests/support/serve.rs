@@ -148,6 +148,15 @@ impl MirrorServer {
         shell(&steps.join("\n"));
     }
 
+    /// The commands that the server has printed for the tools and for git, one on each line. Reads
+    /// stdout, so it works only once.
+    pub fn read_setup_commands(&mut self) -> String {
+        let lines = (&mut self.stdout).lines().map_while(Result::ok);
+        let steps = lines.take_while(|line| !line.contains("provender install"));
+
+        steps.filter(|line| line.starts_with("  ")).collect::<Vec<_>>().join("\n")
+    }
+
     /// The server's peak memory, in KiB. Known only on Linux.
     pub fn peak_memory(&self) -> Option<u64> {
         process::peak_memory(&self.child)

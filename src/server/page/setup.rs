@@ -75,7 +75,7 @@ pub(super) async fn get(
     Ok(layout::page(request, "Set up a client", &content))
 }
 
-/// The sentence of a step, with its literals as code, and its commands.
+/// The title of a step, with its literals as code, and its commands.
 pub(super) fn step(step: &SetupStep) -> Markup {
     html! {
         p.step { (prose(step.title)) ":" }

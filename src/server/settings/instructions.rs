@@ -14,8 +14,12 @@ const GIT_CONFIG_FILE: &str = "~/.terraform.d/provender.gitconfig";
 
 /// Where the tools clone modules, and where Terragrunt clones the sources of units and of stacks.
 /// These are patterns of `includeIf "gitdir:"` (`git-config(1)`).
-const DOWNLOAD_DIRS: [&str; 3] =
-    ["**/.terraform/modules/", "**/.terragrunt-cache/", "**/getter[0-9]*/temp/"];
+const DOWNLOAD_DIRS: [&str; 4] = [
+    "**/.terraform/modules/",
+    "**/.terragrunt-cache/",
+    "**/.terragrunt-stack/",
+    "**/getter[0-9]*/temp/",
+];
 
 /// The properties of a server that determine the setup commands.
 #[derive(Debug)]
@@ -26,7 +30,7 @@ pub(crate) struct ClientSetup<'u> {
     pub(crate) has_sign_in: bool,
 }
 
-/// Shell commands, and the sentence that introduces them, without its colon.
+/// Shell commands, and the text that introduces them, without its final colon.
 #[derive(Debug)]
 pub(crate) struct SetupStep {
     pub(crate) title: &'static str,
@@ -88,8 +92,15 @@ impl<'u> ClientSetup<'u> {
                 .into_line()
         }));
 
+        // Since 1.1, Terragrunt downloads through a store (CAS). No `includeIf` can cover that,
+        // because its `git ls-remote` runs outside of the store. The title gives the reason, since
+        // an interactive `zsh` does not accept a `#` comment.
+        commands.push("export TG_NO_CAS=true".to_owned());
+
         SetupStep {
-            title: "Only if a client cannot reach the git hosts of its modules, also run",
+            title: "Only if a client cannot reach the git hosts of its modules, also run these commands. \
+                    The last one turns off Terragrunt's store, which would still contact those hosts. \
+                    Add it to your shell's profile, too",
             commands: commands.join("\n"),
         }
     }

@@ -1,10 +1,12 @@
-//! The tools and Terragrunt, set up by the commands that a pull-through server shows.
+//! The tools and Terragrunt, set up by the commands that a server shows.
 
 use provender_test_support::archive::archive_file;
+use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::{
     configuration, portable_provider, publish_module_version, services,
 };
+use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::module::versioned_call;
 use provender_test_support::repository::create_tagged;
 use provender_test_support::serve::{MirrorServer, TOKEN};
@@ -125,4 +127,58 @@ fn clients_install_without_a_token() {
 #[test]
 fn clients_install_with_a_token() {
     assert_clients_install(&["--token-file", "tokens"]);
+}
+
+/// Behind a firewall that drops packets, each request to the git host would wait for a timeout.
+#[test]
+fn terragrunt_with_its_store_sends_no_request_to_the_git_host() {
+    let Some(_) = programs::find("curl") else { return };
+    let Some(terragrunt) = find_terragrunt() else { return };
+    let Some(tool) = terraform::all().into_iter().next() else { return };
+
+    let origins = ModuleFixture::new();
+    let catalog = origins.repository("catalog");
+    let module = catalog.source("//module?ref=v1");
+    let unit = unit_with_source(&module);
+    let output = "output \"origin\" { value = \"the catalog\" }\n";
+    catalog.commit(
+        [("module/main.tf", output), ("terragrunt.hcl", &unit), ("unit/terragrunt.hcl", &unit)],
+        "v1",
+    );
+    origins.root("catalogs", [("catalog", &module)]);
+    origins.base.run(["mirror", "--root", "catalogs", "--to", "mirror"]).expect_code(0);
+
+    let mut server = MirrorServer::start(&origins.base.cx, "mirror");
+    let setup = server.read_setup_commands();
+
+    // Terragrunt clones a whole repository into `.terragrunt-stack`, and one with a subdirectory
+    // into a temporary directory.
+    let stack = [("whole", "?ref=v1"), ("part", "//unit?ref=v1")].map(|(name, rest)| {
+        let source = catalog.source(rest);
+        format!("unit \"{name}\" {{\n  source = \"{source}\"\n  path = \"{name}\"\n}}\n")
+    });
+
+    // Plans the stack on a new client, in the shell that has run `setup`.
+    let requests_after = |setup: &str| {
+        let mut client = TestContext::new();
+        client.env("TERRAGRUNT", &terragrunt);
+        client.env("TG_TF_PATH", &tool.program);
+        // Terragrunt 1.0 has the store as an experiment.
+        client.env("TG_EXPERIMENT", "cas");
+        client.write("terragrunt.stack.hcl", stack.concat());
+        origins.server.clear_requests();
+
+        let script =
+            format!("{setup}\n\"$TERRAGRUNT\" stack run plan --non-interactive --no-color");
+        let outcome = client.run_program("sh".as_ref(), ["-ec", &script]).expect_code(0);
+
+        // The whole repository has two units.
+        assert_eq!(outcome.stdout.matches("the catalog").count(), 3, "{outcome}");
+        origins.server.request_lines()
+    };
+
+    assert_eq!(requests_after(&setup), [""; 0]);
+
+    // The store is really in use, and the settings for git alone do not redirect it.
+    assert_ne!(requests_after(&format!("{setup}\nunset TG_NO_CAS")), [""; 0]);
 }

@@ -45,7 +45,8 @@ fn commands_of_serve_can_be_pasted_from_a_narrow_terminal() {
         let mut commands = pasted(&shown);
         commands.retain(|line| line.starts_with("curl ") || line.starts_with("git config "));
         let complete = commands.iter().filter(|line| line.contains(" ~/.terraform.d/provender."));
-        assert_eq!(complete.count(), 5, "{shown}");
+        assert_eq!(complete.count(), 6, "{shown}");
+        assert!(pasted(&shown).iter().any(|line| line == "export TG_NO_CAS=true"), "{shown}");
     }
 }
 

@@ -289,6 +289,7 @@ fn git_settings_apply_only_to_downloads_that_are_not_excluded() {
         ("checkout/.terraform/modules/a", "https://github.com/acme/a", false),
         (".terragrunt-cache/a/b", "git@github.com:acme-labs/a", true),
         (".terragrunt-cache/a/b", "git@github.com:acme/a", false),
+        ("checkout/.terragrunt-stack/a", "https://github.com/other/a", true),
         ("getter123/temp", "ssh://git@github.com/other/a", true),
     ] {
         run_git(&client, &format!("init {dir}")).expect_code(0);

@@ -218,12 +218,14 @@ fn sigterm_lets_a_running_download_finish() {
       mkdir -p ~/.terraform.d
       curl -fsS [URL]/settings/provender.tfrc -o ~/.terraform.d/provender.tfrc
 
-    Only if a client cannot reach the git hosts of its modules, also run:
+    Only if a client cannot reach the git hosts of its modules, also run these commands. The last one turns off Terragrunt's store, which would still contact those hosts. Add it to your shell's profile, too:
 
       curl -fsS [URL]/settings/gitconfig -o ~/.terraform.d/provender.gitconfig
       git config --global --add 'includeIf.gitdir:**/.terraform/modules/.path' ~/.terraform.d/provender.gitconfig
       git config --global --add 'includeIf.gitdir:**/.terragrunt-cache/.path' ~/.terraform.d/provender.gitconfig
+      git config --global --add 'includeIf.gitdir:**/.terragrunt-stack/.path' ~/.terraform.d/provender.gitconfig
       git config --global --add 'includeIf.gitdir:**/getter[0-9]*/temp/.path' ~/.terraform.d/provender.gitconfig
+      export TG_NO_CAS=true
 
     provender needs no settings:
 
