@@ -233,6 +233,50 @@ fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
     assert_is_stopped(&live.exec("hooked", "--source-update --no-auto-init -- plan"));
 }
 
+#[track_caller]
+fn assert_advises_a_new_download(outcome: &Outcome) {
+    for advice in ["`--source-update`", "any local state", "also set `TG_NO_CAS=true`"] {
+        assert!(outcome.stderr.contains(advice), "{outcome}");
+    }
+}
+
+#[test]
+fn warning_names_a_wrong_download_unless_a_commit_rules_that_out() {
+    const OTHER_CODE: &str = "Terragrunt may have downloaded other code";
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
+    let Some(mut live) = Live::new(&registry) else { return };
+    let hook = "  before_hook \"idle\" {\n    commands = [\"init\"]\n    execute = [\"sh\", \"-c\", \":\"]\n  }\n";
+    live.base.context.write("unit/terragrunt.hcl", unit(&live.source("module", "main"), hook));
+
+    // Terragrunt 1.0 has the store as an experiment.
+    live.base.context.env("TG_EXPERIMENT", "cas");
+
+    // The download is older than the lock, and has a file that the locked commit lacks.
+    live.base.context.write("../catalog/module/old.tf", "# old\n");
+    live.release("v1", "1.0.0", "v1");
+    live.exec("unit", "-- init").expect_code(0);
+    live.git(&["-C", "../catalog", "rm", "--quiet", "module/old.tf"]);
+    live.git(&["-C", "../catalog", "commit", "--quiet", "-m", "remove a file"]);
+    live.base.provender(&["lock", "-r"]);
+
+    // The second run goes by the record of the first.
+    let init = || live.exec("unit", "-- init").expect_code(0);
+    for outcome in [init(), init(), live.base.provender(&["verify", "-r"])] {
+        assert!(outcome.stderr.contains(OTHER_CODE), "{outcome}");
+        assert_advises_a_new_download(&outcome);
+    }
+
+    live.base.context.env("TG_NO_CAS", "true");
+    let outcome = live.exec("unit", "--source-update -- init").expect_code(0);
+    assert!(!outcome.stderr.contains("differs"), "{outcome}");
+
+    // The download is now a clone at the locked commit, so a difference is an edit.
+    live.replace_copied_file("unit", "module/main.tf", "# edited\n");
+    let outcome = live.exec("unit", "-- init").expect_code(0);
+    assert!(outcome.stderr.contains("a hook or a plan may have done this"), "{outcome}");
+    assert!(!outcome.stderr.contains(OTHER_CODE), "{outcome}");
+}
+
 #[test]
 fn data_file_stays_only_while_the_source_and_the_lock_are_unchanged() {
     let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
@@ -397,6 +441,7 @@ fn verify_finds_changes_in_the_downloaded_source() {
 
         let outcome = context.run(["verify", "-r"]).expect_code(exit_code::VERIFICATION);
         assert!(outcome.stderr.contains(&format!("changed `app/{name}`")), "{outcome}");
+        assert_advises_a_new_download(&outcome);
     }
 }
 

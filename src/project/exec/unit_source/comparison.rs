@@ -29,8 +29,11 @@ use crate::exec::unit_source::loaded::LoadedModules;
 use crate::exec::unit_source::locked_call;
 use crate::roots::UnpinnedSource;
 
-pub(crate) const UPDATE_HINT: &str =
-    "run Terragrunt with `--source-update`; it deletes the download, and any local state in it";
+/// How to replace a download. `--source-update` alone may not do, because the store of Terragrunt
+/// 1.1 (CAS) can supply the same wrong files again.
+pub(crate) const UPDATE_HINT: &str = "run Terragrunt with `--source-update`; \
+    it deletes the download, and any local state in it; \
+    if that does not help, also set `TG_NO_CAS=true`";
 
 /// The download of a unit, and the lock entry that it has to match.
 pub(super) struct UnitSourceVerifier<'c> {
@@ -165,9 +168,16 @@ impl UnitSourceVerifier<'_> {
             return Err(self.moved(&difference).hint_first(UPDATE_HINT));
         }
 
+        Ok(self.is_git_clone().then_some(DownloadEvidence::Locked))
+    }
+
+    /// Whether the download has a commit that identifies it. One from the store of Terragrunt 1.1
+    /// has none.
+    fn is_git_clone(&self) -> bool {
         // Trust `.git` only for a git source. An archive from a registry could contain a forged
         // `.git`.
-        Ok(GitModule::from_call(self.call).map(|_| DownloadEvidence::Locked))
+        GitModule::from_call(self.call).is_some()
+            && checked_out_commit(&self.downloaded.dir).is_some()
     }
 
     /// Lists the locked package from the download, or else from the cache or the source.
@@ -318,8 +328,15 @@ impl UnitSourceVerifier<'_> {
         }
         if !named.is_empty() {
             let writer = if self.download.has_other_edits { "a hook or a plan" } else { "a plan" };
+
+            // Without a commit, an edit looks the same as a wrong download (a limit of promise 4).
+            let other_cause = if self.is_git_clone() {
+                ""
+            } else {
+                ", or Terragrunt may have downloaded other code"
+            };
             tracing::warn!(
-                "the unit's source differs from the module lock: {named}; {writer} may have done this, and `--source-update` undoes it, but deletes any local state"
+                "the unit's source differs from the module lock: {named}; {writer} may have done this{other_cause}; to get the locked files, {UPDATE_HINT}"
             );
         }
 
