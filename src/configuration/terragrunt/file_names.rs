@@ -11,6 +11,9 @@ pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl
 /// The file in which a stack patches a generated unit.
 pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
 
+/// The file in which a stack adds or replaces the blocks of a nested stack.
+pub(super) const STACK_AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.stack.hcl";
+
 /// The file from which `terragrunt stack generate` makes units and further stacks.
 pub(crate) const STACK_FILE: &str = "terragrunt.stack.hcl";
 

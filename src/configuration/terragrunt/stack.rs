@@ -14,7 +14,9 @@ use crate::eval::EvalError;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::scan::{Expressions, TerragruntFile};
 use crate::terragrunt::environment::UnitEnvironment;
-use crate::terragrunt::file_names::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
+use crate::terragrunt::file_names::{
+    GENERATED_UNITS_DIR, STACK_AUTOINCLUDE_FILE, STACK_FILE, unit_file,
+};
 use crate::terragrunt::scope::{Scope, UnitContext};
 use crate::terragrunt::source::UnitSource;
 use crate::terragrunt::template::{GeneratedCopy, GenerationStatus};
@@ -65,6 +67,8 @@ pub(crate) struct Stack {
 
 /// A `unit` or `stack` block.
 struct StackMember {
+    /// `TYPE.LABEL`; `None` if the block's file cannot be read.
+    name: Option<String>,
     /// See [`member_dir`].
     dir: Result<Option<PathBuf>, EvalError>,
     source: UnitSource,
@@ -167,33 +171,48 @@ impl StackMember {
         let source = scope.text(name, block, "source", 0).and_then(|text| {
             UnitSource::parse(text.as_deref().unwrap_or_default(), scope.context, Tool::Tofu)
         });
-        Self { dir: member_dir(scope, name, block), source: source.unwrap_or(UnitSource::Unknown) }
+        Self {
+            name: Some(name.to_owned()),
+            dir: member_dir(scope, name, block),
+            source: source.unwrap_or(UnitSource::Unknown),
+        }
     }
 
     fn unknown(reason: EvalError) -> Self {
-        Self { dir: Err(reason), source: UnitSource::Unknown }
+        Self { name: None, dir: Err(reason), source: UnitSource::Unknown }
     }
 }
 
-/// The blocks of a stack file and of the files that it includes.
+/// The blocks of a stack file, of the files that it includes, and of its autoinclude file.
 fn read_members(scope: &Scope<'_>) -> Vec<StackMember> {
-    let own = |scope: &Scope<'_>| -> Vec<StackMember> {
-        scope
-            .file
-            .members
-            .iter()
-            .map(|(name, block)| StackMember::read(scope, name, block))
-            .collect()
-    };
-
-    let mut members = own(scope);
+    let mut files = vec![Ok(scope.clone())];
     for (label, block) in &scope.file.includes {
-        match scope.include_path(label, block, 0).and_then(|path| scope.included(&path)) {
-            Ok(included) => members.extend(own(&included)),
-            Err(error) => members.push(StackMember::unknown(error)),
+        files.push(scope.include_path(label, block, 0).and_then(|path| scope.included(&path)));
+    }
+    let mut members: Vec<_> = files.into_iter().flat_map(file_members).collect();
+
+    // As in Terragrunt 1.1, a block of the autoinclude file replaces the whole block of the same
+    // type and label, including its `path`.
+    let autoinclude = scope.absolute(STACK_AUTOINCLUDE_FILE);
+    if autoinclude.exists() {
+        for added in file_members(scope.included(&autoinclude)) {
+            members.retain(|member| member.name != added.name);
+            members.push(added);
         }
     }
+
     members
+}
+
+/// The blocks of one file. An unknown member stands for those of a file that cannot be read.
+fn file_members(file: Result<Scope<'_>, EvalError>) -> Vec<StackMember> {
+    match file {
+        Ok(scope) => {
+            let blocks = scope.file.members.iter();
+            blocks.map(|(name, block)| StackMember::read(&scope, name, block)).collect()
+        }
+        Err(error) => vec![StackMember::unknown(error)],
+    }
 }
 
 /// Where a `unit` or `stack` block is generated, relative to the stack; `None` if it is disabled.

@@ -13,7 +13,7 @@ use provender_foundation::hcl::MAX_CONFIG_BYTES;
 
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::terragrunt::file_names::{
-    AUTOINCLUDE_FILE, GENERATED_UNITS_DIR, STACK_MANIFEST_FILE, VALUES_FILE,
+    AUTOINCLUDE_FILE, GENERATED_UNITS_DIR, STACK_AUTOINCLUDE_FILE, STACK_MANIFEST_FILE, VALUES_FILE,
 };
 
 /// The names that the comparison skips, because git, Terragrunt, the tools or `provender` write
@@ -29,7 +29,7 @@ const IGNORED_NAMES: [&str; 7] = [
 ];
 
 /// The files that a stack adds to a copy.
-const ADDED_FILES: [&str; 2] = [VALUES_FILE, AUTOINCLUDE_FILE];
+const ADDED_FILES: [&str; 3] = [VALUES_FILE, AUTOINCLUDE_FILE, STACK_AUTOINCLUDE_FILE];
 
 /// How far the units of a stack match its file and its templates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,5 +1,6 @@
 //! The commands on Terragrunt units and stacks.
 
+mod autoinclude;
 mod moving_sources;
 mod other_tool;
 mod remote_locks;
