@@ -1,5 +1,5 @@
-//! The `source` of a unit. Unlike in a module call, every text that is not a URL or a shorthand is
-//! a path, and registry modules are written as `tfr://` URLs.
+//! The `source` of a unit. Unlike in a module call, a path needs no leading `./`, and registry
+//! modules are written as `tfr://` URLs.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -132,7 +132,9 @@ impl UnitSource {
         let path = match remote(package) {
             _ if Path::new(path).is_absolute() => PathBuf::from(path),
             Ok(module) if module.getter() == Getter::File => local_path(&module)?,
-            Err(ModuleSourceError::Unrecognised(_)) => context.unit_dir.join(path),
+            Err(ModuleSourceError::Unrecognised(_)) if is_relative_path(path) => {
+                context.unit_dir.join(path)
+            }
             module => return module.ok().map(from_remote),
         };
 
@@ -190,6 +192,13 @@ fn expand_hosted(package: &str) -> String {
         }
         _ => package.to_owned(),
     }
+}
+
+/// Whether `text` has no colon before its first slash, like a relative path in RFC 3986, 4.2.
+/// Any other text is a malformed URL. As a path, it would be printed with its password (promise 5).
+fn is_relative_path(text: &str) -> bool {
+    let first_segment = text.split('/').next().unwrap_or_default();
+    !first_segment.contains(':')
 }
 
 /// The path in a `file://` URL.

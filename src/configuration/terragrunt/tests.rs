@@ -88,6 +88,15 @@ fn sources_are_classified() {
         ("tfr:///a/b/c", "registry.opentofu.org/a/b/c"),
         ("tfr:///a/b/c?version=~>1", "the source: `tfr:///a/b/c?version=~>1` is not valid"),
         ("../app//../b", "the source: `../app//../b` is not valid"),
+        // A colon before the first slash marks a malformed URL. Elsewhere, it may be in a name.
+        (
+            "git::https://ci:a/b@example.com/m.git",
+            "the source: `git::https://***@example.com/m.git` is not valid",
+        ),
+        ("https://example.com/%zz.zip", "the source: `https://example.com/%zz.zip` is not valid"),
+        ("../R&D", "/R/live/a/R&D"),
+        #[cfg(unix)]
+        ("./eu:prod//app", "/R/live/a/unit/eu:prod//app"),
     ] {
         assert_eq!(Repository::new(&[(UNIT, &source_block(source))]).source(), expected);
     }

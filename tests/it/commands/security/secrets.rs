@@ -1135,6 +1135,28 @@ fn write_unit(fixture: &Fixture, source: &str, more: &str) {
 }
 
 #[test]
+fn malformed_url_of_a_unit_is_printed_without_its_password() {
+    let fixture = Fixture::standard();
+
+    for source in [
+        "git::https://ci:hunter2/hunter2@example.test/net.git",
+        "git::https://ci:hunter2//hunter2@example.test/net.git//app?ref=v1",
+        "git::https://ci:hunter2?hunter2@example.test/net.git",
+        "git::ssh://ci:hunter2@example.test:acme/net.git",
+        "https://ci:hunter2%@example.test/net.zip",
+        "s3::https://ci:hunter2/hunter2@example.test/net.zip",
+    ] {
+        write_unit(&fixture, source, "");
+
+        for command in ["lock", "install", "tree"] {
+            let output = fixture.cx.run(["-C", "repo", command]).to_string();
+            assert!(output.contains("is not valid"), "{source}: {output}");
+            assert!(!output.contains("hunter2"), "{source}: {output}");
+        }
+    }
+}
+
+#[test]
 fn unit_sees_values_of_its_source_only_inside_the_repository() {
     let declarations = r#"
         locals {
