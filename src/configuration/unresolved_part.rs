@@ -19,6 +19,9 @@ pub struct UnsupportedSyntax {
     subject: String,
     /// Another spelling that this program understands, escaped for messages.
     replacement: Option<String>,
+    /// Whether the syntax is a stable feature of a known release. The message then does not claim
+    /// that this program knows those features.
+    is_stable: bool,
 }
 
 impl fmt::Display for UnsupportedSyntax {
@@ -29,14 +32,17 @@ impl fmt::Display for UnsupportedSyntax {
         if let Some(replacement) = &self.replacement {
             write!(f, ", unlike `{replacement}`")?;
         }
-        write!(f, "; `provender` knows the stable features of {}", Tool::NEWEST_KNOWN)
+        if !self.is_stable {
+            write!(f, "; `provender` knows the stable features of {}", Tool::NEWEST_KNOWN)?;
+        }
+        Ok(())
     }
 }
 
 impl UnsupportedSyntax {
     /// `subject` names the syntax, such as "the function `convert`".
     pub fn new(subject: impl Into<String>) -> Self {
-        Self { subject: subject.into(), replacement: None }
+        Self { subject: subject.into(), replacement: None, is_stable: false }
     }
 
     /// Describes a module source that only the tool can download: it has an unknown getter, or
@@ -44,8 +50,8 @@ impl UnsupportedSyntax {
     pub(crate) fn from_source(module: &RemoteModule, tool: Tool) -> Option<Self> {
         if let Some(https) = module.codecommit_over_https() {
             return Some(Self {
-                subject: "the kind of source `git::codecommit`".to_owned(),
                 replacement: Some(escape_for_message(&https.redacted().to_string())),
+                ..Self::new("the kind of source `git::codecommit`")
             });
         }
         if module.has_getter(tool) {
@@ -53,6 +59,11 @@ impl UnsupportedSyntax {
         }
 
         let kind = escape_for_message(module.getter().name());
+        if kind == "cas" {
+            // Users never write this source, so name the argument that they can find in the catalog.
+            let subject = "a `cas::` source from Terragrunt's `update_source_with_cas`";
+            return Some(Self { is_stable: true, ..Self::new(subject) });
+        }
         Some(Self::new(format!("the kind of source `{kind}`")))
     }
 

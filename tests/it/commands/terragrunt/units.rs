@@ -181,6 +181,21 @@ fn source_in_the_store_of_terragrunt_goes_by_the_lock_file() {
 }
 
 #[test]
+fn error_for_a_source_in_the_store_names_the_argument_behind_it() {
+    let fixture = Fixture::standard();
+
+    for (source, is_in_store) in [("cas::sha256:0a1b//app", true), ("new::sha256:0a1b//app", false)]
+    {
+        write_unit(&fixture, source, "");
+
+        let stderr = run(&fixture, &["lock"]).expect_code(exit_code::DIFFERENCE).stderr;
+
+        assert_eq!(stderr.contains("`update_source_with_cas`"), is_in_store, "{stderr}");
+        assert_eq!(stderr.contains("knows the stable features"), !is_in_store, "{stderr}");
+    }
+}
+
+#[test]
 fn partly_unreadable_unit_falls_back_to_its_lock_file() {
     let mut fixture = Fixture::standard();
     fixture.cx.write("app/main.tf", "");
