@@ -89,7 +89,7 @@ pub(super) async fn prepare_unit(
 pub(super) enum LockFileSync {
     /// The file is outside of the unit, as for a stack, so Terragrunt does not know it.
     Always,
-    /// The unit is its own source. Terragrunt 1.0 then keeps the working copy if only the lock file
+    /// The unit is its own source. Terragrunt 1.x then keeps the working copy if only the lock file
     /// has changed, and its `init` would put the old file back into the unit.
     ///
     /// A newer file in the working copy stays. A hook has written it, or `init` has, with
