@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use pgp::composed::{Deserializable, DetachedSignature, SignedPublicKey};
 use provender_foundation::address::Platform;
+use provender_protocols::http::crypto_provider;
 use provender_test_support::fixtures::names::{LINUX, NET_ADDRESS};
 use provender_test_support::registry::paths;
 use provender_test_support::server::Transport;
@@ -18,7 +19,7 @@ use serde_json::Value;
 /// A client that trusts only what `SSL_CERT_FILE` would make it trust.
 fn client(server: &TestServer) -> Client {
     // This fails only if another test of this process has installed it already.
-    let _installed = rustls::crypto::ring::default_provider().install_default();
+    let _installed = crypto_provider().install_default();
 
     let pem = std::fs::read(server.ca_file()).expect("the CA file is there");
     Client::builder()

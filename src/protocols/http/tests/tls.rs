@@ -1,4 +1,4 @@
-//! Trusted certificates, and redirects from https to http.
+//! The first hello, trusted certificates, and redirects from https to http.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -7,11 +7,13 @@ use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DnType,
     ExtendedKeyUsagePurpose, IsCa, KeyPair,
 };
+use rustls::crypto::ring::ALL_KX_GROUPS;
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{RootCertStore, ServerConfig};
+use rustls::{HandshakeKind, NamedGroup, RootCertStore, ServerConfig};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use tempfile::TempDir;
+use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
 use provender_foundation::diagnostic::Classify;
@@ -22,12 +24,13 @@ use crate::http::error::HttpError;
 use crate::http::get::DocumentRequest;
 use crate::http::options::{ClientIdentity, ClientOptions};
 use crate::http::tests::server::{ScriptedResponse, Server, fast_retries, options};
+use crate::http::tls::algorithms::crypto_provider;
 use crate::http::transport_error::TransportErrorKind;
 
 /// A server that presents `chain`. `key` belongs to its first certificate.
 fn acceptor(chain: Vec<CertificateDer<'static>>, key: &KeyPair) -> TlsAcceptor {
     let key = PrivateKeyDer::try_from(key.serialize_der()).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crypto_provider());
     let config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()
@@ -49,6 +52,66 @@ fn self_signed_acceptor(name: &str) -> (TlsAcceptor, TempDir, PathBuf) {
 
 fn client_trusting(path: PathBuf) -> Client {
     Client::new(ClientOptions { ca_files: vec![path], ..options() }).unwrap()
+}
+
+/// What a server learns from the client's handshake.
+struct Handshake {
+    /// The size of the first TLS record, in bytes.
+    hello_size: usize,
+    /// Tells whether the server had to ask for a second hello.
+    kind: HandshakeKind,
+}
+
+/// Lets the client connect to a server that supports only the key exchange `group`.
+async fn handshake_with_only(group: NamedGroup) -> Handshake {
+    let generated = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    let ca = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&ca, generated.cert.pem()).unwrap();
+
+    let mut provider = crypto_provider();
+    provider.kx_groups = vec![*ALL_KX_GROUPS.iter().find(|known| known.name() == group).unwrap()];
+    let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
+    let config = ServerConfig::builder_with_provider(Arc::new(provider))
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth()
+        .with_single_cert(vec![generated.cert.der().clone()], key)
+        .unwrap();
+
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("https://localhost:{}/", listener.local_addr().unwrap().port());
+    let request = DocumentRequest::new(url.parse().unwrap(), 10);
+    let client = client_trusting(ca.path().to_owned());
+    tokio::spawn(async move { client.get(&request).await });
+
+    // The header of a record ends with the length of its content (RFC 8446, 5.1).
+    let (stream, _) = listener.accept().await.unwrap();
+    let mut header = [0; 5];
+    assert_eq!(stream.peek(&mut header).await.unwrap(), header.len());
+    let hello_size = header.len() + usize::from(u16::from_be_bytes([header[3], header[4]]));
+
+    let stream = TlsAcceptor::from(Arc::new(config)).accept(stream).await.unwrap();
+    Handshake { hello_size, kind: stream.get_ref().1.handshake_kind().unwrap() }
+}
+
+#[tokio::test]
+async fn first_hello_has_a_share_for_x25519_and_fits_into_one_packet() {
+    // The smallest packet of IPv6 has 1,280 bytes, including the headers of IP and TCP.
+    const MAX_HELLO_SIZE: usize = 1200;
+
+    let handshake = handshake_with_only(NamedGroup::X25519).await;
+
+    assert_eq!(handshake.kind, HandshakeKind::Full);
+    assert!(handshake.hello_size <= MAX_HELLO_SIZE, "{} bytes", handshake.hello_size);
+}
+
+#[tokio::test]
+async fn server_without_x25519_gets_a_second_hello() {
+    for group in [NamedGroup::secp256r1, NamedGroup::secp384r1] {
+        let handshake = handshake_with_only(group).await;
+
+        assert_eq!(handshake.kind, HandshakeKind::FullWithHelloRetryRequest, "{group:?}");
+    }
 }
 
 #[tokio::test]
@@ -161,7 +224,7 @@ fn client_auth_acceptor() -> (TlsAcceptor, TempDir, PathBuf, ClientIdentity) {
     let server = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).unwrap();
     let user = rcgen::generate_simple_self_signed(vec!["user.test".to_owned()]).unwrap();
     let key = PrivateKeyDer::try_from(server.signing_key.serialize_der()).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crypto_provider());
 
     let mut users = RootCertStore::empty();
     users.add(user.cert.der().clone()).unwrap();
@@ -219,7 +282,7 @@ async fn trusted_certificate_without_its_key_is_refused() {
     std::fs::write(&ca, trusted.pem()).unwrap();
 
     for version in rustls::ALL_VERSIONS {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(crypto_provider());
         let key = PrivateKeyDer::try_from(rcgen::KeyPair::generate().unwrap().serialize_der());
         let key = provider.key_provider.load_private_key(key.unwrap()).unwrap();
         let impostor = CertifiedKey::new(vec![trusted.der().clone()], key);

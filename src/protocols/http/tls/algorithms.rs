@@ -4,6 +4,7 @@
 
 use p521::ecdsa::signature::hazmat::PrehashVerifier;
 use rustls::SignatureScheme;
+use rustls::crypto::ring::kx_group;
 use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms};
 use rustls_pki_types::{
     AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, alg_id,
@@ -16,7 +17,15 @@ const P521_LEN: usize = 66;
 
 /// The algorithms of `ring`, plus the verification of more ECDSA signatures.
 pub fn crypto_provider() -> CryptoProvider {
+    #[expect(
+        deprecated,
+        reason = "`ring` lacks only a post-quantum key exchange, whose large hello some firewalls drop"
+    )]
     let mut provider = rustls::crypto::ring::default_provider();
+
+    // A client sends a key share only for its first group. The tools send one for X25519, which
+    // almost every server takes without asking for a second hello.
+    provider.kx_groups = vec![kx_group::X25519, kx_group::SECP256R1, kx_group::SECP384R1];
     provider.signature_verification_algorithms = ALGORITHMS;
     provider
 }
