@@ -1,7 +1,8 @@
 //! Throw-away OpenPGP keys and detached signatures with them.
 
+use std::num::NonZero;
 use std::sync::OnceLock;
-use std::time::{self, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use pgp::composed::{
     ArmorOptions, DetachedSignature, EncryptionCaps, KeyType, SecretKeyParamsBuilder,
@@ -10,7 +11,7 @@ use pgp::composed::{
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{KeyFlags, SignatureConfig, SignatureType, Subpacket, SubpacketData};
 use pgp::ser::Serialize;
-use pgp::types::{Duration, KeyDetails, Password, Tag, Timestamp};
+use pgp::types::{ExpirationDuration, KeyDetails, Password, Tag, Timestamp};
 
 /// When all keys were made: in 2020.
 const CREATED_AT: u32 = 1_600_000_000;
@@ -28,7 +29,7 @@ impl Signer {
         Self::with_lifetime(user, None)
     }
 
-    fn with_lifetime(user: &str, lifetime: Option<Duration>) -> Self {
+    fn with_lifetime(user: &str, lifetime: Option<ExpirationDuration>) -> Self {
         let mut params = SecretKeyParamsBuilder::default();
         params
             .key_type(KeyType::Ed25519Legacy)
@@ -38,7 +39,7 @@ impl Signer {
             .created_at(Timestamp::from_secs(CREATED_AT))
             .primary_user_id(format!("{user} <{user}@example.test>"));
         let params = params.build().expect("the parameters are complete");
-        let mut secret = params.generate(rand::thread_rng()).expect("an Ed25519 key can be made");
+        let mut secret = params.generate(&mut rand::rng()).expect("an Ed25519 key can be made");
         backdate_self_signature(&mut secret, lifetime);
 
         let public = SignedPublicKey::from(secret.clone());
@@ -63,7 +64,8 @@ impl Signer {
     /// A publisher whose key was made in 2020 and expired a day later.
     pub fn expired() -> &'static Self {
         static EXPIRED: OnceLock<Signer> = OnceLock::new();
-        EXPIRED.get_or_init(|| Self::with_lifetime("expired", Some(Duration::from_secs(86_400))))
+        let one_day = ExpirationDuration::from_days(NonZero::<u32>::MIN);
+        EXPIRED.get_or_init(|| Self::with_lifetime("expired", Some(one_day)))
     }
 
     /// The public key, ASCII-armored.
@@ -110,7 +112,7 @@ impl Signer {
     }
 
     /// A signature that says it was made `age` ago.
-    pub fn sign_backdated(&self, document: &[u8], age: time::Duration) -> Vec<u8> {
+    pub fn sign_backdated(&self, document: &[u8], age: Duration) -> Vec<u8> {
         let key = &self.secret.primary_key;
         let mut config =
             SignatureConfig::v4(SignatureType::Binary, key.algorithm(), HashAlgorithm::Sha256);
@@ -141,7 +143,7 @@ impl Signer {
     fn signature(&self, document: &[u8]) -> DetachedSignature {
         let key = &self.secret.primary_key;
         DetachedSignature::sign_binary_data(
-            rand::thread_rng(),
+            &mut rand::rng(),
             key,
             &Password::empty(),
             HashAlgorithm::Sha256,
@@ -153,7 +155,7 @@ impl Signer {
 
 /// Replaces the self-signature by one as old as the key, so that a recorded key is also valid on a
 /// machine whose clock is behind.
-fn backdate_self_signature(secret: &mut SignedSecretKey, lifetime: Option<Duration>) {
+fn backdate_self_signature(secret: &mut SignedSecretKey, lifetime: Option<ExpirationDuration>) {
     let key = &secret.primary_key;
     let mut flags = KeyFlags::default();
     flags.set_sign(true);

@@ -15,7 +15,7 @@
 //! - endless signatures: each certificate is validated once, and `WorkLimit` counts the
 //!   verifications.
 
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use pgp::packet::{Signature, SignatureType, SubpacketData};
 use pgp::types::{
@@ -324,10 +324,9 @@ fn forbids_signing(signature: &Signature) -> bool {
 }
 
 fn key_expiry(key: &impl KeyDetails, signature: &Signature) -> Option<SystemTime> {
-    let lifetime = signature.key_expiration_time().map(Duration::from);
-    expiry_time(key.created_at().into(), lifetime)
+    expiry_time(key.created_at().into(), signature.key_expiration_time())
 }
 
 fn key_validity(key: &impl KeyDetails, signature: &Signature, now: SystemTime) -> Validity {
-    validity(key.created_at().into(), signature.key_expiration_time().map(Duration::from), now)
+    validity(key.created_at().into(), signature.key_expiration_time(), now)
 }

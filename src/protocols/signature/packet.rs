@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{RevocationCode, Signature, SubpacketData};
-use pgp::types::{Fingerprint, KeyId};
+use pgp::types::{ExpirationDuration, Fingerprint, KeyId};
 
 /// How a point in time relates to a validity period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub(crate) fn created_at(signature: &Signature) -> SystemTime {
 
 /// The validity of a signature. Signatures without a date were refused earlier.
 pub(crate) fn signature_validity(signature: &Signature, now: SystemTime) -> Validity {
-    validity(created_at(signature), signature.signature_expiration_time().map(Duration::from), now)
+    validity(created_at(signature), signature.signature_expiration_time(), now)
 }
 
 /// The name of the first unknown critical rule in a signature.
@@ -107,13 +107,20 @@ pub(crate) fn is_in_force(revocation: &Signature, now: SystemTime) -> bool {
         || signature_validity(revocation, now) == Validity::Current
 }
 
-/// The end of a validity period. A lifetime of zero means unlimited.
-pub(crate) fn expiry_time(start: SystemTime, lifetime: Option<Duration>) -> Option<SystemTime> {
-    let lifetime = lifetime.filter(|lifetime| !lifetime.is_zero())?;
-    Some(start + lifetime)
+/// The end of a validity period; `None` if it is unlimited.
+pub(crate) fn expiry_time(
+    start: SystemTime,
+    lifetime: Option<ExpirationDuration>,
+) -> Option<SystemTime> {
+    let seconds = lifetime?.as_secs()?;
+    Some(start + Duration::from_secs(seconds.into()))
 }
 
-pub(crate) fn validity(start: SystemTime, lifetime: Option<Duration>, now: SystemTime) -> Validity {
+pub(crate) fn validity(
+    start: SystemTime,
+    lifetime: Option<ExpirationDuration>,
+    now: SystemTime,
+) -> Validity {
     if start > now {
         return Validity::NotYetValid(start);
     }

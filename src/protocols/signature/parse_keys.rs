@@ -30,16 +30,13 @@ use crate::signature::work_limit::WorkLimit;
 
 /// The maximum length of a key text. The largest real ones are below 100 KiB.
 const MAX_ARMOR_SIZE: usize = 4 << 20;
-/// The maximum number of armor headers such as `Comment: …`. The decoder searches the whole text
-/// for each of them.
-const MAX_HEADERS: usize = 100;
 /// The maximum number of packets in one block. A key with many certifications has a few thousand.
 const MAX_PACKETS: usize = 20_000;
 
 /// The maximum size of a key or user id, which is hashed again for each of its signatures.
 const MAX_SIGNED_PACKET_SIZE: usize = 16 << 10;
-/// The maximum size of a DSA key, which allows 3072-bit numbers. The time to compute with larger
-/// ones grows without bound. Other algorithms have limits of their own.
+/// The maximum size of a DSA key, which allows 3072-bit numbers. The `pgp` crate would accept larger
+/// ones, which take much longer to compute with. Other algorithms have limits of their own.
 const MAX_DSA_KEY_SIZE: usize = 1300;
 /// The offset of the algorithm's number in a key packet.
 const ALGORITHM_OFFSET: usize = 5;
@@ -176,9 +173,6 @@ fn is_unsupported(key: &[u8]) -> bool {
 /// Decodes the first armor block of a text.
 fn dearmor(text: &str) -> Result<Vec<u8>, KeyParseError> {
     let block = normalize_armor(text).ok_or(KeyParseError::NoArmor)?;
-    if block.lines().filter(|line| line.contains(':')).count() > MAX_HEADERS {
-        return Err(KeyParseError::TooLarge);
-    }
 
     let mut dearmor = Dearmor::new(block.as_bytes());
     dearmor.read_header().map_err(|_| KeyParseError::DamagedArmor)?;

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use provender_test_support::fuzz_targets::Target;
 use rand::rngs::StdRng;
-use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
 
 /// Byte sequences with a special meaning in one of the formats.
 const DICTIONARY: [&[u8]; 28] = [
@@ -92,7 +92,7 @@ pub(super) fn fuzz(target: &Target) {
     while limit.should_continue(done) {
         let seed = seeds.choose(&mut rng).expect("there are seeds");
         let mut input = seed.clone();
-        for _ in 0..rng.gen_range(1..6) {
+        for _ in 0..rng.random_range(1..6) {
             mutate(&mut input, &seeds, &mut rng);
         }
 
@@ -114,10 +114,10 @@ fn assert_no_panic(target: &Target, input: &[u8], rng_seed: u64) {
 }
 
 fn mutate(input: &mut Vec<u8>, seeds: &[Vec<u8>], rng: &mut StdRng) {
-    let at = rng.gen_range(0..=input.len());
-    let end = rng.gen_range(at..=input.len().min(at + 64));
+    let at = rng.random_range(0..=input.len());
+    let end = rng.random_range(at..=input.len().min(at + 64));
 
-    match rng.gen_range(0..7) {
+    match rng.random_range(0..7) {
         0 => input.truncate(at),
         1 => drop(input.drain(at..end)),
         2 => {
@@ -130,12 +130,12 @@ fn mutate(input: &mut Vec<u8>, seeds: &[Vec<u8>], rng: &mut StdRng) {
         }
         4 => {
             let other = seeds.choose(rng).expect("there are seeds");
-            let from = rng.gen_range(0..=other.len());
-            let to = rng.gen_range(from..=other.len().min(from + 256));
+            let from = rng.random_range(0..=other.len());
+            let to = rng.random_range(from..=other.len().min(from + 256));
             input.splice(at..end, other[from..to].iter().copied());
         }
-        5 if at < input.len() => input[at] = rng.r#gen(),
-        _ if at < input.len() => input[at] ^= 1 << rng.gen_range(0..8),
-        _ => input.push(rng.r#gen()),
+        5 if at < input.len() => input[at] = rng.random(),
+        _ if at < input.len() => input[at] ^= 1 << rng.random_range(0..8),
+        _ => input.push(rng.random()),
     }
 }

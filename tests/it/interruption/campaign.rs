@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use rand::Rng;
+use rand::RngExt;
 
 use super::fixture::InterruptionFixture;
 use super::invariants::{Verdict, ensure, temporary_files};
@@ -107,7 +107,7 @@ impl Campaign<'_> {
         instants: &mut Vec<KillPoint>,
     ) -> Verdict {
         let mut rng = random::rng(seed, round);
-        for _ in 0..rng.gen_range(1..=MAX_KILLS_PER_ROUND) {
+        for _ in 0..rng.random_range(1..=MAX_KILLS_PER_ROUND) {
             let complete = (self.complete)(fixture)?;
             let instant = random::draw(&mut rng, baseline.time, baseline.requests);
             instants.push(instant);

@@ -7,7 +7,7 @@ use provender_foundation::address::Tool;
 use provender_packages::module::ModulesManifest;
 use provender_test_support::repository::create_tagged;
 use provender_test_support::tree;
-use rand::Rng;
+use rand::RngExt;
 
 use super::campaign::CAMPAIGNS;
 use super::fixture::InterruptionFixture;
@@ -39,8 +39,8 @@ fn killed_installation_of_modules_has_whole_packages_and_the_next_run_completes_
         prepare(&fixture, repository.path());
 
         let mut rng = random::rng(seed, round);
-        for _ in 0..rng.gen_range(1..=2) {
-            let instant = KillPoint::After(time.mul_f64(rng.gen_range(0.0..1.05)));
+        for _ in 0..rng.random_range(1..=2) {
+            let instant = KillPoint::After(time.mul_f64(rng.random_range(0.0..1.05)));
             fixture.kill_at(&arguments, instant);
             let state = check(&fixture, &expected);
             state.unwrap_or_else(|fault| panic!("{fault}\nkilled at {instant:?}, seed {seed}"));

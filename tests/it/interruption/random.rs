@@ -6,7 +6,7 @@ use std::hash::{BuildHasher, Hasher};
 use std::time::Duration;
 
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 /// The longest delay between a request and the kill that it triggers. It is comparable to the
 /// duration of a slowed response.
@@ -45,11 +45,11 @@ pub(super) fn rng(seed: u64, round: usize) -> StdRng {
 
 /// Draws a kill point, given the duration and the number of requests of an uninterrupted run.
 pub(super) fn draw(rng: &mut StdRng, time: Duration, requests: usize) -> KillPoint {
-    if requests == 0 || rng.gen_bool(0.4) {
-        return KillPoint::After(time.mul_f64(rng.gen_range(0.0..1.05)));
+    if requests == 0 || rng.random_bool(0.4) {
+        return KillPoint::After(time.mul_f64(rng.random_range(0.0..1.05)));
     }
 
-    let count = rng.gen_range(1..=requests);
-    let delay = Duration::from_micros(rng.gen_range(0..MAX_DELAY_MICROS));
+    let count = rng.random_range(1..=requests);
+    let delay = Duration::from_micros(rng.random_range(0..MAX_DELAY_MICROS));
     KillPoint::Request { count, delay }
 }

@@ -12,9 +12,6 @@ use rustls_pki_types::{
 use sha2::{Digest, Sha256, Sha384, Sha512};
 use webpki::ring;
 
-/// The length of a number on P-521, in bytes.
-const P521_LEN: usize = 66;
-
 /// The algorithms of `ring`, plus the verification of more ECDSA signatures.
 pub fn crypto_provider() -> CryptoProvider {
     #[expect(
@@ -131,27 +128,23 @@ fn p521_with<D: Digest>(
     message: &[u8],
     signature: &[u8],
 ) -> Result<(), p521::ecdsa::Error> {
-    // The library refuses a hash as short as SHA-256. Leading zeros keep its value.
-    let hash = D::digest(message);
-    let mut padded = [0; P521_LEN];
-    padded[P521_LEN - hash.len()..].copy_from_slice(&hash);
-
     let signature = p521::ecdsa::Signature::from_der(signature)?;
-    p521::ecdsa::VerifyingKey::from_sec1_bytes(key)?.verify_prehash(&padded, &signature)
+    let key = p521::ecdsa::VerifyingKey::from_sec1_bytes(key)?;
+    key.verify_prehash(&D::digest(message), &signature)
 }
 
 #[cfg(test)]
 mod tests {
-    use p521::elliptic_curve::sec1::ToEncodedPoint;
+    use p521::elliptic_curve::sec1::ToSec1Point;
 
     use super::ALGORITHMS;
 
     #[test]
     fn malformed_keys_and_signatures_are_refused() {
         let points = [
-            p256::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec(),
-            p384::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec(),
-            p521::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec(),
+            p256::AffinePoint::GENERATOR.to_sec1_point(false).as_bytes().to_vec(),
+            p384::AffinePoint::GENERATOR.to_sec1_point(false).as_bytes().to_vec(),
+            p521::AffinePoint::GENERATOR.to_sec1_point(false).as_bytes().to_vec(),
         ];
         let other_keys = [vec![], vec![0], vec![4; 133]];
 

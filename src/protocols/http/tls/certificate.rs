@@ -7,8 +7,8 @@ use der::asn1::{AnyRef, BitStringRef, GeneralizedTime, ObjectIdentifier, UtcTime
 use der::{Decode, Reader, SliceReader, Tag, TagNumber, Tagged};
 use rustls_pki_types::UnixTime;
 
-const VERSION: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber::N0 };
-const EXTENSIONS: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber::N3 };
+const VERSION: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber(0) };
+const EXTENSIONS: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber(3) };
 
 const KEY_USAGE: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.29.15");
 const BASIC_CONSTRAINTS: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.29.19");
@@ -39,14 +39,14 @@ impl<'a> Certificate<'a> {
         let is_version_1 = fields.iter().all(|field| field.tag() != VERSION);
         let [_serial, _algorithm, _issuer, validity, ..] = fields[usize::from(!is_version_1)..]
         else {
-            return Err(Tag::Sequence.length_error());
+            return Err(Tag::Sequence.length_error().into());
         };
 
         let mut certificate =
             Self { validity, is_version_1, has_ca_flag: false, has_signing_usage: true };
         for extension in extensions {
             let [id, .., value] = extension[..] else {
-                return Err(Tag::Sequence.length_error());
+                return Err(Tag::Sequence.length_error().into());
             };
             certificate.read_extension(id.value(), value.value())?;
         }

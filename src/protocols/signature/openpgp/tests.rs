@@ -4,12 +4,13 @@ use std::time::{Duration, SystemTime};
 
 use base64::Engine as _;
 use pgp::composed::{KeyType, SecretKeyParamsBuilder, SubkeyParamsBuilder};
+use pgp::crypto::ecc_curve::ECCCurve;
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{
     KeyFlags, Notation, PacketTrait, RevocationCode, SecretKey, SecretSubkey, Signature,
     SignatureConfig, SignatureType, Subpacket, SubpacketData, UserId,
 };
-use pgp::types::{KeyDetails, KeyVersion, Password, Tag, Timestamp};
+use pgp::types::{ExpirationDuration, KeyDetails, KeyVersion, Password, Tag, Timestamp};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
@@ -75,8 +76,12 @@ fn user_id() -> UserId {
     UserId::from_str(pgp::types::PacketHeaderVersion::New, "Acme <acme@example.com>").unwrap()
 }
 
+fn lifetime(seconds: u32) -> ExpirationDuration {
+    ExpirationDuration::from_secs(seconds.try_into().unwrap())
+}
+
 fn key_lifetime(seconds: u32) -> SubpacketData {
-    SubpacketData::KeyExpirationTime(pgp::types::Duration::from_secs(seconds))
+    SubpacketData::KeyExpirationTime(lifetime(seconds))
 }
 
 fn notation() -> SubpacketData {
@@ -118,21 +123,25 @@ fn key_id(key: &impl KeyDetails) -> String {
 
 impl TestKey {
     fn new(seed: u64) -> Self {
+        Self::with_type(KeyType::Ed25519Legacy, seed)
+    }
+
+    fn with_type(key_type: KeyType, seed: u64) -> Self {
         let subkey = SubkeyParamsBuilder::default()
-            .key_type(KeyType::Ed25519Legacy)
+            .key_type(key_type.clone())
             .can_sign(true)
             .created_at(Timestamp::from_secs(KEY_CREATED))
             .build()
             .unwrap();
         let params = SecretKeyParamsBuilder::default()
-            .key_type(KeyType::Ed25519Legacy)
+            .key_type(key_type)
             .created_at(Timestamp::from_secs(KEY_CREATED))
             .primary_user_id("x".into())
             .subkey(subkey)
             .build()
             .unwrap();
 
-        let mut key = params.generate(StdRng::seed_from_u64(seed)).unwrap();
+        let mut key = params.generate(&mut StdRng::seed_from_u64(seed)).unwrap();
         Self { primary: key.primary_key, subkey: key.secret_subkeys.remove(0).key }
     }
 
@@ -259,6 +268,48 @@ fn accepts_signature_by_primary_key_and_by_bound_subkey() {
         Ok(acme.signer()),
         "the primary key's id is told"
     );
+}
+
+/// Checks that a key on `curve` verifies its signature with `digest`, and only for its document.
+/// The self-signature has the same digest.
+fn check_ecdsa_key(curve: &ECCCurve, digest: HashAlgorithm) {
+    let acme = TestKey::with_type(KeyType::ECDSA(curve.clone()), 1);
+    let with_digest = |typ, created| SignatureConfig {
+        hash_alg: digest,
+        ..config(typ, &acme.primary, created, vec![])
+    };
+    let password = Password::empty();
+
+    let public = acme.primary.public_key();
+    let certification = with_digest(SignatureType::CertPositive, KEY_CREATED)
+        .sign_certification(&acme.primary, public, &password, Tag::UserId, &user_id())
+        .unwrap();
+    let keys = [acme.bare().with(&user_id()).with(&certification).armored()];
+
+    let signature =
+        with_digest(SignatureType::Binary, SIGNED_AT).sign(&acme.primary, &password, DOCUMENT);
+    let signature = bytes(&signature.unwrap());
+
+    let original = verify_detached(DOCUMENT, &signature, &keys, now());
+    assert_eq!(original, Ok(acme.signer()), "{curve} with {digest}");
+
+    let altered = verify_detached(b"01  other.zip\n", &signature, &keys, now());
+    let mismatch = SignatureError::Mismatch { key_id: acme.id() };
+    assert_eq!(altered, Err(mismatch), "{curve} with {digest}");
+}
+
+#[test]
+fn accepts_brainpool_and_nist_curves() {
+    for (curve, digest) in [
+        (ECCCurve::BrainpoolP256r1, HashAlgorithm::Sha256),
+        (ECCCurve::BrainpoolP256r1, HashAlgorithm::Sha512),
+        (ECCCurve::BrainpoolP384r1, HashAlgorithm::Sha384),
+        (ECCCurve::P256, HashAlgorithm::Sha256),
+        (ECCCurve::P384, HashAlgorithm::Sha384),
+        (ECCCurve::P521, HashAlgorithm::Sha512),
+    ] {
+        check_ecdsa_key(&curve, digest);
+    }
 }
 
 #[test]
@@ -459,8 +510,8 @@ fn raw_key(body: &[u8]) -> KeyBlock {
 
 #[test]
 fn unsupported_curve_is_reported_and_does_not_hide_another_key() {
-    let brainpool = [9, 0x2b, 0x24, 3, 3, 2, 8, 1, 1, 7];
-    let key = || raw_key(&[&[4, 0, 0, 0, 1, 19][..], &brainpool, &[2, 3], &[4; 65]].concat());
+    let brainpool = [9, 0x2b, 0x24, 3, 3, 2, 8, 1, 1, 13];
+    let key = || raw_key(&[&[4, 0, 0, 0, 1, 19][..], &brainpool, &[4, 3], &[4; 129]].concat());
     let work_limit = WorkLimit::default();
     let ring = parse_certificates(&key().armored().ascii_armor, &work_limit).unwrap();
 
@@ -470,7 +521,7 @@ fn unsupported_curve_is_reported_and_does_not_hide_another_key() {
     let signature = bytes(&config.sign(&acme.primary, &Password::empty(), DOCUMENT).unwrap());
 
     let message = verify(&signature, &[key()]).unwrap_err().to_string();
-    assert!(message.ends_with("the curve `brainpoolP256r1`, which is not supported"), "{message}");
+    assert!(message.ends_with("the curve `brainpoolP512r1`, which is not supported"), "{message}");
 
     let both = [signature, acme.signature(SIGNED_AT, vec![])].concat();
     assert_eq!(verify(&both, &[key(), acme.block(vec![])]), Ok(acme.signer()));
@@ -552,7 +603,7 @@ fn refuses_broken_digests() {
 #[test]
 fn refuses_expired_and_future_signature() {
     let acme = TestKey::new(1);
-    let lifetime = SubpacketData::SignatureExpirationTime(pgp::types::Duration::from_secs(DAY));
+    let lifetime = SubpacketData::SignatureExpirationTime(lifetime(DAY));
     let key_id = acme.id();
     let keys = [acme.block(vec![])];
 
@@ -571,7 +622,7 @@ fn refuses_expired_and_future_signature() {
 #[test]
 fn refuses_expired_signature_even_of_an_expired_key() {
     let acme = TestKey::new(1);
-    let lifetime = SubpacketData::SignatureExpirationTime(pgp::types::Duration::from_secs(DAY));
+    let lifetime = SubpacketData::SignatureExpirationTime(lifetime(DAY));
 
     let result =
         verify(&acme.signature(SIGNED_AT, vec![lifetime]), &[acme.block(vec![key_lifetime(DAY)])]);
@@ -777,11 +828,11 @@ fn v6_key(seed: u64) -> SecretKey {
         .primary_user_id("x".into())
         .build()
         .unwrap();
-    params.generate(StdRng::seed_from_u64(seed)).unwrap().primary_key
+    params.generate(&mut StdRng::seed_from_u64(seed)).unwrap().primary_key
 }
 
 fn v6_config(typ: SignatureType, issuer: &SecretKey) -> SignatureConfig {
-    let rng = StdRng::seed_from_u64(0);
+    let rng = &mut StdRng::seed_from_u64(0);
     let mut v6 = SignatureConfig::v6(rng, typ, issuer.algorithm(), HashAlgorithm::Sha256).unwrap();
     v6.hashed_subpackets = config(typ, issuer, SIGNED_AT, vec![]).hashed_subpackets;
     v6
@@ -900,11 +951,13 @@ fn drops_certificate_with_an_unreadable_signature() {
 }
 
 #[test]
-fn rejects_too_many_armor_headers() {
+fn reads_armor_with_many_headers() {
+    // A decoder that searches the whole text for each header would not finish.
     let acme = TestKey::new(1);
-    let headers = "\nComment: x".repeat(101) + "\n\n";
+    let headers = "\nComment:".repeat(100_000) + "\n\n";
     let ascii_armor = acme.block(vec![]).armored().ascii_armor.replacen("\n\n", &headers, 1);
     let signature = acme.signature(SIGNED_AT, vec![]);
 
-    assert!(verify_detached(DOCUMENT, &signature, &[SigningKey { ascii_armor }], now()).is_err());
+    let result = verify_detached(DOCUMENT, &signature, &[SigningKey { ascii_armor }], now());
+    assert_eq!(result, Ok(acme.signer()));
 }
