@@ -19,6 +19,7 @@ mod error;
 mod expired_key_policy;
 mod known_signers;
 mod known_signers_file;
+mod lenient_key;
 mod openpgp;
 mod packet;
 mod parse_keys;

@@ -26,6 +26,7 @@ use pgp::packet::{
 };
 use pgp::types::{KeyDetails as _, KeyVersion, Tag};
 
+use crate::signature::lenient_key::LenientKey;
 use crate::signature::work_limit::WorkLimit;
 
 /// The maximum length of a key text. The largest real ones are below 100 KiB.
@@ -85,14 +86,14 @@ pub(crate) struct UserIdentity {
 /// A subkey and the signatures that follow it.
 #[derive(Debug)]
 pub(crate) struct Subkey {
-    pub(crate) key: PublicSubkey,
+    pub(crate) key: LenientKey<PublicSubkey>,
     pub(crate) signatures: Vec<Signature>,
 }
 
 /// A primary key with everything that belongs to it, unverified.
 #[derive(Debug)]
 pub(crate) struct Certificate {
-    pub(crate) primary: PublicKey,
+    pub(crate) primary: LenientKey<PublicKey>,
     pub(crate) revocations: Vec<Signature>,
     pub(crate) direct_signatures: Vec<Signature>,
     pub(crate) identities: Vec<UserIdentity>,
@@ -274,7 +275,7 @@ impl CertificateBuilder {
             }
             Packet::PublicSubkey(key) => {
                 let index = certificate.subkeys.len();
-                certificate.subkeys.push(Subkey { key, signatures: Vec::new() });
+                certificate.subkeys.push(Subkey { key: LenientKey(key), signatures: Vec::new() });
                 self.subkeys.insert(content, index);
                 self.target = SignatureTarget::Subkey(index);
             }
@@ -300,7 +301,7 @@ impl CertificateBuilder {
 
         self.target = SignatureTarget::Primary;
         self.certificates.push(Certificate {
-            primary,
+            primary: LenientKey(primary),
             revocations: Vec::new(),
             direct_signatures: Vec::new(),
             identities: Vec::new(),

@@ -10,7 +10,10 @@ use pgp::packet::{
     KeyFlags, Notation, PacketTrait, RevocationCode, SecretKey, SecretSubkey, Signature,
     SignatureConfig, SignatureType, Subpacket, SubpacketData, UserId,
 };
-use pgp::types::{ExpirationDuration, KeyDetails, KeyVersion, Password, Tag, Timestamp};
+use pgp::ser::Serialize as _;
+use pgp::types::{
+    ExpirationDuration, KeyDetails, KeyVersion, Password, SigningKey as _, Tag, Timestamp,
+};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
@@ -309,6 +312,63 @@ fn accepts_brainpool_and_nist_curves() {
         (ECCCurve::P521, HashAlgorithm::Sha512),
     ] {
         check_ecdsa_key(&curve, digest);
+    }
+}
+
+/// Signs `data` with a digest that is shorter than the `curve_len` bytes of an ECDSA key. The
+/// library refuses that, so it gets the digest with leading zeros, which keep its value.
+fn sign_with_short_digest(
+    key: &SecretKey,
+    curve_len: usize,
+    config: SignatureConfig,
+    data: &[u8],
+) -> Signature {
+    let mut hasher = config.hash_alg.new_hasher().unwrap();
+    hasher.update(data);
+    let hashed_len = config.hash_signature_data(&mut hasher).unwrap();
+    hasher.update(&config.trailer(hashed_len).unwrap());
+    let digest = hasher.finalize();
+
+    let padded = [&vec![0; curve_len - digest.len()][..], &digest].concat();
+    let numbers = key.sign(&Password::empty(), config.hash_alg, &padded).unwrap();
+    Signature::from_config(config, [digest[0], digest[1]], numbers).unwrap()
+}
+
+/// The bytes that a certification of [`user_id`] covers (RFC 9580, 5.2.4).
+fn certified_bytes(key: &SecretKey) -> Vec<u8> {
+    let key = key.public_key().to_bytes().unwrap();
+    let key_len = u16::try_from(key.len()).unwrap().to_be_bytes();
+    let id = user_id().to_bytes().unwrap();
+    let id_len = u32::try_from(id.len()).unwrap().to_be_bytes();
+
+    [&[0x99][..], &key_len, &key, &[0xb4], &id_len, &id].concat()
+}
+
+#[test]
+fn accepts_ecdsa_with_a_digest_that_is_shorter_than_the_curve() {
+    for (curve, curve_len, digest) in [
+        (ECCCurve::P256, 32, HashAlgorithm::Sha224),
+        (ECCCurve::P384, 48, HashAlgorithm::Sha256),
+        (ECCCurve::BrainpoolP384r1, 48, HashAlgorithm::Sha256),
+        (ECCCurve::P521, 64, HashAlgorithm::Sha384),
+    ] {
+        let acme = TestKey::with_type(KeyType::ECDSA(curve.clone()), 1);
+        let sign = |typ, data: &[u8]| {
+            let config = config(typ, &acme.primary, SIGNED_AT, vec![]);
+            let config = SignatureConfig { hash_alg: digest, ..config };
+            sign_with_short_digest(&acme.primary, curve_len, config, data)
+        };
+        let certification = sign(SignatureType::CertPositive, &certified_bytes(&acme.primary));
+        let keys = [acme.bare().with(&user_id()).with(&certification)];
+
+        let signature = bytes(&sign(SignatureType::Binary, DOCUMENT));
+        assert_eq!(verify(&signature, &keys), Ok(acme.signer()), "{curve} with {digest}");
+
+        // The first two bytes of the digest match, so only the arithmetic can refuse this one.
+        let mut forged = signature;
+        *forged.last_mut().unwrap() ^= 1;
+        let mismatch = SignatureError::Mismatch { key_id: acme.id() };
+        assert_eq!(verify(&forged, &keys), Err(mismatch), "{curve} with {digest}");
     }
 }
 
