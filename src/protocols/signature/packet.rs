@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use pgp::crypto::hash::HashAlgorithm;
-use pgp::packet::{RevocationCode, Signature, SubpacketData};
+use pgp::packet::{RevocationCode, Signature, SignatureVersion, SubpacketData};
 use pgp::types::{ExpirationDuration, Fingerprint, KeyId};
 
 /// How a point in time relates to a validity period.
@@ -12,6 +12,13 @@ pub(crate) enum Validity {
     Current,
     Expired(SystemTime),
     NotYetValid(SystemTime),
+}
+
+/// Whether the parser has dropped the contents of a version 4 or 6 signature. The `pgp` crate does
+/// that, instead of failing, if the packet has trailing bytes.
+pub(crate) fn is_malformed(signature: &Signature) -> bool {
+    matches!(signature.version(), SignatureVersion::V4 | SignatureVersion::V6)
+        && signature.config().is_none()
 }
 
 /// When a signature was made. Signatures without a date were refused earlier.

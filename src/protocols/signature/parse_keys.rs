@@ -27,6 +27,7 @@ use pgp::packet::{
 use pgp::types::{KeyDetails as _, KeyVersion, Tag};
 
 use crate::signature::lenient_key::LenientKey;
+use crate::signature::packet::is_malformed;
 use crate::signature::work_limit::WorkLimit;
 
 /// The maximum length of a key text. The largest real ones are below 100 KiB.
@@ -151,6 +152,9 @@ pub(crate) fn parse_certificates(
         }
 
         match Packet::from_reader(header, bytes.as_slice()) {
+            Ok(Packet::Signature(signature)) if is_malformed(&signature) => {
+                builder.skip_unreadable(header.tag());
+            }
             Ok(packet) => builder.push(packet, bytes),
             Err(_) => builder.skip_unreadable(header.tag()),
         }

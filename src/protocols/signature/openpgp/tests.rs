@@ -1011,6 +1011,22 @@ fn drops_certificate_with_an_unreadable_signature() {
 }
 
 #[test]
+fn drops_certificate_whose_revocation_has_trailing_bytes() {
+    let acme = TestKey::new(1);
+    let revocation = acme.revocation(&acme, RevocationCode::KeyCompromised, SIGNED_AT);
+
+    // The second byte of a short packet is its length.
+    let mut packet = bytes(&revocation);
+    packet[1] += 1;
+    packet.push(0);
+    let block = KeyBlock([acme.block(vec![]).0, packet].concat());
+
+    let result = verify(&acme.signature(SIGNED_AT, vec![]), &[block]);
+    let source = KeyParseError::NoKey;
+    assert_eq!(result, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
+}
+
+#[test]
 fn reads_armor_with_many_headers() {
     // A decoder that searches the whole text for each header would not finish.
     let acme = TestKey::new(1);
