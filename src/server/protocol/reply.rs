@@ -43,8 +43,9 @@ impl IntoResponse for Reply {
             Self::ModuleLocation(location) => {
                 let body = Self::Metadata(to_json(&json!({ "location": location })));
 
-                // Terraform reads only the header (facts/modules 2.3).
-                ([(MODULE_LOCATION, location)], body).into_response()
+                // Terraform reads only the header (facts/modules 2.3). Pass bytes, because `http`
+                // refuses a string with non-ASCII characters, which a subdirectory may have.
+                ([(MODULE_LOCATION, location.into_bytes())], body).into_response()
             }
             Self::Package(response) => response,
         }

@@ -85,6 +85,20 @@ fn only_the_archive_request_fetches_a_module() {
 }
 
 #[test]
+fn subdirectory_of_a_module_need_not_be_ascii() {
+    let origins = pull_through_origins();
+    let source = origins.repository("vpc").source("//módulos?ref=v1");
+    publish_vpc_locations(&origins, &[("1.0.0", &source)]);
+
+    // OpenTofu's registry sends the location in the body.
+    let location = Reply::json(&json!({ "location": source }));
+    origins.base.registry.route(&format!("{VPC_ORIGIN_PATH}/1.0.0/download"), location);
+    let server = serve_pull_through(&origins, &[]);
+
+    assert_location(&server, "1.0.0", "module.zip//módulos");
+}
+
+#[test]
 fn new_module_versions_are_held_back() {
     let origins = pull_through_origins();
     publish_vpc_locations(&origins, &[("1.0.0", "./m.zip"), ("1.1.0", "./m.zip")]);
