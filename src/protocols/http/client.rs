@@ -30,6 +30,10 @@ use crate::http::transport_error::TransportError;
 /// more, so it cannot start while many downloads are running.
 const MEMORY_PERMITS: usize = 16;
 
+/// The size limit for the headers of an HTTP/2 response. `hyper` accepts about 400 KiB over
+/// HTTP/1.1, but by default only 16 KiB over HTTP/2.
+const MAX_HTTP2_HEADER_BYTES: u32 = 512 << 10;
+
 /// The HTTP client for all requests to registries, mirrors, buckets and file servers.
 ///
 /// A command creates it from [`ClientOptions`]. Clones are cheap, and share the connections and the
@@ -132,6 +136,16 @@ impl Pool {
         tls.alpn_protocols = vec![b"http/1.1".to_vec()];
         if self.protocol == Protocol::Any {
             tls.alpn_protocols.insert(0, b"h2".to_vec());
+
+            // A timeout ends a request, but not its HTTP/2 connection, which later requests would
+            // share even if it has gone silent. So ping the server before a request gives up. Wait
+            // for the pong as long as for a response, so that a ping ends no request early.
+            let head_timeout = options.head_timeout();
+            let timeout = options.request_timeout.unwrap_or(head_timeout).min(head_timeout);
+            builder = builder
+                .http2_keep_alive_interval(timeout / 2)
+                .http2_keep_alive_timeout(timeout)
+                .http2_max_header_list_size(MAX_HTTP2_HEADER_BYTES);
         } else {
             builder = builder.http1_only();
         }
@@ -152,7 +166,7 @@ pub struct AttemptTimeouts {
 impl Client {
     /// Creates a client with its own connection pools. Connects to nothing yet.
     ///
-    /// Fails if a CA file, the client certificate or the user agent suffix is invalid.
+    /// Fails if a CA file or the client certificate is invalid.
     pub fn new(options: ClientOptions) -> Result<Self, HttpError> {
         let certificates = Arc::default();
         let inner = ClientState {
@@ -335,7 +349,7 @@ impl Client {
         &self.inner.document_pool
     }
 
-    /// The pool for large responses.
+    /// The pool for large responses, and for uploads of files.
     pub(crate) fn package_pool(&self) -> &Pool {
         &self.inner.package_pool
     }
@@ -371,13 +385,9 @@ impl Client {
         self.uses_netrc.then_some(self.inner.options.netrc_name.as_str())
     }
 
-    /// The timeouts of one attempt. The head of a response gets the connect timeout plus the stall
-    /// timeout.
+    /// The timeouts of one attempt.
     pub fn timeouts(&self) -> AttemptTimeouts {
-        let stall = self.inner.options.stall_timeout;
-        AttemptTimeouts {
-            response_head: self.inner.options.connect_timeout.saturating_add(stall),
-            stall,
-        }
+        let options = &self.inner.options;
+        AttemptTimeouts { response_head: options.head_timeout(), stall: options.stall_timeout }
     }
 }

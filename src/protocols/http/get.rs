@@ -157,8 +157,16 @@ impl Client {
     ) -> Result<Response, AttemptError> {
         let _waiting = waiting_for(&request.url);
         let timeouts = self.timeouts();
+
+        // Upload files over HTTP/1.1. Over HTTP/2, a ping would queue behind a slow upload, time
+        // out, and close the connection.
+        let pool = match outgoing.body {
+            RequestBody::Empty | RequestBody::Bytes(_) => self.document_pool(),
+            RequestBody::File { .. } | RequestBody::Monitored { .. } => self.package_pool(),
+        };
+
         let work = async {
-            let stream = send_following_redirects(self, self.document_pool(), outgoing).await?;
+            let stream = send_following_redirects(self, pool, outgoing).await?;
             if outgoing.method == Method::HEAD {
                 // `Content-Length` describes a body that is not sent, so no size limit applies.
                 return Ok(response_without_body(&stream));

@@ -81,6 +81,11 @@ impl Default for ClientOptions {
 }
 
 impl ClientOptions {
+    /// How long a request waits for the head of its response, including the time to connect.
+    pub(crate) fn head_timeout(&self) -> Duration {
+        self.connect_timeout.saturating_add(self.stall_timeout)
+    }
+
     /// Whether the user has set a CA file or a client certificate. Either can make building the
     /// client fail.
     pub(crate) fn has_custom_settings(&self) -> bool {

@@ -2,6 +2,7 @@
 
 mod download;
 mod get;
+mod http2;
 mod range_download;
 mod redirect;
 mod resume;
