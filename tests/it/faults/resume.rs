@@ -76,6 +76,45 @@ fn failed_run_is_resumed_where_it_ended() {
 }
 
 #[test]
+fn failed_run_that_adds_nothing_removes_the_partial_download() {
+    let status = |code| Fault::Status { code, retry_after: None };
+    let refusals = [Fault::HangUp, status(400), status(501), Fault::HangUp];
+
+    for (arguments, refusal) in fetch_commands().into_iter().zip(refusals) {
+        let fixture = fixture();
+        fail_halfway(&fixture, &arguments);
+
+        fixture.registry.fault(&Route::Archive.path(), refusal);
+        fixture.measure(&arguments).outcome.expect_code(exit_code::REMOTE);
+        assert!(ranges(&fixture).iter().all(Option::is_some), "{arguments:?}");
+        assert_eq!(partial_downloads(&fixture), [""; 0].map(PathBuf::from), "{arguments:?}");
+
+        fixture.registry.clear_faults();
+        fixture.measure(&arguments).outcome.expect_code(0);
+        assert_eq!(ranges(&fixture), [None], "{arguments:?}");
+    }
+}
+
+#[test]
+fn interrupted_run_that_adds_nothing_keeps_the_partial_download() {
+    let fixture = fixture();
+    let archive = Route::Archive.path();
+    fail_halfway(&fixture, &mirror_net_arguments());
+    let requests = fixture.request_count(Route::Archive);
+    fixture.registry.fault(&archive, Fault::StallBeforeHead);
+
+    let running = fixture.cx.spawn(mirror_net_arguments());
+    fixture.registry.wait_for(&archive, requests + 1);
+    running.interrupt();
+    running.wait().expect_failure(exit_code::INTERRUPTED, "error: interrupted");
+    fixture.registry.resume_stalled();
+    fixture.registry.clear_faults();
+
+    fixture.mirror().outcome.expect_code(0);
+    assert_eq!(ranges(&fixture), [Some(format!("bytes={PARTIAL_LEN}-"))]);
+}
+
+#[test]
 fn killed_run_is_resumed_where_it_ended() {
     for arguments in fetch_commands() {
         let fixture = fixture();

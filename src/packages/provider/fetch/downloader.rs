@@ -126,7 +126,7 @@ impl ProviderDownloader<'_> {
     }
 
     /// Downloads the package of `meta` into `file` and verifies it. After a temporary failure, the
-    /// partial file stays so that a later run can resume the download.
+    /// partial file stays if this call has added to it, so that a later run can resume the download.
     pub(crate) async fn fetch_into(
         &self,
         meta: &PackageMeta,
@@ -138,10 +138,16 @@ impl ProviderDownloader<'_> {
         let streaming_unpack =
             StreamingUnpack::new(file.path().to_owned(), meta.id.addr.ty(), unpack_mode);
 
+        let size_on_disk = || file.file().metadata().map_or(0, |metadata| metadata.len());
+        let initial_size = size_on_disk();
+
         match self.download_and_verify(meta, &file, slot, &streaming_unpack).await {
             Ok(package) => Ok(VerifiedDownload { package, file }),
             Err(failure) => {
-                if !failure.is_transient() {
+                // If something on the way refuses ranges, the partial file is itself the cause of
+                // the failure, and would make every later run fail, too.
+                let has_grown = size_on_disk() > initial_size;
+                if !(failure.is_transient() && has_grown) {
                     file.discard();
                 }
                 Err(failure)
