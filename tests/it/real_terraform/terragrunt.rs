@@ -278,6 +278,48 @@ fn warning_names_a_wrong_download_unless_a_commit_rules_that_out() {
 }
 
 #[test]
+fn hook_excuses_its_own_file_but_not_one_that_the_release_has_deleted() {
+    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
+    let Some(mut live) = Live::new(&registry) else { return };
+    live.base.context.env("TG_NO_CAS", "true");
+    let context = &live.base.context;
+
+    for name in ["old.tf", "hooked.tf"] {
+        context.write(&format!("../catalog/module/{name}"), "# v1\n");
+    }
+    live.release("v1", "1.0.0", "v1");
+    live.git(&["-C", "../catalog", "rm", "--quiet", "module/hooked.tf"]);
+    live.release("v2", "1.0.0", "v2");
+    live.git(&["-C", "../catalog", "rm", "--quiet", "module/old.tf"]);
+    live.release("v3", "1.0.0", "v3");
+
+    let hook = "  before_hook \"write\" {\n    commands = [\"init\"]\n    execute = [\"sh\", \"-c\", \"echo '# hook' >hooked.tf\"]\n  }\n";
+    let move_to = |tag| {
+        context.write("unit/terragrunt.hcl", unit(&live.source("module", tag), hook));
+        live.base.provender(&["lock", "-r"]);
+    };
+    move_to("v1");
+    live.exec("unit", "-- init").expect_code(0);
+
+    // The earlier release had this file, too, but with other contents.
+    move_to("v2");
+    let outcome = live.exec("unit", "-- init").expect_code(0);
+    assert!(outcome.stderr.contains("hooked.tf"), "{outcome}");
+
+    // A second try does not get past the check.
+    move_to("v3");
+    for command in ["-- init", "--no-auto-init -- plan"] {
+        let outcome = live.exec("unit", command);
+        assert_is_stopped(&outcome);
+        assert!(outcome.stderr.contains("old.tf"), "{outcome}");
+        assert_advises_a_new_download(&outcome);
+    }
+
+    let outcome = live.exec("unit", "--source-update -- init").expect_code(0);
+    assert!(!outcome.stderr.contains("old.tf"), "{outcome}");
+}
+
+#[test]
 fn data_file_stays_only_while_the_source_and_the_lock_are_unchanged() {
     let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
     let Some(live) = Live::new(&registry) else { return };

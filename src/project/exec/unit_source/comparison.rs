@@ -301,12 +301,19 @@ impl UnitSourceVerifier<'_> {
         earlier: &VerificationRecord,
         differences: &[FileDifference],
     ) -> Result<(), Diagnostic> {
+        // Files that also differ from the earlier package were written later, as by a hook.
         let package = files.downloaded_part(&earlier.package);
         let written = files.compare(&package).map_err(unreadable)?;
         let written: BTreeSet<_> = written.iter().map(|file| &file.name).collect();
 
-        let old = differences.iter().filter(|file| !written.contains(&file.name));
-        let old = old.filter(|file| is_package_file(file) && file.kind != FileKind::OtherModule);
+        // Terragrunt can keep a file that the locked package has deleted. It then counts as added,
+        // and the tool would load it if it is configuration.
+        let may_affect_plan = |file: &&FileDifference| {
+            file.kind == FileKind::EditableConfiguration
+                || (is_package_file(file) && file.kind != FileKind::OtherModule)
+        };
+        let old =
+            differences.iter().filter(|file| !written.contains(&file.name)).filter(may_affect_plan);
         let old = describe(old, &package);
         if old.is_empty() { Ok(()) } else { Err(self.mismatch(&old.to_string()).hint(UPDATE_HINT)) }
     }
