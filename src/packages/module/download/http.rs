@@ -11,7 +11,7 @@ use std::path::Path;
 use html5gum::{Token, Tokenizer};
 use url::Url;
 
-use provender_foundation::address::{RemoteModule, Tool, encode_pairs, query_pairs};
+use provender_foundation::address::{RemoteModule, Tool, encode_pairs, query_pairs, unescape};
 use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat, unpack_module,
 };
@@ -269,7 +269,11 @@ impl HttpModuleDownloader {
         url: &Url,
         checksum_file: &str,
     ) -> Result<ModuleChecksum, ModuleDownloadError> {
-        let name = url.path().rsplit('/').next().unwrap_or_default();
+        // A URL escapes characters such as `^`, and a checksum file does not.
+        let escaped = url.path().rsplit('/').next().unwrap_or_default();
+        let name = unescape(escaped).unwrap_or_else(|| escaped.into());
+        let name = String::from_utf8_lossy(&name);
+
         let no_checksum = || {
             let file = redact_and_truncate(checksum_file);
             let path = redact_url(url.path()).to_string();
@@ -299,7 +303,7 @@ impl HttpModuleDownloader {
             return Err(status_error(&response));
         }
 
-        ModuleChecksum::from_checksum_file(&String::from_utf8_lossy(&response.body), name)
+        ModuleChecksum::from_checksum_file(&String::from_utf8_lossy(&response.body), &name)
             .ok_or_else(|| no_checksum().into())
     }
 }

@@ -189,6 +189,23 @@ fn checksum_in_the_source_refuses_a_repacked_archive() {
 }
 
 #[test]
+fn checksum_file_has_the_name_of_an_archive_without_escapes() {
+    for (name, path) in [("a^b.zip", "/a%5Eb.zip"), ("ä.zip", "/%C3%A4.zip"), ("a.zip", "/a.zip")]
+    {
+        let fixture = registry_with_remote_module();
+        let archive = zip(&[archive_file("main.tf", "")]);
+        let sums = format!("{}  {name}\n", archive_digest(&archive));
+        fixture.registry.route(path, Reply::body(archive));
+        fixture.registry.route("/SUMS", Reply::body(sums));
+
+        let source = format!("/{name}?checksum=file:{}", fixture.registry.url("/SUMS"));
+        fixture.cx.write("main.tf", call("m", &fixture.registry.url(&source)));
+
+        run_lock(&fixture, &[]).expect_code(0);
+    }
+}
+
+#[test]
 fn version_in_another_spelling_is_the_same_release() {
     for (listed, normalized) in [("1.0", "1.0.0"), ("v1.0.0+x", "1.0.0+x"), ("1.0.0.0", "1.0.0.0")]
     {
