@@ -1,0 +1,36 @@
+# A cooldown gives a broken or hostile release time to be withdrawn. It does not delay security updates.
+version: 2
+
+updates:
+  - package-ecosystem: cargo
+    directory: /
+    schedule:
+      interval: monthly
+    cooldown:
+      default-days: 7
+    # Most advisories are about crates that only Cargo.lock names.
+    allow:
+      - dependency-type: all
+    # A breaking release may need changes to the code, and must not hold back the others.
+    groups:
+      compatible-crates:
+        update-types: [minor, patch]
+      breaking-crates:
+        update-types: [major]
+    # The newer versions of these need a newer Rust than `rust-version`, which Dependabot does not consider.
+    # The weekly job `advisories` still covers them.
+    ignore:
+      - dependency-name: "aws-*"
+      - dependency-name: object_store
+      - dependency-name: parking_lot
+
+  # This covers the workflows and action.yml.
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly
+    cooldown:
+      default-days: 7
+    groups:
+      actions:
+        patterns: ["*"]
