@@ -10,6 +10,7 @@
 //! - thousands of copies of a signature or subkey, each to be verified: only one is kept;
 //! - thousands of keys, or numbers so large that computing with them takes seconds: `WorkLimit` and
 //!   size limits apply; secret keys are not even parsed;
+//! - a malformed DSA key, which makes the `pgp` crate panic: it is skipped before it is parsed;
 //! - a signature that cannot be parsed (it might be a revocation): the whole certificate is
 //!   dropped;
 //! - a revocation moved to a position where a reader would overlook it: it counts anywhere in the
@@ -19,12 +20,13 @@
 
 use std::collections::{HashMap, HashSet};
 use std::io::Read as _;
+use std::ops::RangeInclusive;
 
 use pgp::armor::{BlockType, Dearmor};
 use pgp::packet::{
     Packet, PacketParser, PublicKey, PublicSubkey, Signature, SignatureType, UserId,
 };
-use pgp::types::{KeyDetails as _, KeyVersion, Tag};
+use pgp::types::{Mpi, Tag};
 
 use crate::signature::lenient_key::LenientKey;
 use crate::signature::packet::is_malformed;
@@ -37,13 +39,9 @@ const MAX_PACKETS: usize = 20_000;
 
 /// The maximum size of a key or user id, which is hashed again for each of its signatures.
 const MAX_SIGNED_PACKET_SIZE: usize = 16 << 10;
-/// The maximum size of a DSA key, which allows 3072-bit numbers. The `pgp` crate would accept larger
-/// ones, which take much longer to compute with. Other algorithms have limits of their own.
-const MAX_DSA_KEY_SIZE: usize = 1300;
-/// The offset of the algorithm's number in a key packet.
-const ALGORITHM_OFFSET: usize = 5;
-/// The number of the DSA algorithm.
-const DSA_ALGORITHM: u8 = 17;
+/// The sizes in bytes of a DSA key's prime `p`, which has 512 to 3072 bits. The `pgp` crate panics
+/// for a tiny one. It would accept larger ones, which take much longer to compute with.
+const DSA_PRIME_SIZES: RangeInclusive<usize> = 64..=384;
 
 /// The packets that are parsed. Others, such as secret keys, would take time for nothing.
 const PARSED_TAGS: [Tag; 7] = [
@@ -69,7 +67,7 @@ pub enum KeyParseError {
     #[error("its armored block has no readable key")]
     NoKey,
     #[error(
-        "its version or size is not supported; supported are versions 4 and 6, RSA up to 8192 bits and DSA up to 3072 bits"
+        "it is malformed, or its version or size is not supported; supported are versions 4 and 6, RSA up to 8192 bits and DSA from 512 to 3072 bits"
     )]
     Unsupported,
     /// Too many bytes, packets or keys.
@@ -139,14 +137,14 @@ pub(crate) fn parse_certificates(
             return Err(KeyParseError::TooLarge);
         }
 
-        // Check the size first, because even parsing a DSA key computes with its numbers.
-        let is_dsa = is_key && bytes.get(ALGORITHM_OFFSET) == Some(&DSA_ALGORITHM);
-        let limit = if is_dsa { MAX_DSA_KEY_SIZE } else { MAX_SIGNED_PACKET_SIZE };
-        let is_large = (is_key || header.tag() == Tag::UserId) && bytes.len() > limit;
-        if header.tag() == Tag::PublicKey && (is_large || is_unsupported(&bytes)) {
+        // Check a key before parsing it, because even parsing a DSA key computes with its numbers.
+        let is_signed = is_key || header.tag() == Tag::UserId;
+        let is_large = is_signed && bytes.len() > MAX_SIGNED_PACKET_SIZE;
+        let is_refused = is_large || (is_key && is_unsupported(&bytes));
+        if is_refused && header.tag() == Tag::PublicKey {
             reason = KeyParseError::Unsupported;
         }
-        if is_large || !PARSED_TAGS.contains(&header.tag()) {
+        if is_refused || !PARSED_TAGS.contains(&header.tag()) {
             builder.skip_unreadable(header.tag());
             continue;
         }
@@ -163,16 +161,38 @@ pub(crate) fn parse_certificates(
     if builder.certificates.is_empty() { Err(reason) } else { Ok(builder.certificates) }
 }
 
-/// Whether a key packet has a version or an RSA modulus that the `pgp` crate does not read.
+/// Whether a key or subkey has a version or numbers that the `pgp` crate must not get.
+///
+/// The packet starts with its version, four bytes of creation time, and the algorithm (RFC 9580,
+/// 5.5.2).
 fn is_unsupported(key: &[u8]) -> bool {
     const RSA: u8 = 1;
+    const DSA: u8 = 17;
     const MAX_RSA_BITS: u16 = 8192;
 
     match *key {
         [4, _, _, _, _, RSA, high, low, ..] => u16::from_be_bytes([high, low]) > MAX_RSA_BITS,
+        [4, _, _, _, _, DSA, ref numbers @ ..] => !has_usable_dsa_numbers(numbers),
+        // DSA was deprecated when version 6 was defined (RFC 9580, 12.5).
+        [6, _, _, _, _, DSA, ..] => true,
         [] | [4 | 6, ..] => false,
         [_, ..] => true,
     }
+}
+
+/// Whether the `pgp` crate can compute with the `p`, `q`, `g` and `y` at the start of `numbers`.
+///
+/// The crate checks `q` itself, but panics unless `g` and `y` have as many machine words as `p`. In
+/// an honest key they do: both are spread evenly below `p`, whose size is a multiple of 64 bits.
+fn has_usable_dsa_numbers(mut numbers: &[u8]) -> bool {
+    // Measure with the crate's own reader, which strips leading zeros.
+    let sizes = std::array::from_fn(|_| Mpi::try_from_reader(&mut numbers).map(|mpi| mpi.len()));
+    let [Ok(p), Ok(_q), Ok(g), Ok(y)] = sizes else {
+        return false;
+    };
+
+    let words = |size: usize| size.div_ceil(size_of::<usize>());
+    DSA_PRIME_SIZES.contains(&p) && words(g) == words(p) && words(y) == words(p)
 }
 
 /// Decodes the first armor block of a text.
@@ -297,11 +317,6 @@ impl CertificateBuilder {
         self.identities.clear();
         self.subkeys.clear();
         self.signatures.clear();
-
-        if primary.version() < KeyVersion::V4 {
-            self.target = SignatureTarget::Nothing;
-            return;
-        }
 
         self.target = SignatureTarget::Primary;
         self.certificates.push(Certificate {

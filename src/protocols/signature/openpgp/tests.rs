@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use base64::Engine as _;
-use pgp::composed::{KeyType, SecretKeyParamsBuilder, SubkeyParamsBuilder};
+use pgp::composed::{DsaKeySize, KeyType, SecretKeyParamsBuilder, SubkeyParamsBuilder};
 use pgp::crypto::ecc_curve::ECCCurve;
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{
@@ -19,7 +19,7 @@ use rand::rngs::StdRng;
 
 use crate::signature::certificate::InvalidKeyReason;
 use crate::signature::error::SignatureError;
-use crate::signature::openpgp::{KeyExpiry, Signatures, Signer, verify_detached};
+use crate::signature::openpgp::{KeyExpiry, Signatures, Signer, revoked_keys, verify_detached};
 use crate::signature::parse_keys::{KeyParseError, parse_certificates};
 use crate::signature::verdict::SigningKey;
 use crate::signature::work_limit::{MAX_STEPS, WorkLimit};
@@ -536,36 +536,159 @@ fn refuses_signatures_with_many_issuers() {
     assert!(matches!(result, Err(SignatureError::TooLarge { .. })), "{result:?}");
 }
 
-#[test]
-fn rejects_oversized_dsa_keys() {
-    let number = |bytes: &[u8]| {
-        let bits = bytes.len() * 8 - bytes[0].leading_zeros() as usize;
-        [&u16::try_from(bits).unwrap().to_be_bytes()[..], bytes].concat()
-    };
+const PUBLIC_KEY: u8 = 6;
+const SECRET_KEY: u8 = 5;
+const PUBLIC_SUBKEY: u8 = 14;
+const DSA: u8 = 17;
 
-    let prime = [0xff; 2048];
-    let mut almost = prime;
-    almost[2047] = 0xfe;
-    let key =
-        [&[4, 0, 0, 0, 0, 17][..], &number(&prime), &number(&[2]), &number(&[2]), &number(&almost)];
-    let key = key.concat();
-    let length = u32::try_from(key.len()).unwrap().to_be_bytes();
-
-    let acme = TestKey::new(1);
-    // A public key and a secret key.
-    for (tag, source) in [(0xc6, KeyParseError::Unsupported), (0xc5, KeyParseError::NoKey)] {
-        let packet = [&[tag, 0xff][..], &length, &key].concat();
-        let signature = acme.signature(SIGNED_AT, vec![]);
-        let expected = SignatureError::UnreadableKey { position: 1, count: 1, source };
-        assert_eq!(verify(&signature, &[KeyBlock(packet.clone())]), Err(expected));
-        assert_eq!(verify(&[signature, packet].concat(), &[acme.block(vec![])]), Ok(acme.signer()));
-    }
+/// A packet of the type `tag` with any body.
+fn raw_packet(tag: u8, body: &[u8]) -> Vec<u8> {
+    let length = u32::try_from(body.len()).unwrap().to_be_bytes();
+    [&[0xc0 | tag, 0xff][..], &length, body].concat()
 }
 
 /// A certificate that has only a primary key with this packet body.
 fn raw_key(body: &[u8]) -> KeyBlock {
-    let length = u32::try_from(body.len()).unwrap().to_be_bytes();
-    KeyBlock([&[0xc6, 0xff][..], &length, body].concat())
+    KeyBlock(raw_packet(PUBLIC_KEY, body))
+}
+
+/// The body of a key packet with these big-endian numbers, which keep their leading zeros.
+fn key_body(version: u8, algorithm: u8, numbers: &[Vec<u8>]) -> Vec<u8> {
+    let mut material = Vec::new();
+    for number in numbers {
+        material.extend(u16::try_from(number.len() * 8).unwrap().to_be_bytes());
+        material.extend(number);
+    }
+
+    let mut body = vec![version, 0, 0, 0, 1];
+    if version < 4 {
+        // The days until the key expires.
+        body.extend([0, 0]);
+    }
+    body.push(algorithm);
+    if version > 4 {
+        body.extend(u32::try_from(material.len()).unwrap().to_be_bytes());
+    }
+
+    [body, material].concat()
+}
+
+/// The `p`, `q`, `g` and `y` of a DSA key with a `p` of `size` bytes. They pass the checks of the
+/// `pgp` crate without a search for primes, because `q` is even, and `g` and `y` are -1 modulo `p`.
+fn dsa_numbers(size: usize) -> [Vec<u8>; 4] {
+    let minus_one = [vec![0xff; size - 1], vec![0xfe]].concat();
+    [vec![0xff; size], vec![0xfe; 20], minus_one.clone(), minus_one]
+}
+
+/// Bodies of DSA key packets that must not reach the `pgp` crate, each with its fault.
+fn unusable_dsa_keys() -> Vec<(String, Vec<u8>)> {
+    let [p, q, g, y] = dsa_numbers(128);
+    let padded = [vec![0; 127], vec![2]].concat();
+    let faults = [
+        ("short y", [p.clone(), q.clone(), g.clone(), vec![2]]),
+        ("y one word short", [p.clone(), q.clone(), g.clone(), vec![2; 120]]),
+        ("y with leading zeros", [p.clone(), q.clone(), g.clone(), padded]),
+        ("empty y", [p.clone(), q.clone(), g, Vec::new()]),
+        ("short g", [p, q, vec![2], y]),
+        ("tiny p", dsa_numbers(1)),
+        ("small p", dsa_numbers(63)),
+        ("large p", dsa_numbers(385)),
+        ("huge p", dsa_numbers(2048)),
+    ];
+
+    let mut keys = Vec::new();
+    for (fault, numbers) in faults {
+        for version in [3, 4, 6] {
+            keys.push((format!("{fault}, version {version}"), key_body(version, DSA, &numbers)));
+        }
+    }
+    keys
+}
+
+#[test]
+fn unusable_dsa_key_is_unreadable_and_does_not_hide_another_key() {
+    let acme = TestKey::new(1);
+    let signature = acme.signature(SIGNED_AT, vec![]);
+    let source = KeyParseError::Unsupported;
+    let unreadable = Err(SignatureError::UnreadableKey { position: 1, count: 1, source });
+
+    for (fault, body) in unusable_dsa_keys() {
+        assert_eq!(verify(&signature, &[raw_key(&body)]), unreadable, "{fault}");
+
+        let two_blocks = [raw_key(&body), acme.block(vec![])];
+        assert_eq!(verify(&signature, &two_blocks), Ok(acme.signer()), "{fault}");
+
+        let one_block = KeyBlock([acme.block(vec![]).0, raw_key(&body).0].concat());
+        assert_eq!(verify(&signature, &[one_block]), Ok(acme.signer()), "{fault}");
+    }
+}
+
+#[test]
+fn unusable_dsa_subkey_does_not_hide_the_rest_of_its_certificate() {
+    let acme = TestKey::new(1);
+    let subpackets = vec![signing_flags(), acme.back_signature(&acme)];
+    let binding = acme.binding(&acme.subkey, SignatureType::SubkeyBinding, subpackets);
+    let revocation = acme.revocation(&acme, RevocationCode::KeyCompromised, SIGNED_AT);
+
+    for (fault, body) in unusable_dsa_keys() {
+        let start = || KeyBlock([acme.block(vec![]).0, raw_packet(PUBLIC_SUBKEY, &body)].concat());
+
+        let block = start().with(acme.subkey.public_key()).with(&binding);
+        assert_eq!(verify(&acme.subkey_signature(), &[block]), Ok(acme.signer()), "{fault}");
+
+        let revoked = revoked_keys(&[start().with(&revocation).armored()]);
+        assert_eq!(revoked, [acme.fingerprint()].into(), "{fault}");
+    }
+}
+
+#[test]
+fn unusable_dsa_key_is_not_parsed_as_a_secret_key_or_behind_a_signature() {
+    let acme = TestKey::new(1);
+    let signature = acme.signature(SIGNED_AT, vec![]);
+    let source = KeyParseError::NoKey;
+    let unreadable = Err(SignatureError::UnreadableKey { position: 1, count: 1, source });
+
+    for (fault, body) in unusable_dsa_keys() {
+        let secret_key = KeyBlock(raw_packet(SECRET_KEY, &body));
+        assert_eq!(verify(&signature, &[secret_key]), unreadable, "{fault}");
+
+        for tag in [PUBLIC_KEY, SECRET_KEY] {
+            let file = [signature.clone(), raw_packet(tag, &body)].concat();
+            assert_eq!(verify(&file, &[acme.block(vec![])]), Ok(acme.signer()), "{fault}");
+        }
+    }
+}
+
+#[test]
+fn reads_dsa_keys_of_512_to_3072_bits() {
+    for bits in [512, 768, 1024, 2048, 3072] {
+        let key = raw_key(&key_body(4, DSA, &dsa_numbers(bits / 8))).armored();
+
+        let result = parse_certificates(&key.ascii_armor, &WorkLimit::default());
+
+        assert_eq!(result.map(|certificates| certificates.len()), Ok(1), "{bits}");
+    }
+}
+
+#[test]
+fn reads_dsa_key_whose_y_is_a_byte_shorter_than_its_p() {
+    // About one honest key in 200 has such a `y`. Here it is 2^1015, which has the order 1017 modulo
+    // `p` = 2^1017 - 1, so `q` is a multiple of 1017.
+    let p = [vec![1], vec![0xff; 127]].concat();
+    let q = [vec![0x03, 0xf9], vec![0; 19]].concat();
+    let y = [vec![0x80], vec![0; 126]].concat();
+    let key = raw_key(&key_body(4, DSA, &[p, q, y.clone(), y])).armored();
+
+    assert!(parse_certificates(&key.ascii_armor, &WorkLimit::default()).is_ok());
+}
+
+#[test]
+fn accepts_signature_by_a_dsa_key() {
+    let acme = TestKey::with_type(KeyType::Dsa(DsaKeySize::B1024), 1);
+
+    let result = verify(&acme.signature(SIGNED_AT, vec![]), &[acme.block(vec![signing_flags()])]);
+
+    assert_eq!(result, Ok(acme.signer()));
 }
 
 #[test]
