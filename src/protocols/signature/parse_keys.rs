@@ -3,7 +3,7 @@
 //! A certificate is a primary key with the signatures, user ids and subkeys that follow it. Nothing
 //! is verified here; `certificate` does that. One armor block may hold several keys, CRLF and text
 //! before the block are allowed, and a second block in the same text is ignored (facts/providers
-//! 3.4).
+//! 3.4). So are the armor's headers.
 //!
 //! Attacks and defences:
 //! - a text of unbounded size or with endless packets: both are capped before and while reading;
@@ -20,6 +20,7 @@
 
 use std::collections::{HashMap, HashSet};
 use std::io::Read as _;
+use std::iter;
 use std::ops::RangeInclusive;
 
 use pgp::armor::{BlockType, Dearmor};
@@ -210,21 +211,24 @@ fn dearmor(text: &str) -> Result<Vec<u8>, KeyParseError> {
     Ok(packets)
 }
 
-/// Drops the text before the first block and the whitespace around lines.
+/// Drops the text before the first block, the block's headers, and the whitespace around lines.
 ///
 /// `terraform` and `tofu` trim every line, including Unicode whitespace: one published key has a
-/// no-break space instead of the empty line after the header. The decoder is stricter, so the text
-/// is cleaned first.
+/// no-break space instead of the empty line after the headers. They also accept headers such as
+/// `Version:1`. The decoder is stricter, so the text is cleaned first.
 fn normalize_armor(text: &str) -> Option<String> {
-    let mut lines =
-        text.lines().map(str::trim).skip_while(|line| !line.starts_with("-----BEGIN ")).peekable();
-    lines.peek()?;
+    let mut lines = text.lines().map(str::trim);
+    let begin = lines.find(|line| line.starts_with("-----BEGIN "))?;
 
-    Some(lines.fold(String::with_capacity(text.len()), |mut block, line| {
+    // The headers end at the first empty line (RFC 9580, 6.2), which the decoder needs, too.
+    let body = lines.skip_while(|line| !line.is_empty());
+
+    let mut block = String::new();
+    for line in iter::once(begin).chain(body) {
         block.push_str(line);
         block.push('\n');
-        block
-    }))
+    }
+    Some(block)
 }
 
 /// The part of a certificate to which the next signature packet belongs.

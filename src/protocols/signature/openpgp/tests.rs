@@ -1081,6 +1081,7 @@ fn unreadable_key_fails_only_when_reached_and_is_not_quoted() {
         (String::new(), KeyParseError::NoArmor),
         ("SECRET-BYTES".to_owned(), KeyParseError::NoArmor),
         (format!("{begin}\n\nSECRET-BYTES!\n"), KeyParseError::DamagedArmor),
+        (good.ascii_armor.replacen("\n\n", "\n", 1), KeyParseError::DamagedArmor),
         (good.ascii_armor.replace("PUBLIC", "PRIVATE"), KeyParseError::NotPublicKey),
         (KeyBlock(acme.signature(SIGNED_AT, vec![])).armored().ascii_armor, KeyParseError::NoKey),
     ] {
@@ -1150,13 +1151,24 @@ fn drops_certificate_whose_revocation_has_trailing_bytes() {
 }
 
 #[test]
-fn reads_armor_with_many_headers() {
-    // A decoder that searches the whole text for each header would not finish.
+fn armor_headers_are_no_reason_to_refuse_a_key() {
     let acme = TestKey::new(1);
-    let headers = "\nComment:".repeat(100_000) + "\n\n";
-    let ascii_armor = acme.block(vec![]).armored().ascii_armor.replacen("\n\n", &headers, 1);
+    let armor = acme.block(vec![]).armored().ascii_armor;
     let signature = acme.signature(SIGNED_AT, vec![]);
 
-    let result = verify_detached(DOCUMENT, &signature, &[SigningKey { ascii_armor }], now());
-    assert_eq!(result, Ok(acme.signer()));
+    for (name, headers) in [
+        ("no space", "Version:1\nComment: ours".to_owned()),
+        ("no name", ": ours".to_owned()),
+        ("wrapped", "Comment: the key of\n  our releases".to_owned()),
+        ("carriage return", "Comment: a\rb".to_owned()),
+        ("long", format!("Comment: {}", "x".repeat(100_000))),
+        // A decoder that searches the whole text for each header would not finish.
+        ("many", vec!["Comment:"; 100_000].join("\n")),
+    ] {
+        let keys = [SigningKey { ascii_armor: armor.replacen('\n', &format!("\n{headers}\n"), 1) }];
+
+        let result = verify_detached(DOCUMENT, &signature, &keys, now());
+
+        assert_eq!(result, Ok(acme.signer()), "{name}");
+    }
 }
