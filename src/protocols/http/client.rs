@@ -138,8 +138,9 @@ impl Pool {
             tls.alpn_protocols.insert(0, b"h2".to_vec());
 
             // A timeout ends a request, but not its HTTP/2 connection, which later requests would
-            // share even if it has gone silent. So ping the server before a request gives up. Wait
-            // for the pong as long as for a response, so that a ping ends no request early.
+            // share even if it has gone silent. So ping the server before a request gives up, and
+            // wait for the pong as long as for a response. A late pong closes the connection even if
+            // other data is arriving, so transfers that may take longer use the other pool.
             let head_timeout = options.head_timeout();
             let timeout = options.request_timeout.unwrap_or(head_timeout).min(head_timeout);
             builder = builder

@@ -55,7 +55,8 @@ pub struct DocumentRequest<'a> {
     pub max_redirects: usize,
     /// How often to try again after a transient error.
     pub retry: RetryPolicy,
-    /// Added to the timeout for the whole document, if it is known to be large.
+    /// Added to the timeout for the whole document, if it is known to be large. Such a document is
+    /// requested over HTTP/1.1.
     pub extra_timeout: Duration,
 }
 
@@ -158,12 +159,13 @@ impl Client {
         let _waiting = waiting_for(&request.url);
         let timeouts = self.timeouts();
 
-        // Upload files over HTTP/1.1. Over HTTP/2, a ping would queue behind a slow upload, time
-        // out, and close the connection.
-        let pool = match outgoing.body {
-            RequestBody::Empty | RequestBody::Bytes(_) => self.document_pool(),
-            RequestBody::File { .. } | RequestBody::Monitored { .. } => self.package_pool(),
+        // Upload files and download large documents over HTTP/1.1. Over HTTP/2, a ping or its pong
+        // would queue behind a slow transfer, time out, and close the connection.
+        let is_large = match outgoing.body {
+            RequestBody::Empty | RequestBody::Bytes(_) => !request.extra_timeout.is_zero(),
+            RequestBody::File { .. } | RequestBody::Monitored { .. } => true,
         };
+        let pool = if is_large { self.package_pool() } else { self.document_pool() };
 
         let work = async {
             let stream = send_following_redirects(self, pool, outgoing).await?;

@@ -1,4 +1,4 @@
-//! Connections that go silent, large headers and uploads, with a server that prefers HTTP/2.
+//! Connections that go silent, large headers and large transfers, with a server that prefers HTTP/2.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -166,4 +166,16 @@ async fn file_is_uploaded_over_a_connection_without_pings() {
     let response = server.client(options()).send(Method::PUT, body, &server.request("/")).await;
 
     assert_eq!(response.unwrap().body, b"HTTP/1.1");
+}
+
+#[tokio::test]
+async fn large_document_is_downloaded_over_a_connection_without_pings() {
+    let server = Http2Server::start().await;
+    let client = server.client(options());
+    let small = server.request("/");
+    let large = DocumentRequest { extra_timeout: Duration::from_secs(1000), ..server.request("/") };
+
+    // The open HTTP/2 connection of the first request must not be shared with the second.
+    assert_eq!(client.get(&small).await.unwrap().body, b"HTTP/2.0");
+    assert_eq!(client.get(&large).await.unwrap().body, b"HTTP/1.1");
 }
