@@ -390,8 +390,10 @@ async fn send(
     Ok(response)
 }
 
+/// The `Authorization` header with the bytes of `token`. The tools send a token that is not ASCII as
+/// UTF-8, too. Fails for an ASCII control character other than a tab.
 fn bearer_header(token: &Secret) -> Result<HeaderValue, HttpError> {
-    let mut value = HeaderValue::from_str(&format!("Bearer {}", token.expose()))
+    let mut value = HeaderValue::from_bytes(format!("Bearer {}", token.expose()).as_bytes())
         .map_err(|_| HttpError::BadHeader { name: AUTHORIZATION.to_string() })?;
     value.set_sensitive(true);
     Ok(value)

@@ -93,7 +93,9 @@ impl DocumentRequest<'_> {
         for (name, value) in &self.headers {
             let header_error = || HttpError::BadHeader { name: (*name).to_owned() };
             let key = HeaderName::from_bytes(name.as_bytes()).map_err(|_| header_error())?;
-            headers.insert(key, HeaderValue::from_str(value).map_err(|_| header_error())?);
+            // The value may be a token, which need not be ASCII.
+            let value = HeaderValue::from_bytes(value.as_bytes()).map_err(|_| header_error())?;
+            headers.insert(key, value);
         }
 
         let outgoing = OutgoingRequest::get(&self.url, headers, self.bearer, self.max_redirects);

@@ -6,6 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use provender_foundation::diagnostic::{Classify, ErrorKind};
+use provender_foundation::secret::Secret;
 
 use crate::http::client::Client;
 use crate::http::error::HttpError;
@@ -223,6 +224,41 @@ async fn refuses_other_schemes_and_header_injection() {
     split.headers = vec![("x-a", "b\r\nx-c: d".to_owned())];
     let error = client().get(&split).await.unwrap_err();
     assert!(matches!(error, HttpError::BadHeader { name } if name == "x-a"));
+}
+
+#[tokio::test]
+async fn token_that_is_not_ascii_is_sent_byte_for_byte() {
+    let server = Server::start(|_, request| {
+        // Repeat the request, because the server's log is in lower case.
+        ScriptedResponse::complete(200, &[], request)
+    })
+    .await;
+    let token = Secret::new("Jeton-d'\u{c9}t\u{e9}-\u{1f511}");
+    let mut request = DocumentRequest::new(server.url("/"), 1000);
+    request.bearer = Some(&token);
+    request.headers = vec![("x-token", token.expose().to_owned())];
+
+    let sent = String::from_utf8(client().get(&request).await.unwrap().body).unwrap();
+
+    for prefix in ["authorization: Bearer", "x-token:"] {
+        assert!(sent.contains(&format!("\r\n{prefix} {}\r\n", token.expose())), "{sent}");
+    }
+}
+
+#[tokio::test]
+async fn token_with_a_control_character_is_not_sent() {
+    let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "")).await;
+
+    for control in ["\r\n", "\n", "\0", "\x1b", "\x7f"] {
+        let token = Secret::new(format!("premi\u{e8}re{control}x-second: half"));
+        let mut request = DocumentRequest::new(server.url("/"), MAX_SIZE);
+        request.bearer = Some(&token);
+
+        let error = client().get(&request).await.unwrap_err();
+
+        assert!(matches!(error, HttpError::BadHeader { name } if name == "authorization"));
+    }
+    assert_eq!(server.requests(), [""; 0]);
 }
 
 #[tokio::test]
