@@ -1,8 +1,8 @@
 //! Reads the providers that a local `terraform.tfstate` uses, which count as required
 //! (facts/modules 5.2.6).
 //!
-//! Only local states are read, never a remote one. Only provider
-//! addresses are taken from it, so that messages cannot contain its values.
+//! Only local states are read, never a remote or an encrypted one. Only provider addresses are taken
+//! from a state, so that messages cannot contain its values.
 //!
 //! Attacks and their defences:
 //! - *A state too large for memory*: refused above [`MAX_BYTES`], before parsing.
@@ -49,6 +49,9 @@ pub struct StateProviders {
     pub providers: Vec<ProviderAddr>,
     /// Reasons why the list may be incomplete.
     pub warnings: Vec<String>,
+    /// Whether OpenTofu has encrypted the state. The list is empty then, but the state may need any
+    /// provider.
+    pub is_encrypted: bool,
 }
 
 /// The fields that decide whether a state can be read. Older formats have other `resources`.
@@ -125,7 +128,8 @@ fn invalid_state_error(path: &Path, problem: &str) -> Diagnostic {
 /// Reads the providers of the resources in the state file at `path`, which must not be outside of
 /// `read_root`. A missing or empty file has none.
 ///
-/// An old format, encryption and legacy provider addresses only cause warnings.
+/// An old format and legacy provider addresses only cause warnings. Encryption causes none, and sets
+/// `is_encrypted`.
 ///
 /// Fails if the file is unreadable, too large or outside of `read_root`, or has invalid JSON or an
 /// invalid provider address.
@@ -150,18 +154,18 @@ pub fn read_state_providers(
 
     let malformed = |cause| invalid_state_error(path, "is invalid").caused_by(&cause);
     let header: StateHeader = json::from_slice(&bytes).map_err(malformed)?;
+
+    // Look for encryption first, because the version is a part of the encrypted data.
+    if header.encrypted_data.is_some() && header.resources.is_none() {
+        return Ok(StateProviders { is_encrypted: true, ..StateProviders::default() });
+    }
+
     let Some(version) = header.version else {
         return Ok(only_warning(format!("`{}` has no format version", path.user_display())));
     };
     if version < CURRENT_VERSION {
         return Ok(only_warning(format!(
             "`{}` has the old format {version}, so its providers are unknown",
-            path.user_display()
-        )));
-    }
-    if header.encrypted_data.is_some() && header.resources.is_none() {
-        return Ok(only_warning(format!(
-            "`{}` is encrypted, so its providers are unknown",
             path.user_display()
         )));
     }
@@ -192,7 +196,7 @@ pub fn read_workspace_providers(root: &RootModule) -> Option<BTreeMap<ProviderAd
     for (name, dir) in workspaces {
         let state =
             read_state_providers(&dir.join(STATE_FILE), &root.repository, root.tool).ok()?;
-        if !state.warnings.is_empty() {
+        if state.is_encrypted || !state.warnings.is_empty() {
             return None;
         }
 
@@ -311,7 +315,7 @@ fn parse_local_backend(saved: &[u8]) -> Result<Option<StateLocation>, JsonError>
 }
 
 fn only_warning(warning: String) -> StateProviders {
-    StateProviders { providers: Vec::new(), warnings: vec![warning] }
+    StateProviders { warnings: vec![warning], ..StateProviders::default() }
 }
 
 fn parse_provider_addresses(
@@ -361,7 +365,7 @@ fn parse_provider_addresses(
         }
     }
 
-    Ok(StateProviders { providers: providers.into_iter().collect(), warnings })
+    Ok(StateProviders { providers: providers.into_iter().collect(), warnings, is_encrypted: false })
 }
 
 /// The text after all `module.NAME.` and `module.NAME[KEY].` at its start.
@@ -481,7 +485,6 @@ mod tests {
                 r#"{"version": 3, "modules": [{"resources": {}}], "resources": {"a": 1}}"#,
                 "old format 3",
             ),
-            (r#"{"version": 4, "encrypted_data": "x"}"#, "encrypted"),
             (r#"{"resources": []}"#, "format version"),
             (r#"{"version": 4, "resources": [{"provider": "provider.null"}]}"#, "provider.null"),
             (
@@ -497,6 +500,30 @@ mod tests {
             assert_eq!(addresses(&result), Vec::<String>::new(), "{text}");
             assert!(result.warnings[0].contains(word), "{text}: {:?}", result.warnings);
         }
+    }
+
+    #[test]
+    fn encrypted_state_is_recognised_without_a_warning() {
+        // OpenTofu writes these fields, and no `version`.
+        let result = state(
+            r#"{"serial": 3, "lineage": "7c1f", "meta": {"key_provider.pbkdf2.main": "e30="},
+                "encrypted_data": "c2VjcmV0", "encryption_version": "v0"}"#,
+        );
+
+        let expected = StateProviders { is_encrypted: true, ..StateProviders::default() };
+        assert_eq!(result.unwrap(), expected);
+    }
+
+    #[test]
+    fn encrypted_data_does_not_hide_readable_resources() {
+        let result = state(
+            r#"{"version": 4, "encrypted_data": "c2VjcmV0",
+                "resources": [{"provider": "provider[\"example.com/acme/net\"]"}]}"#,
+        )
+        .unwrap();
+
+        assert_eq!(addresses(&result), ["example.com/acme/net"]);
+        assert!(!result.is_encrypted);
     }
 
     #[test]

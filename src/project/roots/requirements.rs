@@ -1,7 +1,7 @@
 //! Reads the providers that a root module requires from its configuration, its installed modules
 //! and its state.
 //!
-//! Modules that are not installed are listed, and state in a remote backend is not read. The
+//! Modules that are not installed are listed, and a remote or encrypted state is not read. The
 //! requirements are incomplete then (`ConfigRequirements::is_complete`), and callers must not
 //! remove locks that seem unused. A source or requirement without a value is a failure, but does
 //! not stop the others. What is not understood is only a warning.
@@ -403,7 +403,7 @@ fn allow_locked_prereleases(
 }
 
 /// Adds the providers in the state file at `path`. `None` stands for a state outside the
-/// repository, which is not read and leaves the requirements incomplete.
+/// repository, which is not read and leaves the requirements incomplete. So does an encrypted one.
 fn add_state_file(
     required: &mut ConfigRequirements,
     path: Option<PathBuf>,
@@ -420,6 +420,7 @@ fn add_state_file(
     for warning in &state.warnings {
         warnings.log(warning);
     }
+    required.has_unread_state |= state.is_encrypted;
 
     for addr in state.providers {
         if required.lock_only.contains(&addr) {

@@ -5,7 +5,9 @@ use std::fs;
 
 use insta::assert_snapshot;
 
-use provender_test_support::fixtures::basic::{Fixture, only_file, uninstall, write_program};
+use provender_test_support::fixtures::basic::{
+    ENCRYPTED_STATE, Fixture, only_file, uninstall, write_program,
+};
 use provender_test_support::fixtures::names::{EXECUTABLE, HOST};
 use provender_test_support::fixtures::real_tool::{current_platform, portable_provider};
 use provender_test_support::{Outcome, exit_code};
@@ -171,6 +173,20 @@ fn local_backend_counts_because_an_option_may_set_its_path() {
     init(&fixture, "--mirror=mirror", "-backend-config=path=other.tfstate").expect_code(0);
 
     assert_eq!(installed(&fixture), ["dns/1.0.0", "net/1.0.0"]);
+}
+
+#[test]
+fn encrypted_state_counts_like_a_backend_and_gets_no_warning() {
+    let fixture = fixture(&["dns@1.0.0", "net@1.0.0"]);
+    let lock = fixture.lock_file();
+    fixture.cx.write("main.tf", "locals {}\n");
+    fixture.cx.write("terraform.tfstate", ENCRYPTED_STATE);
+
+    let outcome = init(&fixture, "--mirror=mirror", "").expect_code(0);
+
+    assert!(outcome.stdout.ends_with(PLUGIN_DIR) && outcome.stderr.is_empty(), "{outcome}");
+    assert_eq!(installed(&fixture), ["dns/1.0.0", "net/1.0.0"]);
+    assert_eq!(fixture.lock_file(), lock);
 }
 
 #[test]

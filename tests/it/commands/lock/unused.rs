@@ -5,7 +5,7 @@ use std::fs;
 
 use provender_test_support::ProviderSpec;
 use provender_test_support::exit_code;
-use provender_test_support::fixtures::basic::{Fixture, run_line, run_lock};
+use provender_test_support::fixtures::basic::{ENCRYPTED_STATE, Fixture, run_line, run_lock};
 use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MACOS};
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
@@ -53,6 +53,8 @@ fn only_prune_removes_a_provider_that_may_be_needed() {
         ("backend.tf", "terraform {\n  backend \"local\" {}\n}\n".to_owned(), "the state may"),
         ("terraform.tfstate.d/dev/terraform.tfstate", state(), "the workspace `dev`"),
         ("terraform.tfstate.d/dev/terraform.tfstate", "{".to_owned(), "the state may"),
+        ("terraform.tfstate", ENCRYPTED_STATE.to_owned(), "the state may"),
+        ("terraform.tfstate.d/dev/terraform.tfstate", ENCRYPTED_STATE.to_owned(), "the state may"),
         ("tests/slow/a.tftest.hcl", String::new(), "another `-test-directory`"),
     ];
 
@@ -119,6 +121,17 @@ fn lock_adds_a_provider_that_only_the_selected_state_needs() {
 fn providers_lock_keeps_unused_providers() {
     let fixture = fixture_with_unused_provider();
     fixture.run(["providers", "lock", &format!("-platform={LINUX}")]).expect_code(0);
+    assert!(is_locked(&fixture));
+}
+
+#[test]
+fn install_keeps_an_entry_that_an_encrypted_state_may_need() {
+    let fixture = fixture_with_unused_provider();
+    fixture.cx.write("terraform.tfstate", ENCRYPTED_STATE);
+
+    let outcome = fixture.install([]).expect_code(0);
+
+    assert!(!outcome.stderr.contains("warning"), "{outcome}");
     assert!(is_locked(&fixture));
 }
 
