@@ -16,7 +16,7 @@ use crate::compatibility::translate_args;
 use crate::credentials_helper::{is_helper_call, run_helper};
 use crate::definition::{Cli, Command};
 use crate::output::{AnyReport, Format, Printer, install_logger};
-use crate::panics::catch_panics;
+use crate::panics::{catch_fatal_panic, catch_panics};
 use crate::runtime::{finish, plain_printer, printer_options, with_session};
 use crate::serve_variables::add_serve_variables;
 use crate::session::Session;
@@ -68,9 +68,9 @@ pub fn run(
         return finish(&printer, &cli.name, Err(error));
     }
 
-    // Catch panics separately for running and printing, so that a panic on another thread replaces
-    // the report instead of following it.
-    let result = catch_panics(|| execute(&cli, &args, environment, &printer));
+    // Catch panics separately for running and printing, so that a panic which the command has
+    // survived joins the errors of its report instead of following it.
+    let result = catch_fatal_panic(|| execute(&cli, &args, environment, &printer));
     let finished = catch_panics(|| Ok(finish(&printer, &cli.name, result)));
     finished.unwrap_or_else(|panic| finish(&printer, &cli.name, Err(panic)))
 }

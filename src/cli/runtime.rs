@@ -21,16 +21,18 @@ use crate::output::{
     AnyReport, Colour, Format, Printer, PrinterOptions, Spinner, Verbosity, is_interactive,
     stdout_error,
 };
+use crate::panics::take_first_panic;
 use crate::session::Session;
 
-/// Prints the result of `command`, and returns the exit code of the process.
+/// Prints the result of `command`, and returns the exit code of the process. The first panic counts
+/// as one more error, even if the command has gone on after it.
 pub(super) fn finish(
     printer: &Printer,
     command: &str,
     result: Result<AnyReport, Diagnostic>,
 ) -> process::ExitCode {
     let report = result.unwrap_or_else(|error| AnyReport::from_error(error, printer));
-    let mut kind = report.print(printer, command);
+    let mut kind = report.print(printer, command, take_first_panic());
 
     if let Some(cause) = printer.take_write_error() {
         let error = stdout_error(&cause);

@@ -48,11 +48,11 @@ impl Report for () {
 /// A type-erased [`Report`]. The `Serialize` bound rules out `dyn Report`.
 pub(crate) struct AnyReport(Box<PrintReport>);
 
-type PrintReport = dyn FnOnce(&Printer, &str) -> Option<ErrorKind>;
+type PrintReport = dyn FnOnce(&Printer, &str, Option<Diagnostic>) -> Option<ErrorKind>;
 
 impl AnyReport {
     pub(crate) fn new(report: impl Report + 'static) -> Self {
-        Self(Box::new(move |printer, command| printer.report(command, &report)))
+        Self(Box::new(move |printer, command, panic| printer.report(command, &report, panic)))
     }
 
     /// The report of a command that failed or was interrupted before it had a result.
@@ -64,8 +64,13 @@ impl AnyReport {
     }
 
     /// Prints the wrapped report with [`Printer::report`], and returns the most severe error kind.
-    pub(crate) fn print(self, printer: &Printer, command: &str) -> Option<ErrorKind> {
-        (self.0)(printer, command)
+    pub(crate) fn print(
+        self,
+        printer: &Printer,
+        command: &str,
+        panic: Option<Diagnostic>,
+    ) -> Option<ErrorKind> {
+        (self.0)(printer, command, panic)
     }
 }
 
@@ -87,10 +92,16 @@ impl Report for FailureReport {
 }
 
 impl Printer {
-    /// Prints the result and the errors of `command`, such as `cache gc`. Returns the kind of the
-    /// most severe error, or `None` for success.
-    pub(crate) fn report(&self, command: &str, report: &impl Report) -> Option<ErrorKind> {
-        let errors = report.errors();
+    /// Prints the result and the errors of `command`, such as `cache gc`. `panic` follows the
+    /// report's own errors. Returns the kind of the most severe error, or `None` for success.
+    pub(crate) fn report(
+        &self,
+        command: &str,
+        report: &impl Report,
+        panic: Option<Diagnostic>,
+    ) -> Option<ErrorKind> {
+        let mut errors = report.errors();
+        errors.extend(panic);
         let error_kind = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));
 
         if !report.replaces_changes() {
