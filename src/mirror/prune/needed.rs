@@ -56,9 +56,7 @@ impl PackagesToKeep {
 
             let named = &named_packages(group, &stored).await?;
             let mut requirements = needed.add(group, named, mirror, OfferedVersions::Listed).await;
-            if !module_errors(&requirements).is_empty()
-                || !requirements.modules.unselected.is_empty()
-            {
+            if !module_errors(&requirements).is_empty() {
                 // The files of a pruned version stay if a call matches nothing else.
                 requirements =
                     needed.add(group, named, mirror, OfferedVersions::ListedOrPruned).await;
@@ -170,15 +168,16 @@ fn unreadable_modules(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> 
     errors
 }
 
-/// Why the packages of modules were not available.
+/// Why modules got no version, or their packages were not available.
 fn module_errors(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
+    let unselected = requirements.modules.unselected.iter().map(|(_, error)| error.clone());
     let named = requirements.modules.outcomes.iter().filter_map(|outcome| outcome.error.clone());
     let called = requirements
         .calls
         .iter()
         .filter_map(|(root, call)| Some(root.error(VERB, call.package.error()?.clone())));
 
-    named.chain(called).collect()
+    unselected.chain(named).chain(called).collect()
 }
 
 fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {
@@ -189,4 +188,28 @@ fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {
     origins.policy = Arc::new(ReleasePolicy::new(context.policy().rules.without_age_limits()));
     origins.policy.hide_warnings();
     origins
+}
+
+#[cfg(test)]
+mod tests {
+    use provender_foundation::address::{ModuleRequest, Tool};
+    use provender_foundation::task::bug_error;
+    use provender_packages::provider::VersionLimit;
+
+    use super::*;
+    use crate::modules::ModuleMirrorRequirement;
+
+    /// After a panic, nobody knows which versions of the module are needed.
+    #[test]
+    fn module_without_a_selected_version_is_unreadable_unless_it_is_missing() {
+        let request = ModuleRequest::parse("acme/net/aws", Tool::Tofu).unwrap();
+        let module = ModuleMirrorRequirement::new(request, VersionLimit::Default);
+
+        let mut requirements = MirrorRequirements::default();
+        for error in [ErrorKind::NotFound.error("no version"), bug_error("in the list")] {
+            requirements.modules.unselected.push((module.clone(), error));
+        }
+
+        assert_eq!(unreadable_modules(&requirements), [bug_error("in the list")]);
+    }
 }
