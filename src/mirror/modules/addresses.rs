@@ -5,7 +5,7 @@ use futures_util::{StreamExt as _, stream};
 
 use provender_configuration::clear_parse_cache;
 use provender_foundation::diagnostic::{Classify, Diagnostic};
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{contain_panic, run_blocking};
 use provender_foundation::version::{LatestVersions, ModuleVersion};
 use provender_packages::module::{
     FetchedModulePackage, ModuleDownloadError, ModuleInstallError, ModuleJob, ModuleVisitor,
@@ -58,11 +58,12 @@ struct NamedModuleWalk<'w, 'r> {
 impl NamedModuleWalk<'_, '_> {
     async fn store(mut self, modules: &[ModuleMirrorRequirement], offline: OfflineVersions<'_>) {
         let jobs = self.run.options.jobs;
-        let selecting = stream::iter(modules).map(|module| self.select_versions(module, offline));
+        let selecting = stream::iter(modules)
+            .map(|module| contain_panic(self.select_versions(module, offline)));
         let selections: Vec<_> = selecting.buffered(jobs).collect().await;
 
         for (module, selection) in modules.iter().zip(selections) {
-            match selection {
+            match selection.unwrap_or_else(|panic| Err(panic.into())) {
                 Ok(SelectedModuleVersions::Versions(selected)) => {
                     self.store_in_batches(module, selected, offline).await;
                 }

@@ -93,3 +93,6 @@ impl ModuleMirrorRequirement {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use provender_foundation::address::Getter;
 use provender_foundation::diagnostic::Location;
 use provender_foundation::hash::{CommitId, PackageIdentity};
+use provender_foundation::task::contain_panic;
 use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModulePackage, ResolvedModuleJob,
     ScratchDir,
@@ -161,7 +162,8 @@ impl<'r> ModulePackages<'r> {
         let expected =
             ExpectedModule(calls.iter().filter_map(|call| call.job.locked.clone()).collect());
 
-        let (state, action) = match self.writer.store(&first.package, &expected).await {
+        let result = contain_panic(self.writer.store(&first.package, &expected)).await;
+        let (state, action) = match result.unwrap_or_else(|panic| Err(panic.into())) {
             Ok(Some(stored)) => {
                 let action = stored.action;
                 (PackageState::Present(Arc::new(stored)), action)

@@ -8,6 +8,7 @@ use tracing::Instrument;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Classify, ErrorKind};
+use provender_foundation::task::contain_panic;
 use provender_packages::provider::SourceError;
 use provender_packages::report::{Action, PackageOutcome, package_span};
 
@@ -28,7 +29,7 @@ impl ProviderMirrorRun<'_> {
         requested.sort_by_cached_key(|job| ranks.get(&job.id).copied());
 
         let preview = |job: PackageJob| async move {
-            let outcome = if job.state == FileState::Stray || self.is_intact(&job).await {
+            if job.state == FileState::Stray || self.is_intact(&job).await {
                 self.kept(&job.provider, job.id)
             } else if unlisted.contains(&job.id) {
                 // The version list lacks this platform. Only a request shows whether it was never
@@ -49,11 +50,16 @@ impl ProviderMirrorRun<'_> {
                 } else {
                     PackageOutcome::new(job.id, Action::WouldFetch, None, None)
                 }
-            };
-            self.report_or_defer(outcome);
+            }
         };
 
-        stream::iter(requested).for_each_concurrent(self.writer.options.jobs, preview).await;
+        let report = |job: PackageJob| async move {
+            let id = job.id.clone();
+            let failed = |panic| PackageOutcome::failed("mirror", id, panic);
+            self.report_or_defer(contain_panic(preview(job)).await.unwrap_or_else(failed));
+        };
+
+        stream::iter(requested).for_each_concurrent(self.writer.options.jobs, report).await;
     }
 
     async fn preview_download(&self, job: PackageJob) -> PackageOutcome {

@@ -75,3 +75,6 @@ pub struct MirrorProviderWriter<'a> {
     pub trust: &'a TrustPolicy,
     pub options: ProviderOptions,
 }
+
+#[cfg(test)]
+mod tests;

@@ -14,7 +14,7 @@ use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{contain_panic, run_blocking};
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
     CachedProviderFetcher, PlatformChoice, PreparedWork, ProviderRequirement, Resolution,
@@ -386,25 +386,29 @@ impl<'a> ProviderMirrorRun<'a> {
         jobs
     }
 
-    /// Downloads and stores the packages, the largest first.
+    /// Downloads and stores the packages, the largest first. A panic fails only its own package,
+    /// unless it occurs while a catalog is written.
     async fn store_jobs(&self, jobs: Vec<PackageJob>) {
         let prepare = |job: PackageJob| async move {
-            match self.writer.source.package_meta(&job.id).await {
-                Ok(meta) => {
+            let result = match contain_panic(self.writer.source.package_meta(&job.id)).await {
+                Ok(Ok(meta)) => {
                     let size = self.writer.downloader.estimated_size(&meta);
-                    PreparedWork::Work { size, work: (job, Box::new(meta)) }
+                    return PreparedWork::Work { size, work: (job, Box::new(meta)) };
                 }
-                Err(error) => {
-                    let result = Box::pin(self.without_source(&job, error)).await;
-                    let addition = self.report_job(&job, result);
-                    self.write_catalog_if_due(&job.provider, addition).await;
-                    PreparedWork::Done(())
+                Ok(Err(error)) => {
+                    contain_panic(Box::pin(self.without_source(&job, error))).await.flatten()
                 }
-            }
+                // A panic may have cut a check short, so it is no reason to accept the mirror's copy.
+                Err(panic) => Err(panic),
+            };
+
+            let addition = self.report_job(&job, result);
+            self.write_catalog_if_due(&job.provider, addition).await;
+            PreparedWork::Done(())
         };
 
         let work = |(job, meta): (PackageJob, Box<_>), slot| async move {
-            let result = self.store_package(&job, &meta, &slot).await;
+            let result = contain_panic(self.store_package(&job, &meta, &slot)).await.flatten();
             let addition = self.report_job(&job, result);
             self.write_catalog_if_due(&job.provider, addition).await;
         };

@@ -8,6 +8,7 @@ use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::task::contain_panic;
 use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_settings::{BlockedRelease, ReleaseRules};
@@ -83,7 +84,7 @@ pub struct Resolution {
 }
 
 /// Selects the packages for `requirements`, for up to `jobs` providers at once. Exact versions for
-/// listed platforms need no request.
+/// listed platforms need no request. A panic fails only its own provider.
 pub async fn resolve(
     source: &dyn PackageSource,
     requirements: &[ProviderRequirement],
@@ -98,9 +99,11 @@ pub async fn resolve(
 
     let parts = stream::iter(by_addr)
         .map(|(addr, requirements)| async move {
-            resolve_provider(source, addr, &requirements, platforms, prereleases)
-                .instrument(provider_span(addr))
-                .await
+            let resolving = resolve_provider(source, addr, &requirements, platforms, prereleases);
+            contain_panic(resolving).instrument(provider_span(addr)).await.unwrap_or_else(|panic| {
+                let error = panic.context(format!("cannot select the versions of `{addr}`"));
+                Resolution { failures: vec![error], ..Resolution::default() }
+            })
         })
         .buffered(jobs)
         .collect::<Vec<_>>()
