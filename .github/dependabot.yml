@@ -23,6 +23,8 @@ updates:
       - dependency-name: "aws-*"
       - dependency-name: object_store
       - dependency-name: parking_lot
+      # This one has to stay at the version that object_store uses.
+      - dependency-name: quick-xml
 
   # This covers the workflows and action.yml.
   - package-ecosystem: github-actions

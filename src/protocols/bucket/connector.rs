@@ -200,10 +200,13 @@ impl Service {
         }
 
         let body = String::from_utf8_lossy(&body);
-        if !has_valid_continuation_token(&body) {
-            return Err(too_large());
+        if !is_listing(url) {
+            return Ok(body.into_owned());
         }
-        Ok(if is_listing(url) { remove_directory_markers(&body) } else { body.into_owned() })
+
+        // Check the text that the library gets, because removing a marker can create a token.
+        let listing = remove_directory_markers(&body);
+        if has_valid_continuation_token(&listing) { Ok(listing) } else { Err(too_large()) }
     }
 }
 

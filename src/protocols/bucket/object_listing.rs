@@ -3,8 +3,25 @@
 //! The library reads the key `a/` as `a`. A hostile object could then pass for another one, and the
 //! directory markers that some programs create would look like files.
 
+use quick_xml::de::from_reader;
+use serde::Deserialize;
+
 /// The XML element of an object and its child with the key, for S3 and for Azure.
 const ENTRIES: [[&str; 2]; 2] = [["Contents", "Key"], ["Blob", "Name"]];
+
+/// A page of a listing from S3 or Google Cloud Storage.
+#[derive(Deserialize)]
+struct S3Page {
+    #[serde(rename = "NextContinuationToken")]
+    token: String,
+}
+
+/// A page of a listing from Azure.
+#[derive(Deserialize)]
+struct AzurePage {
+    #[serde(rename = "NextMarker")]
+    token: String,
+}
 
 /// Removes the objects whose keys end with a slash.
 pub(crate) fn remove_directory_markers(listing: &str) -> String {
@@ -23,13 +40,18 @@ pub(crate) fn remove_directory_markers(listing: &str) -> String {
 }
 
 /// Whether the token for the next page of `listing` is short enough. `object_store` panics if the
-/// token makes the URL too long.
+/// token makes the URL too long. A listing that cannot be parsed passes, since the library reports
+/// it.
 pub(crate) fn has_valid_continuation_token(listing: &str) -> bool {
     /// In bytes. The tokens of known stores are much shorter.
     const MAX_TOKEN_LEN: usize = 8192;
 
-    let tokens = ["NextContinuationToken", "NextMarker"].map(|name| split_element(listing, name));
-    tokens.iter().flatten().all(|(_, token, _)| token.len() <= MAX_TOKEN_LEN)
+    // Parse once for each protocol. The library ignores the other protocol's element, so an invalid
+    // one must not hide the token.
+    let s3 = from_reader(listing.as_bytes()).map(|page: S3Page| page.token);
+    let azure = from_reader(listing.as_bytes()).map(|page: AzurePage| page.token);
+
+    [s3, azure].iter().flatten().all(|token| token.len() <= MAX_TOKEN_LEN)
 }
 
 /// The text before, inside and after the first XML element with this name.
@@ -58,11 +80,45 @@ mod tests {
     }
 
     #[test]
-    fn overlong_continuation_token_is_invalid() {
-        let page = |length| format!("<L><NextMarker>{}</NextMarker></L>", "x".repeat(length));
-        assert!(
-            has_valid_continuation_token(&page(1000))
-                && !has_valid_continuation_token(&page(70_000))
-        );
+    fn long_token_is_invalid_however_it_is_written() {
+        let spellings = [
+            "<NAME>TOKEN</NAME>",
+            "<NAME >TOKEN</NAME\n>",
+            "<NAME a='b'>TOKEN</NAME>",
+            "<s3:NAME xmlns:s3='urn:s3'>TOKEN</s3:NAME>",
+            "<NAME><![CDATA[</NAME>TOKEN]]></NAME>",
+            "<NAME>a<!-- </NAME> -->TOKEN</NAME>",
+            "<!-- <NAME>a</NAME> --><NAME>TOKEN</NAME>",
+            "<Owner><NAME>a</NAME></Owner><NAME>TOKEN</NAME>",
+            "<OTHER><a/></OTHER><OTHER/><NAME>TOKEN</NAME>",
+        ];
+        let names = ["NextContinuationToken", "NextMarker"];
+
+        for spelling in spellings {
+            for [name, other] in [names, [names[1], names[0]]] {
+                let spelling = spelling.replace("NAME", name).replace("OTHER", other);
+                let page = |len| format!("<L>{}</L>", spelling.replace("TOKEN", &"x".repeat(len)));
+
+                assert!(has_valid_continuation_token(&page(1000)), "{spelling}");
+                assert!(!has_valid_continuation_token(&page(70_000)), "{spelling}");
+            }
+        }
+    }
+
+    #[test]
+    fn listing_without_a_long_token_is_valid() {
+        let long = "x".repeat(70_000);
+
+        for listing in [
+            String::new(),
+            "<L><NextMarker/></L>".to_owned(),
+            format!("<L><NextMarker>{long}"),
+            format!("<L><!-- <NextMarker>{long}</NextMarker> --></L>"),
+            format!("<L><Key>NextMarker</Key><Key>{long}</Key><Key>NextMarker</Key></L>"),
+            // A blob's metadata has an element for each name that the user has chosen.
+            format!("<L><Blob><Metadata><NextMarker>{long}</NextMarker></Metadata></Blob></L>"),
+        ] {
+            assert!(has_valid_continuation_token(&listing), "{listing:.60}");
+        }
     }
 }

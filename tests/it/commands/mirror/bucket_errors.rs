@@ -59,6 +59,27 @@ fn bucket_in_another_region_is_explained() {
 }
 
 #[test]
+fn listing_with_a_long_token_is_refused() {
+    let (fixture, bucket) = with_empty_bucket(["1.0.0"]);
+    let token = "x".repeat(70_000);
+    let marker = "<Contents><Key>dir/</Key></Contents>";
+
+    // The second tag has the token's name only after the directory marker is removed.
+    for tag in ["<NextContinuationToken >", &format!("<NextContinuation{marker}Token>")] {
+        let listing =
+            format!("<ListBucketResult>{tag}{token}</NextContinuationToken></ListBucketResult>");
+        bucket.server.intercept(move |request| {
+            request.line().contains("list-type").then(|| Reply::body(listing.clone()))
+        });
+
+        let refused = fixture.run(["mirror", "list", "--mirror", &bucket.url("mirror")]);
+        let refused = refused.expect_code(exit_code::REMOTE);
+        assert!(refused.stderr.contains("sends more than the allowed"), "{refused}");
+        assert!(!refused.stderr.contains("this is a bug"), "{refused}");
+    }
+}
+
+#[test]
 fn errors_of_google_and_azure_are_explained() {
     let (mut fixture, _bucket) = with_empty_bucket(["1.0.0"]);
     let server = TestServer::empty();
