@@ -3,7 +3,10 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use globset::{GlobBuilder, GlobMatcher};
+use regex::bytes::Regex;
+
+use crate::address::glob::compile_glob;
+use crate::fs::to_slash_string;
 
 /// A glob for directories. `examples` matches a name at any depth, `modules/*` a path from the
 /// pattern's base directory. `modules/**` also matches `modules` itself.
@@ -13,9 +16,9 @@ pub struct DirPattern {
     text: String,
     /// The compiled glob. Matching takes linear time, which matters because the pattern and the
     /// path may be an attacker's.
-    pattern: GlobMatcher,
+    pattern: Regex,
     /// Matches the directory itself, if the pattern ends with `/**`.
-    dir_matcher: Option<GlobMatcher>,
+    dir_matcher: Option<Regex>,
     /// The path from the pattern's base directory to the directory that is searched.
     search_dir: PathBuf,
 }
@@ -31,15 +34,11 @@ impl DirPattern {
         }
 
         let path = if path.contains('/') { path.to_owned() } else { format!("**/{path}") };
-        let pattern = |text| {
-            let glob = GlobBuilder::new(text).literal_separator(true).build();
-            glob.map(|glob| glob.compile_matcher()).map_err(|error| error.kind().to_string())
-        };
 
         Ok(Self {
             text: text.to_owned(),
-            pattern: pattern(&path)?,
-            dir_matcher: path.strip_suffix("/**").map(pattern).transpose()?,
+            pattern: compile_glob(&path)?,
+            dir_matcher: path.strip_suffix("/**").map(compile_glob).transpose()?,
             search_dir: PathBuf::new(),
         })
     }
@@ -58,8 +57,8 @@ impl DirPattern {
 
     /// Whether this pattern matches a directory, given relative to the one that is searched.
     pub fn matches(&self, relative: &Path) -> bool {
-        let path = self.search_dir.join(relative);
-        let is_match = |pattern: &GlobMatcher| pattern.is_match(&path);
+        let path = to_slash_string(&self.search_dir.join(relative));
+        let is_match = |pattern: &Regex| pattern.is_match(path.as_bytes());
         is_match(&self.pattern) || self.dir_matcher.as_ref().is_some_and(is_match)
     }
 }
@@ -96,6 +95,8 @@ mod tests {
             ("modules/**", "modules/net/inner", true),
             ("modules/**", "a/modules", false),
             ("**/modules/**", "a/modules/net/inner", true),
+            ("examples", "a\nb/examples", true),
+            ("b\u{fc}ro*", "a/b\u{fc}ros", true),
         ] {
             let pattern = DirPattern::parse(pattern).unwrap();
             assert_eq!(pattern.matches(Path::new(path)), matches, "{pattern:?} {path}");
@@ -103,6 +104,17 @@ mod tests {
 
         for invalid in ["a[", "", "./", "/"] {
             assert!(DirPattern::parse(invalid).is_err(), "{invalid}");
+        }
+    }
+
+    #[test]
+    fn too_complex_pattern_is_invalid() {
+        let nested = |depth| "{a,b".repeat(depth) + &"}".repeat(depth);
+        assert!(DirPattern::parse(&nested(10)).unwrap().matches(Path::new("bba")));
+
+        for text in [nested(100), nested(100) + "/**", "a".repeat(500_000) + "/**"] {
+            let error = DirPattern::parse(&text).unwrap_err();
+            assert_eq!(error, "it is too large or nested too deeply");
         }
     }
 

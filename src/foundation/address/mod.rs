@@ -14,6 +14,7 @@
 mod archive_name;
 mod dir_pattern;
 mod git_name;
+mod glob;
 mod go_url;
 mod hostname;
 mod idn;

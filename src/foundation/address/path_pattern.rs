@@ -5,10 +5,11 @@
 //! read in different ways is ambiguous: only `**` and a pattern for its whole host are certain to
 //! match it.
 
-use globset::{GlobBuilder, GlobMatcher};
 use percent_encoding::percent_decode_str;
+use regex::bytes::Regex;
 use url::{Host, Url};
 
+use crate::address::glob::compile_glob;
 use crate::address::go_url::split_query;
 use crate::address::module::{Getter, short_repository, split_forced_getter};
 use crate::address::organisation::organisation_segments;
@@ -32,7 +33,11 @@ const SHORTHAND_HOSTS: [&str; 2] = ["github.com/", "bitbucket.org/"];
 /// A glob for `HOST/PATH`, in which `*` stays within one part and `**` stands for any number of
 /// parts.
 #[derive(Debug, Clone)]
-pub struct PathPattern(GlobMatcher);
+pub struct PathPattern {
+    /// The text of the glob, in the form of [`package_name`].
+    glob: String,
+    matcher: Regex,
+}
 
 impl PathPattern {
     /// Whether `text` is meant as a path pattern, and not as the address of a provider or of a
@@ -63,22 +68,23 @@ impl PathPattern {
         }
 
         let name = package_name(text).ok_or("expected `HOST/PATH`, or a URL")?;
-        let name = if name.ends_with("**") { name } else { name + "/" };
+        let glob = if name.ends_with("**") { name } else { name + "/" };
 
-        let glob = GlobBuilder::new(&name).literal_separator(true).build();
-        Ok(Self(glob.map_err(|error| error.kind().to_string())?.compile_matcher()))
+        Ok(Self { matcher: compile_glob(&glob)?, glob })
     }
 
     /// Whether the pattern matches `package`: a source without its subdirectory, or an address with
     /// its host.
     pub fn matches(&self, package: &str) -> bool {
         if let Some(name) = package_name(package) {
-            return self.0.is_match(name + "/");
+            return self.matcher.is_match((name + "/").as_bytes());
         }
 
         // Whatever an ambiguous path leads to, it is on that host.
         match package_host(package) {
-            Some(host) if self.covers_whole_hosts() => self.0.is_match(host + "/"),
+            Some(host) if self.covers_whole_hosts() => {
+                self.matcher.is_match((host + "/").as_bytes())
+            }
             Some(_) | None => self.matches_everything(),
         }
     }
@@ -90,22 +96,22 @@ impl PathPattern {
             return self.matches(package);
         }
 
-        let hosts = self.0.glob().glob().split('/').next().unwrap_or_default();
+        let hosts = self.glob.split('/').next().unwrap_or_default();
 
-        match (package_host(package), GlobBuilder::new(hosts).build()) {
-            (Some(host), Ok(hosts)) => hosts.compile_matcher().is_match(host),
+        match (package_host(package), compile_glob(hosts)) {
+            (Some(host), Ok(hosts)) => hosts.is_match(host.as_bytes()),
             (None, _) | (_, Err(_)) => true,
         }
     }
 
     /// Whether the pattern is `**`.
     pub fn matches_everything(&self) -> bool {
-        self.0.glob().glob() == "**"
+        self.glob == "**"
     }
 
     /// Whether the pattern is `HOST/**`, with or without wildcards in the host.
     fn covers_whole_hosts(&self) -> bool {
-        self.0.glob().glob().split_once('/').is_some_and(|(_, path)| path == "**")
+        self.glob.split_once('/').is_some_and(|(_, path)| path == "**")
     }
 
     /// Whether programs may read the address of `package` in different ways.
@@ -126,7 +132,7 @@ impl PathPattern {
 
 impl PartialEq for PathPattern {
     fn eq(&self, other: &Self) -> bool {
-        self.0.glob() == other.0.glob()
+        self.glob == other.glob
     }
 }
 
@@ -411,6 +417,19 @@ mod tests {
             let may_match = PathPattern::parse(pattern).unwrap().may_match(package);
             assert_eq!(may_match, expected, "{pattern} {package}");
         }
+    }
+
+    #[test]
+    fn too_deeply_nested_pattern_is_invalid() {
+        let nested = |depth| format!("h.test/{}{}/**", "{a,b".repeat(depth), "}".repeat(depth));
+        assert!(matches(&nested(10), "https://h.test/bba/m.zip"));
+
+        let error = PathPattern::parse(&nested(100)).unwrap_err();
+        assert_eq!(error, "it is too large or nested too deeply");
+
+        // A hint tries the source of a third party as a pattern.
+        let package = format!("https://{}", nested(100).replace("**", "m.zip"));
+        assert_eq!(PathPattern::suggest(&package).as_deref(), Some("h.test/**"));
     }
 
     #[test]
