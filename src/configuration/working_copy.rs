@@ -54,7 +54,8 @@ impl DownloadedSource {
         Some(Self { dir: dir.to_owned() })
     }
 
-    /// Whether `--source` or `--source-map` has replaced the unit's own `source`.
+    /// Whether Terragrunt has downloaded another address than the unit's own `source`, usually
+    /// because of `--source` or `--source-map`.
     ///
     /// Terragrunt does not tell the tool about these options. But the directory is named by the
     /// hash of the URL, and the version file has the hash of the query. Blocks the thread.

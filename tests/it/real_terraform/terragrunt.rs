@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use provender_test_support::archive::{ArchiveEntry, zip};
-use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
 use provender_test_support::fixtures::real_tool::{
     RealToolFixture, configuration, portable_provider,
 };
@@ -196,7 +196,10 @@ fn stack_runs_the_locked_versions_after_each_step() {
     assert_is_stopped(&live.exec(UNIT, "--no-auto-init -- plan"));
 
     let replaced = live.exec(UNIT, &format!("--source {} -- init", live.source("module", "v3")));
-    assert!(replaced.expect_code(0).stderr.contains("not compared"));
+    let note = "Terragrunt has downloaded another address than the unit's source, \
+        so the download is not compared with the module lock; the usual cause is `--source`";
+    assert!(replaced.stderr.contains(note), "{replaced}");
+    replaced.expect_code(0);
 
     lock(&["--upgrade"]);
     live.generate("v2");
@@ -275,6 +278,11 @@ fn warning_names_a_wrong_download_unless_a_commit_rules_that_out() {
     let outcome = live.exec("unit", "-- init").expect_code(0);
     assert!(outcome.stderr.contains("a hook or a plan may have done this"), "{outcome}");
     assert!(!outcome.stderr.contains(OTHER_CODE), "{outcome}");
+
+    // A run over many units has to say which one it means.
+    let outcome = live.base.provender(&["verify", "-r"]);
+    let warning = format!("differs from the module lock `unit/{MODULE_LOCK}`");
+    assert!(outcome.stderr.contains(&warning), "{outcome}");
 }
 
 #[test]

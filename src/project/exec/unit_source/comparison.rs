@@ -343,7 +343,8 @@ impl UnitSourceVerifier<'_> {
                 ", or Terragrunt may have downloaded other code"
             };
             tracing::warn!(
-                "the unit's source differs from the module lock: {named}; {writer} may have done this{other_cause}; to get the locked files, {UPDATE_HINT}"
+                "the unit's source differs from the module lock `{}`: {named}; {writer} may have done this{other_cause}; to get the locked files, {UPDATE_HINT}",
+                self.unit.lock_files.modules.current.user_display()
             );
         }
 

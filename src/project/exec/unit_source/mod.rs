@@ -73,7 +73,7 @@ pub(super) async fn check_unit_source(
     };
 
     if downloaded.is_replaced(download, &call.source) {
-        context.note("note: `--source` or `--source-map` replaces the unit's source, so it is not compared with the module lock");
+        context.note("note: Terragrunt has downloaded another address than the unit's source, so the download is not compared with the module lock; the usual cause is `--source` or `--source-map`");
     } else if let Some(locked) = locked {
         compare(call, locked).await?;
     } else if lock.calls.contains_key(&call.key) {
