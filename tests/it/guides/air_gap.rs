@@ -105,7 +105,7 @@ impl<'a> AirGapFixture<'a> {
     }
 
     fn use_mirror(&mut self) {
-        let [install, init, exec, serve] = self.page.steps("Use it");
+        let [exec, install, init, serve] = self.page.steps("Use it");
         self.client(&self.inside).follow_all(&[install, init]);
         self.client(&self.inside).follow(&exec);
         example::init_through_server(&self.inside, &self.inside.serve(&serve), PROD);
@@ -249,7 +249,7 @@ fn init_works_before_and_after_the_apply_that_removes_a_provider() {
 
     let network = Network::start();
     let mut fixture = AirGapFixture::new(&network, &tool);
-    let [install, init, exec, _serve] = fixture.page.steps("Use it");
+    let [exec, install, init, _serve] = fixture.page.steps("Use it");
     let initialize = || {
         fixture.client(&fixture.inside).follow(&exec);
 
