@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::{bug_error, panic_message};
 
-/// The location and message of the first panic in this process, on any thread, until it is reported.
+/// The location and message of the first panic on any thread, until it is reported.
 static FIRST_PANIC: Mutex<Option<String>> = Mutex::new(None);
 
 /// Runs `work`. Returns an error if any thread panicked in the meantime.

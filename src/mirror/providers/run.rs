@@ -398,7 +398,7 @@ impl<'a> ProviderMirrorRun<'a> {
                 Ok(Err(error)) => {
                     contain_panic(Box::pin(self.without_source(&job, error))).await.flatten()
                 }
-                // A panic may have cut a check short, so it is no reason to accept the mirror's copy.
+                // The panic may have cut a check short, so do not fall back to the mirror's copy.
                 Err(panic) => Err(panic),
             };
 
