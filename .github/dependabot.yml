@@ -17,12 +17,7 @@ updates:
         update-types: [minor, patch]
       breaking-crates:
         update-types: [major]
-    # The newer versions of these need a newer Rust than `rust-version`, which Dependabot does not consider.
-    # The weekly job `advisories` still covers them.
     ignore:
-      - dependency-name: "aws-*"
-      - dependency-name: object_store
-      - dependency-name: parking_lot
       # This one has to stay at the version that object_store uses.
       - dependency-name: quick-xml
 

@@ -54,8 +54,7 @@ pub(super) enum AwsLogin {
 }
 
 impl AwsLogin {
-    /// The login of a container. `object_store` would ignore a full URI without a token file, and
-    /// panic for a token that it cannot send.
+    /// The login of a container. `object_store` would ignore a full URI without a token file.
     ///
     /// `None` if the environment has a key or a web identity, which take precedence.
     pub(super) fn for_container(environment: &Environment) -> Option<Self> {
@@ -165,7 +164,7 @@ impl SdkCredentials {
         let credentials =
             tokio::time::timeout(LOGIN_TIMEOUT, provider.provide_credentials()).await??;
 
-        // `object_store` panics if the key id or the session token is not a valid header value.
+        // The key id and the session token become header values. Name the profile if they cannot.
         let values = [credentials.access_key_id(), credentials.session_token().unwrap_or_default()];
         if !values.concat().bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err("its key has characters that are not allowed in it".into());

@@ -225,7 +225,7 @@ pub(crate) fn is_bucket_name(text: &str) -> bool {
 }
 
 /// Whether `labels` has only letters, digits, `.`, `_` and `-`, and a host name may start with it.
-/// The library panics on a URL that does not parse, such as one with invalid Punycode.
+/// The library cannot use a URL that does not parse, such as one with invalid Punycode.
 pub(super) fn fits_in_host(labels: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     labels.bytes().all(is_allowed) && Host::parse(&format!("{labels}.example")).is_ok()
@@ -290,8 +290,8 @@ impl BucketLocation {
     }
 }
 
-/// Refuses values that would make the library panic: an endpoint that is not a URL, a region that
-/// does not fit into one, or a key that is not a valid header value.
+/// Refuses values that the library cannot use, and names their variable: an endpoint that is not a
+/// URL, a region that does not fit into one, or a key that is not a valid header value.
 fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     /// Endpoint variables that [`environment`] does not list.
     const ENDPOINT_VARIABLES: [&str; 4] = [

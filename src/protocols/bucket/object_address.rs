@@ -60,7 +60,7 @@ impl ObjectAddress {
     /// Fails if the URL is too long, lacks a bucket or path, or has an invalid region or
     /// generation.
     pub fn parse(getter: &Getter, url: &Url) -> Result<Self, Diagnostic> {
-        // The library panics if an address is too long for a request.
+        // The library cannot make a request from a longer address.
         if url.as_str().len() > MAX_URL_LEN {
             return Err(
                 ErrorKind::Local.error(format!("its address has more than {MAX_URL_LEN} bytes"))

@@ -39,8 +39,8 @@ pub(crate) fn remove_directory_markers(listing: &str) -> String {
     })
 }
 
-/// Whether the token for the next page of `listing` is short enough. `object_store` panics if the
-/// token makes the URL too long. A listing that cannot be parsed passes, since the library reports
+/// Whether the token for the next page of `listing` is short enough for the URL in which
+/// `object_store` sends it back. A listing that cannot be parsed passes, since the library reports
 /// it.
 pub(crate) fn has_valid_continuation_token(listing: &str) -> bool {
     /// In bytes. The tokens of known stores are much shorter.
