@@ -17,10 +17,10 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     let unit = match &text[digits.len()..] {
         "ms" => Duration::from_millis(1),
         "s" => Duration::from_secs(1),
-        "m" => Duration::from_secs(60),
-        "h" => Duration::from_secs(60 * 60),
-        "d" => Duration::from_secs(24 * 60 * 60),
-        "w" => Duration::from_secs(7 * 24 * 60 * 60),
+        "m" => Duration::from_mins(1),
+        "h" => Duration::from_hours(1),
+        "d" => Duration::from_hours(24),
+        "w" => Duration::from_hours(7 * 24),
         _ => return Err(invalid()),
     };
 

@@ -9,10 +9,10 @@ use std::{fmt, thread};
 use super::filter::Filters;
 
 /// Longer than any program under test runs.
-const EXIT_TIMEOUT: Duration = Duration::from_secs(180);
+const EXIT_TIMEOUT: Duration = Duration::from_mins(3);
 
 /// How long a test waits for an event, such as a request or a line of output.
-pub const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
+pub const WAIT_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// How a program ended. It displays as one block for `insta::assert_snapshot!`, the same in every
 /// run.

@@ -26,7 +26,7 @@ use crate::output::terminal::{stderr_width, stdout_width};
 use crate::output::wrap::{message_lines, wrap};
 
 /// How long a repeated warning is suppressed. A server runs for months, so it must warn again.
-const WARNING_INTERVAL: Duration = Duration::from_secs(10 * 60);
+const WARNING_INTERVAL: Duration = Duration::from_mins(10);
 const MAX_REMEMBERED_WARNINGS: usize = 1000;
 
 const DETAIL_INDENT: &str = "  ";

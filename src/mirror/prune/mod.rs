@@ -31,7 +31,7 @@ use crate::{
     existing_mirror,
 };
 
-const DEFAULT_UNUSED_FOR: Duration = Duration::from_secs(90 * 24 * 60 * 60);
+const DEFAULT_UNUSED_FOR: Duration = Duration::from_hours(90 * 24);
 
 /// Which mirror `mirror prune` cleans up, and what it must keep.
 pub struct PruneRequest<'a> {

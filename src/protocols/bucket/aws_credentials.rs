@@ -33,10 +33,10 @@ use crate::http::{Client, HttpError, SpecifiedBy};
 
 /// The time limit for getting credentials. It is long because a `credential_process` may wait for
 /// the user.
-const LOGIN_TIMEOUT: Duration = Duration::from_secs(300);
+const LOGIN_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Credentials are renewed this long before they expire.
-const EXPIRY_MARGIN: Duration = Duration::from_secs(120);
+const EXPIRY_MARGIN: Duration = Duration::from_mins(2);
 
 /// The credentials by profile, or `None` for the container, and by whether they may come from a
 /// metadata endpoint. All buckets share them, so that a `credential_process` does not ask the user

@@ -46,7 +46,7 @@ const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
 const LIFETIME_SECONDS: u64 = 3600;
 
 /// A token is renewed this long before it expires.
-const EXPIRY_MARGIN: Duration = Duration::from_secs(120);
+const EXPIRY_MARGIN: Duration = Duration::from_mins(2);
 
 /// Where the services of Google and of CI systems explain an error, as JSON pointers.
 const ERROR_FIELDS: [&str; 4] = ["/error_description", "/error/message", "/error", "/message"];

@@ -356,7 +356,7 @@ fn check_web_identity(environment: &Environment) -> Result<(), Diagnostic> {
 
 /// Few retries, so that an unreachable server is reported after a few seconds.
 fn retry_config() -> RetryConfig {
-    RetryConfig { max_retries: 4, retry_timeout: Duration::from_secs(60), ..RetryConfig::default() }
+    RetryConfig { max_retries: 4, retry_timeout: Duration::from_mins(1), ..RetryConfig::default() }
 }
 
 #[cfg(test)]

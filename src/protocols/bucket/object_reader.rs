@@ -29,7 +29,7 @@ use crate::http::Client;
 
 /// The time limit for a whole listing. Without it, a server could prolong the listing by sending
 /// one object per page.
-const LIST_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+const LIST_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// A client for the object or directory at one [`ObjectAddress`].
 pub struct ObjectReader {

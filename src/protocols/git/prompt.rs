@@ -18,7 +18,7 @@ use crate::git::error::GitError;
 use crate::git::stderr::Stderr;
 
 /// How long the user may take to log in.
-pub(super) const PROMPT_TIMEOUT: Duration = Duration::from_secs(600);
+pub(super) const PROMPT_TIMEOUT: Duration = Duration::from_mins(10);
 /// If a credential helper has printed something and still runs after this time, it is assumed to
 /// wait for the user.
 const MAX_UNSEEN_MESSAGE: Duration = Duration::from_secs(2);

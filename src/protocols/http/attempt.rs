@@ -36,7 +36,7 @@ pub(crate) struct OutgoingRequest<'a> {
 /// The slowest upload rate that the timeouts allow for.
 pub(crate) const MIN_UPLOAD_BYTES_PER_SEC: u64 = 32 << 10;
 /// The timeout of an upload whose caller watches its progress.
-const MAX_MONITORED_UPLOAD: Duration = Duration::from_secs(24 * 3600);
+const MAX_MONITORED_UPLOAD: Duration = Duration::from_hours(24);
 
 impl<'a> OutgoingRequest<'a> {
     pub(crate) fn get(

@@ -15,9 +15,9 @@ use crate::capacity::eviction::{SpaceRequest, free_space, review};
 use crate::state::ServerState;
 
 const MIN_PAUSE: Duration = Duration::from_secs(1);
-const MAX_PAUSE: Duration = Duration::from_secs(300);
+const MAX_PAUSE: Duration = Duration::from_mins(5);
 /// How often all catalogs are checked for work that a killed server left unfinished.
-const FULL_CHECK_INTERVAL: Duration = Duration::from_secs(24 * 3600);
+const FULL_CHECK_INTERVAL: Duration = Duration::from_hours(24);
 
 /// Runs the maintenance loop until `stop` becomes true. A running eviction is finished first.
 pub(crate) async fn maintain(state: Arc<ServerState>, mut stop: watch::Receiver<bool>) {

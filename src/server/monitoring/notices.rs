@@ -22,7 +22,7 @@ const MAX_LOGGED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
 /// How many versions or tags one line names.
 const MAX_NAMES: usize = 10;
 /// How long repeats of a log line are suppressed.
-const LOG_INTERVAL: Duration = Duration::from_secs(3600);
+const LOG_INTERVAL: Duration = Duration::from_hours(1);
 
 /// A problem with a package. Clients may read notices, so they contain no upstream or storage URL.
 #[derive(Debug, Clone, PartialEq, Eq)]

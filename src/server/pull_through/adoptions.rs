@@ -10,7 +10,7 @@ use provender_mirror::Mirror;
 use crate::pull_through::cache::ResponseCache;
 
 /// How often the files of a provider are compared with its catalog.
-const INTERVAL: Duration = Duration::from_secs(60);
+const INTERVAL: Duration = Duration::from_mins(1);
 /// How long a request waits for the adoption, which then continues in the background.
 const MAX_WAIT: Duration = Duration::from_secs(2);
 

@@ -112,7 +112,7 @@ mod tests {
 
     #[tokio::test]
     async fn size_is_limited_and_unknown_names_are_not_kept() {
-        let cache = ResponseCache::<usize, usize>::new(Duration::from_secs(3600));
+        let cache = ResponseCache::<usize, usize>::new(Duration::from_hours(1));
         assert!(cache.get(0, Box::pin(async { Err(RequestError::not_found()) })).await.is_err());
         assert!(cache.entries.lock().is_empty());
 

@@ -28,7 +28,7 @@ use crate::state::ServerState;
 const MAX_FETCHES: usize = 8;
 /// The timeout for listing an origin's refs. Clients share the request, so one that hangs would
 /// hide that the origin has recovered.
-const REFS_TIMEOUT: Duration = Duration::from_secs(60);
+const REFS_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The running fetches from git hosts, which concurrent requests share.
 #[derive(Debug)]

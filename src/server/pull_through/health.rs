@@ -62,8 +62,8 @@ impl RequestKind {
     /// How long this kind of request counts as failing after a failure, unless a success follows.
     fn failure_period(self) -> Duration {
         match self {
-            Self::List | Self::Details => Duration::from_secs(60),
-            Self::Download => Duration::from_secs(300),
+            Self::List | Self::Details => Duration::from_mins(1),
+            Self::Download => Duration::from_mins(5),
         }
     }
 }

@@ -26,9 +26,9 @@ const SLOW_RESPONSE: Duration = Duration::from_secs(6);
 const PROBE_INTERVAL: Duration = Duration::from_secs(15);
 
 /// How long the page shows a failed download.
-const FAILURE_PERIOD: Duration = Duration::from_secs(3600);
+const FAILURE_PERIOD: Duration = Duration::from_hours(1);
 /// How long the page shows a refused package.
-const REFUSAL_PERIOD: Duration = Duration::from_secs(7 * 24 * 3600);
+const REFUSAL_PERIOD: Duration = Duration::from_hours(7 * 24);
 
 const OPEN_PACKAGE_HINT: &str = "`--allow-host` and `--upstream` do not apply to open packages; add one from a private location with `provender mirror`";
 

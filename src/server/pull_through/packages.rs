@@ -350,7 +350,7 @@ mod tests {
 
             let path = target.path().to_owned();
             run_blocking(move || std::fs::write(path, "late")).await.unwrap();
-            tokio::time::timeout(Duration::from_secs(60), next).await
+            tokio::time::timeout(Duration::from_mins(1), next).await
         });
 
         let (chunk, _) = next.expect("the client wakes up").unwrap().unwrap();

@@ -54,7 +54,7 @@ use crate::sign_in::issuer::Grant;
 use crate::state::ServerState;
 
 /// How long a user may take on the issuer's pages.
-const LOGIN_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+const LOGIN_TIMEOUT: Duration = Duration::from_mins(30);
 
 /// The options for sign-in, without the secrets.
 #[derive(Debug, Clone)]

@@ -22,7 +22,7 @@ use crate::sign_in::jwt::{TokenPurpose, expiry};
 use crate::sign_in::{LoginClient, PendingLogin, SignIn, SignInError, User};
 
 /// How long an authorization code is valid: the maximum that RFC 6749, 4.1.2 recommends.
-const CODE_LIFETIME: Duration = Duration::from_secs(10 * 60);
+const CODE_LIFETIME: Duration = Duration::from_mins(10);
 /// The length of a PKCE challenge, which is a SHA-256 digest in base64url.
 const CHALLENGE_LEN: usize = 43;
 const MAX_STATE_LEN: usize = 512;

@@ -23,7 +23,7 @@ use crate::startup::exposure::check_exposure;
 use crate::startup::request::ServeRequest;
 use crate::upload::PublishingOptions;
 
-const DEFAULT_LIST_TTL: Duration = Duration::from_secs(5 * 60);
+const DEFAULT_LIST_TTL: Duration = Duration::from_mins(5);
 
 /// Opens the mirror, and reads the files that `request` names.
 pub(super) async fn resolve_options(

@@ -156,7 +156,7 @@ fn host_blocks_serve_the_publishers_signatures() {
 
 #[test]
 fn init_prints_what_is_held_back_and_denied() {
-    let day = std::time::Duration::from_secs(24 * 60 * 60);
+    let day = std::time::Duration::from_hours(24);
     for tool in terraform::all() {
         let versions = [("1.0.0", 30), ("1.1.0", 20), ("1.2.0", 1)];
         let net = versions.iter().fold(portable_provider("acme/net"), |net, (version, age)| {

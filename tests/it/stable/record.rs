@@ -14,7 +14,7 @@ use provender_test_support::{
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-const RELEASE_AGE: Duration = Duration::from_secs(3 * 365 * 86_400);
+const RELEASE_AGE: Duration = Duration::from_hours(1095 * 24);
 
 const PROJECT_FILE: &str = r#"tool      = "terraform"
 platforms = ["linux_amd64"]

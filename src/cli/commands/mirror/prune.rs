@@ -14,7 +14,7 @@ use crate::commands::mirror::args::{TargetArgs, update_mode};
 use crate::output::{confirm_prune, is_interactive};
 use crate::session::{CommandOptions, Session};
 
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+const DAY: Duration = Duration::from_hours(24);
 
 #[derive(Debug, Args)]
 #[command(

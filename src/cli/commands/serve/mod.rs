@@ -77,7 +77,7 @@ pub(crate) struct ServeArgs {
 
 impl ServeArgs {
     /// How long running downloads may take after a signal.
-    pub(crate) const DRAIN_TIMEOUT: Duration = Duration::from_secs(300);
+    pub(crate) const DRAIN_TIMEOUT: Duration = Duration::from_mins(5);
 
     /// Serves until a signal arrives.
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<(), Diagnostic> {

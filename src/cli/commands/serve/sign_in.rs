@@ -8,7 +8,7 @@ use clap::Args;
 use provender_server::{BaseUrl, RequiredClaim, SignInOptions};
 use provender_settings::parse_duration;
 
-const DEFAULT_LOGIN_TTL: Duration = Duration::from_secs(24 * 60 * 60);
+const DEFAULT_LOGIN_TTL: Duration = Duration::from_hours(24);
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Sign-in")]

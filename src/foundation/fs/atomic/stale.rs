@@ -14,10 +14,10 @@ use crate::fs::tree::directory::{TempDir, remove_dir_all};
 use crate::fs::tree::list::file_names;
 
 /// Partial downloads are kept for this long.
-const PARTIAL_MAX_AGE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+const PARTIAL_MAX_AGE: Duration = Duration::from_hours(7 * 24);
 
 /// If a temporary file cannot be locked, it counts as abandoned after this time.
-const UNLOCKED_MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
+const UNLOCKED_MAX_AGE: Duration = Duration::from_hours(24);
 
 impl TempDir {
     /// Like [`Self::create_private_in`], and removes the temporary files that killed runs left in

@@ -35,7 +35,7 @@ use crate::provider::tolerate_cache_error;
 
 /// How long to wait for another process that downloads the same module. That process may be stopped
 /// or wait for a password, and a second download does no harm.
-const MAX_DOWNLOAD_WAIT: Duration = Duration::from_secs(60);
+const MAX_DOWNLOAD_WAIT: Duration = Duration::from_mins(1);
 const ANNOUNCE_WAIT_AFTER: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 

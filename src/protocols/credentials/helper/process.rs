@@ -17,7 +17,7 @@ use provender_foundation::process::{ProcessTree, acquire_terminal, has_controlli
 const MAX_OUTPUT_SIZE: u64 = 1 << 20;
 /// The time limit for one run of a helper. It is long because the helper may wait for the user to
 /// unlock a keyring.
-const HELPER_TIMEOUT: Duration = Duration::from_secs(300);
+const HELPER_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The exit status and output of a helper. `stdout` may contain a secret.
 #[derive(Debug)]

@@ -225,7 +225,7 @@ mod tests {
         let limiters = HostRateLimiters::default();
         let limiter_for = |url: &str| limiters.for_url(&url.parse().unwrap());
 
-        limiter_for("https://example.com/a").record_rate_limit(Duration::from_secs(60));
+        limiter_for("https://example.com/a").record_rate_limit(Duration::from_mins(1));
 
         assert!(acquire_now(&limiter_for("https://example.com:443/b")).is_none());
         assert!(acquire_now(&limiter_for("https://example.com:8443/a")).is_some());

@@ -203,8 +203,8 @@ async fn read_request(stream: &mut (impl AsyncRead + Unpin)) -> Option<String> {
 /// Options with timeouts that even a busy machine does not reach.
 pub(super) fn options() -> ClientOptions {
     ClientOptions {
-        connect_timeout: Duration::from_secs(60),
-        stall_timeout: Duration::from_secs(60),
+        connect_timeout: Duration::from_mins(1),
+        stall_timeout: Duration::from_mins(1),
         request_timeout: None,
         ..ClientOptions::default()
     }

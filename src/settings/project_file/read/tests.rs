@@ -39,7 +39,7 @@ module "terraform-aws-modules/vpc/aws" {}
     assert_eq!((file.platforms.len(), file.exclude.len()), (2, 1));
 
     let age = &file.rules.age;
-    assert_eq!(age.min_age, Some(Duration::from_secs(7 * 86_400)));
+    assert_eq!(age.min_age, Some(Duration::from_hours(7 * 24)));
     assert_eq!(age.not_after.unwrap().to_string(), "2026-12-01T23:59:59.999999999Z");
     assert_eq!(age.min_age_overrides.len(), 1);
 

@@ -275,7 +275,7 @@ fn leftovers_of_killed_runs_beside_the_directory_are_removed() {
     let work = fixture.base.cx.work_dir();
     let left = work.join(".provender-abcdefghij.tmp");
     fs::create_dir_all(left.join("package")).unwrap();
-    let past = std::time::SystemTime::now() - std::time::Duration::from_secs(120);
+    let past = std::time::SystemTime::now() - std::time::Duration::from_mins(2);
     fs::File::open(&left).unwrap().set_modified(past).unwrap();
 
     install(&fixture, [&remote_module_source(""), "--dir", "new"]).expect_code(0);

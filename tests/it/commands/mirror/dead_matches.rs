@@ -54,7 +54,7 @@ fn dead_matches_are_skipped_and_counted() {
         release("acme/bad"),
         ProviderSpec::new("acme/beta").version("1.0.0-rc1"),
         release("acme/mac").platforms(["darwin_arm64"]),
-        release("acme/new").age(Duration::from_secs(60)),
+        release("acme/new").age(Duration::from_mins(1)),
         release("acme/old").protocols(["4"]),
     ] {
         fixture.registry.publish(&provider);

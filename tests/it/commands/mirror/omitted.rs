@@ -44,7 +44,7 @@ fn selection_passes_over_a_version_that_only_the_mirror_denies() {
 
 #[test]
 fn packages_without_a_usable_version_take_one_line_for_each_reason() {
-    let release = |name| ProviderSpec::new(name).version("1.0.0").age(Duration::from_secs(60));
+    let release = |name| ProviderSpec::new(name).version("1.0.0").age(Duration::from_mins(1));
     let old = release("acme/old").protocols(["4"]);
     let fixture = Fixture::with_providers([
         release("acme/net"),

@@ -121,7 +121,7 @@ fn lock_and_mirror_skip_versions_that_the_source_mirror_denies() {
 
 #[test]
 fn held_back_version_appears_as_a_registry_warning() {
-    let day = Duration::from_secs(24 * 60 * 60);
+    let day = Duration::from_hours(24);
     let net = |age| {
         let net = ProviderSpec::new("acme/net").version("1.0.0").age(day * 30);
         net.version("1.1.0").age(day * age)

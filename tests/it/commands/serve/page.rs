@@ -84,7 +84,7 @@ fn chromium_shows_a_search_a_provider_and_a_hostile_name_as_text() {
 
 #[test]
 fn provider_page_explains_the_policy_and_names_no_root_module() {
-    let old = Duration::from_secs(30 * 24 * 3600);
+    let old = Duration::from_hours(30 * 24);
     let net = ProviderSpec::new("acme/net").age(old).version("1.0.0").version("1.1.0");
     let fixture = Fixture::with_providers([net.version("2.0.0").age(Duration::ZERO)]);
     fixture.root_in("secret-project", [("acme/net", "1.0.0")]);

@@ -18,7 +18,7 @@ const NET_ORIGIN: &str = "/v1/providers/acme/net";
 /// A provider and a module at `host`. Only the registry knows that 1.1.0 is new, since its
 /// signature is back-dated.
 fn registry(host: &str) -> Fixture {
-    let age = Duration::from_secs(30 * 24 * 3600);
+    let age = Duration::from_hours(30 * 24);
     let net = ProviderSpec::new("acme/net").version("1.0.0").age(age).version("1.1.0").age(age);
     let mut fixture = Fixture::with_providers([net]);
     add_module_to_registry(&mut fixture, &["1.0.0", "1.1.0"], &|_| {

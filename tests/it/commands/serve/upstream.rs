@@ -43,7 +43,7 @@ fn warnings(server: &MirrorServer) -> String {
 
 /// Repeats a request whose response changes once a task of the server has ended.
 fn repeat_until(condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(120);
+    let deadline = Instant::now() + Duration::from_mins(2);
     while !condition() {
         assert!(Instant::now() < deadline, "the response does not change");
         process::pause_polling();
