@@ -9,6 +9,7 @@ use bytes::Bytes;
 use md5::{Digest, Md5};
 
 use super::context::TestContext;
+use super::fault::When;
 use super::reply::{Reply, hex};
 use super::request::Request;
 use super::server::TestServer;
@@ -22,8 +23,9 @@ const KEYS_PER_PAGE: usize = 50;
 /// Which requests are refused.
 struct Rejection {
     method: &'static str,
-    /// The number of requests that are still served before the rejection starts.
-    remaining: usize,
+    when: When,
+    /// The number of requests with this method since the rejection was set.
+    seen: usize,
     reply: Reply,
 }
 
@@ -112,7 +114,12 @@ impl TestBucket {
     /// Serves `remaining` more requests with this method, and refuses all others.
     pub fn reject_after(&self, method: &'static str, remaining: usize, status: u16, code: &str) {
         let reply = if code.is_empty() { Reply::status(status) } else { s3_error(status, code) };
-        lock_objects(&self.objects).rejection = Some(Rejection { method, remaining, reply });
+        self.reject_with(method, When::From(remaining + 1), reply);
+    }
+
+    /// Sends `reply` for some of the requests with this method, and serves the others.
+    pub fn reject_with(&self, method: &'static str, when: When, reply: Reply) {
+        lock_objects(&self.objects).rejection = Some(Rejection { method, when, seen: 0, reply });
     }
 
     /// Serves all requests again.
@@ -140,9 +147,9 @@ impl Objects {
         if let Some(rejection) = &mut self.rejection
             && rejection.method == request.method
         {
-            match rejection.remaining.checked_sub(1) {
-                Some(remaining) => rejection.remaining = remaining,
-                None => return rejection.reply.clone(),
+            rejection.seen += 1;
+            if rejection.when.applies_to(rejection.seen) {
+                return rejection.reply.clone();
             }
         }
 

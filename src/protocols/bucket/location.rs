@@ -274,6 +274,9 @@ impl BucketLocation {
                     builder = builder.with_credentials(Arc::new(GoogleCredentials { login, http }));
                 }
 
+                // A batch reports its failed deletions inside a response with status 200, where they
+                // would be neither retried nor masked.
+                let builder = builder.with_disable_bulk_delete(true);
                 let builder = builder.with_bucket_name(&self.bucket).with_retry(retry_config());
                 Arc::new(builder.with_http_connector(connector).build()?)
             }

@@ -204,3 +204,24 @@ fn credentials_that_expire_during_a_read_are_not_reported_as_damage() {
     bucket.stop_rejecting();
     fixture.install(["--mirror", &url, "--no-cache"]).expect_code(0);
 }
+
+#[test]
+fn failed_deletion_in_a_google_bucket_is_retried_or_explained() {
+    let (mut fixture, bucket) = with_empty_bucket(["1.0.0"]);
+    fixture.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "hunter2");
+    let url = "gs://mirrors/mirror";
+    let everything = ["--unused-for", "0d", "--grace", "0d", "--allow-empty", "--yes"];
+    let prune = || fixture.cx.run(["mirror", "prune", url, "-v"].into_iter().chain(everything));
+    mirror_all_versions(&fixture, url, &[]).expect_code(0);
+
+    bucket.reject_with("DELETE", When::Always, error_response(403, "403", "not for hunter2"));
+    let refused = prune().expect_code(exit_code::AUTHENTICATION);
+    assert!(refused.stderr.contains("need permission"), "{refused}");
+    assert!(!refused.stderr.contains("hunter2"), "{refused}");
+
+    bucket.stop_rejecting();
+    mirror_all_versions(&fixture, url, &[]).expect_code(0);
+    bucket.reject_with("DELETE", When::Nth(1), Reply::status(503));
+    prune().expect_code(0);
+    assert!(!bucket.keys().iter().any(|key| key.contains("1.0.0")), "{:#?}", bucket.keys());
+}
