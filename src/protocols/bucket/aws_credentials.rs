@@ -35,6 +35,10 @@ use crate::http::{Client, HttpError, SpecifiedBy};
 /// the user.
 const LOGIN_TIMEOUT: Duration = Duration::from_mins(5);
 
+/// The wait before each retry of a request for credentials. The SDK alone would use up its three
+/// attempts within 0.15 s, and has no public setting for its waits.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+
 /// Credentials are renewed this long before they expire.
 const EXPIRY_MARGIN: Duration = Duration::from_mins(2);
 
@@ -184,7 +188,18 @@ impl HttpConnector for SdkConnector {
     }
 }
 
+/// Whether the SDK has sent this request before. It counts in a header such as `attempt=2; max=3`.
+fn is_retry(request: &HttpRequest) -> bool {
+    let header = request.headers().get("amz-sdk-request").unwrap_or_default();
+    let attempt = header.split(';').find_map(|field| field.trim().strip_prefix("attempt="));
+    attempt.is_some_and(|number| number != "1")
+}
+
 async fn send(http: Client, request: HttpRequest) -> Result<HttpResponse, BoxError> {
+    if is_retry(&request) {
+        tokio::time::sleep(RETRY_DELAY).await;
+    }
+
     // The SDK keeps the body of a login request in memory, so `bytes` returns all of it.
     let request = request.try_into_http1x()?;
     let request = request.map(|body| body.bytes().unwrap_or_default().to_vec().into());

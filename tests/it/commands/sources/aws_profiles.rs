@@ -1,6 +1,8 @@
 //! Which key signs requests to S3 and which CA is trusted, for the profiles of the AWS CLI.
 
 use std::fs;
+use std::sync::OnceLock;
+use std::time::{Duration, Instant};
 
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::buckets::{
@@ -10,6 +12,15 @@ use provender_test_support::reply::hex;
 use provender_test_support::{Outcome, Reply, TestBucket, TestServer, exit_code};
 use serde_json::json;
 use sha1::{Digest, Sha1};
+
+const ROLE_PROFILE: &str =
+    "[profile work]\nrole_arn = arn:aws:iam::1:role/a\nsource_profile = default\n";
+
+/// The token service's response with the key `role`.
+const ROLE_GRANT: &str = "<AssumeRoleResponse><AssumeRoleResult><Credentials>\
+    <AccessKeyId>role</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey>\
+    <SessionToken>hunter2</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration>\
+    </Credentials></AssumeRoleResult></AssumeRoleResponse>";
 
 /// A bucket, and an environment that selects the profile `work` and has no key or region.
 fn with_profiles(config: &str, credentials: &str) -> (Fixture, TestBucket) {
@@ -136,8 +147,7 @@ fn credential_process_runs_again_only_when_its_key_expires() {
 
 #[test]
 fn role_is_assumed_with_the_key_of_its_source_profile() {
-    let config = "[profile work]\nrole_arn = arn:aws:iam::1:role/a\nsource_profile = default\n";
-    let (mut fixture, bucket) = with_profiles(config, &key("[default]", "source"));
+    let (mut fixture, bucket) = with_profiles(ROLE_PROFILE, &key("[default]", "source"));
     let sts = TestServer::empty();
     fixture.cx.env("AWS_ENDPOINT_URL_STS", sts.base_url());
     // The login, too, trusts the CA bundle.
@@ -149,14 +159,29 @@ fn role_is_assumed_with_the_key_of_its_source_profile() {
     let refused = install_two_modules(&fixture, &bucket).expect_code(exit_code::AUTHENTICATION);
     assert!(refused.stderr.contains("AccessDenied"), "{refused}");
 
-    let grant = "<AssumeRoleResponse><AssumeRoleResult><Credentials>\
-        <AccessKeyId>role</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey>\
-        <SessionToken>hunter2</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration>\
-        </Credentials></AssumeRoleResult></AssumeRoleResponse>";
-    sts.intercept(move |_| Some(Reply::body(grant)));
+    sts.intercept(|_| Some(Reply::body(ROLE_GRANT)));
     install_two_modules(&fixture, &bucket).expect_code(0);
 
     assert_eq!(access_keys(&sts), ["source"]);
+    assert_eq!(access_keys(&bucket.server), ["role"]);
+}
+
+#[test]
+fn login_outlasts_a_short_outage_of_the_token_service() {
+    let (mut fixture, bucket) = with_profiles(ROLE_PROFILE, &key("[default]", "source"));
+    let sts = TestServer::empty();
+    fixture.cx.env("AWS_ENDPOINT_URL_STS", sts.base_url());
+
+    // The outage starts with the first request, so a slow machine only makes the login easier.
+    let first_request = OnceLock::new();
+    sts.intercept(move |_| {
+        let is_down = first_request.get_or_init(Instant::now).elapsed() < Duration::from_secs(1);
+        Some(if is_down { Reply::status(503) } else { Reply::body(ROLE_GRANT) })
+    });
+
+    let source = s3_source(&bucket, "vpc.zip");
+    install_sources(&fixture, &[&source], &[]).expect_code(0);
+
     assert_eq!(access_keys(&bucket.server), ["role"]);
 }
 
