@@ -161,12 +161,18 @@ impl SdkCredentials {
     }
 
     async fn log_in(&self) -> Result<Credentials, BoxError> {
-        let connector = SharedHttpConnector::new(SdkConnector(self.http.clone()));
+        let network_error = Arc::default();
+        let connector = SharedHttpConnector::new(SdkConnector {
+            http: self.http.clone(),
+            network_error: Arc::clone(&network_error),
+        });
         let config = ProviderConfig::without_region()
             .with_http_client(http_client_fn(move |_, _| connector.clone()));
         let provider = self.login.provider(config, &self.http);
-        let credentials =
-            tokio::time::timeout(LOGIN_TIMEOUT, provider.provide_credentials()).await??;
+
+        let credentials = tokio::time::timeout(LOGIN_TIMEOUT, provider.provide_credentials())
+            .await?
+            .map_err(|error| with_network_error(&error, network_error.lock().take()))?;
 
         // The key id and the session token become header values. Name the profile if they cannot.
         let values = [credentials.access_key_id(), credentials.session_token().unwrap_or_default()];
@@ -178,13 +184,36 @@ impl SdkCredentials {
     }
 }
 
-#[derive(Debug)]
-struct SdkConnector(Client);
+/// Describes the `error` of a login, and the last network error if the SDK has dropped it. If the
+/// refresh of an SSO token fails, the SDK reports only that the token has expired.
+fn with_network_error(error: &CredentialsError, network_error: Option<String>) -> String {
+    let description = describe_sdk_error(error);
+    match network_error {
+        Some(cause) if !description.contains(&cause) => {
+            format!("{description}; an earlier request failed: {cause}")
+        }
+        Some(_) | None => description,
+    }
+}
+
+/// Sends the requests of one login with our client.
+#[derive(Debug, Clone)]
+struct SdkConnector {
+    http: Client,
+    /// The description of the last request that got no response.
+    network_error: Arc<parking_lot::Mutex<Option<String>>>,
+}
 
 impl HttpConnector for SdkConnector {
     fn call(&self, request: HttpRequest) -> HttpConnectorFuture {
-        let http = self.0.clone();
-        HttpConnectorFuture::new(async move { send(http, request).await.map_err(connector_error) })
+        let Self { http, network_error } = self.clone();
+
+        HttpConnectorFuture::new(async move {
+            send(http, request).await.map_err(|error| {
+                *network_error.lock() = Some(describe_sdk_error(&*error));
+                connector_error(error)
+            })
+        })
     }
 }
 

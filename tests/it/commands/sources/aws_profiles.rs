@@ -10,11 +10,14 @@ use provender_test_support::fixtures::buckets::{
 };
 use provender_test_support::reply::hex;
 use provender_test_support::{Outcome, Reply, TestBucket, TestServer, exit_code};
-use serde_json::json;
+use serde_json::{Value, json};
 use sha1::{Digest, Sha1};
 
 const ROLE_PROFILE: &str =
     "[profile work]\nrole_arn = arn:aws:iam::1:role/a\nsource_profile = default\n";
+
+const SSO_PROFILE: &str = "[profile work]\nsso_session = acme\nsso_account_id = 1\nsso_role_name = a\n\
+    [sso-session acme]\nsso_region = eu-west-1\nsso_start_url = https://sso.example\n";
 
 /// The token service's response with the key `role`.
 const ROLE_GRANT: &str = "<AssumeRoleResponse><AssumeRoleResult><Credentials>\
@@ -39,6 +42,11 @@ fn write_aws_file(fixture: &Fixture, name: &str, text: &str) {
     let path = fixture.cx.home().join(".aws").join(name);
     fs::create_dir_all(path.parent().expect("it is below `.aws`")).expect("home is writable");
     fs::write(path, text).expect("home is writable");
+}
+
+fn write_sso_token(fixture: &Fixture, token: &Value) {
+    let name = format!("sso/cache/{}.json", hex(&Sha1::digest("acme")));
+    write_aws_file(fixture, &name, &token.to_string());
 }
 
 fn key(section: &str, id: &str) -> String {
@@ -187,9 +195,7 @@ fn login_outlasts_a_short_outage_of_the_token_service() {
 
 #[test]
 fn sso_profile_works_after_a_login() {
-    let config = "[profile work]\nsso_session = acme\nsso_account_id = 1\nsso_role_name = a\n\
-        [sso-session acme]\nsso_region = eu-west-1\nsso_start_url = https://sso.example\n";
-    let (mut fixture, bucket) = with_profiles(config, "");
+    let (mut fixture, bucket) = with_profiles(SSO_PROFILE, "");
 
     let portal = TestServer::empty();
     fixture.cx.env("AWS_ENDPOINT_URL_SSO", portal.base_url());
@@ -203,9 +209,28 @@ fn sso_profile_works_after_a_login() {
     assert!(refused.stderr.contains("aws sso login"), "{refused}");
 
     let token = json!({ "accessToken": "hunter2", "expiresAt": "2999-01-01T00:00:00Z" });
-    let name = format!("sso/cache/{}.json", hex(&Sha1::digest("acme")));
-    write_aws_file(&fixture, &name, &token.to_string());
+    write_sso_token(&fixture, &token);
     install_two_modules(&fixture, &bucket).expect_code(0);
 
     assert_eq!(access_keys(&bucket.server), ["sso"]);
+}
+
+#[test]
+fn network_error_of_an_sso_login_is_named_once() {
+    // An expired token is refreshed first. A valid one goes straight to the portal.
+    for expiry in ["2001-01-01T00:00:00Z", "2999-01-01T00:00:00Z"] {
+        let (mut fixture, bucket) = with_profiles(SSO_PROFILE, "");
+        fixture.cx.env("SSL_CERT_FILE", fixture.cx.path("no-certificates"));
+        let token = json!({
+            "accessToken": "hunter2", "expiresAt": expiry, "refreshToken": "hunter2",
+            "clientId": "a", "clientSecret": "hunter2", "registrationExpiresAt": "2999-01-01T00:00:00Z",
+        });
+        write_sso_token(&fixture, &token);
+
+        let refused = fixture.cx.run(["mirror", "list", "--mirror", &bucket.url("mirror")]);
+
+        let refused = refused.expect_code(exit_code::AUTHENTICATION);
+        assert_eq!(refused.stderr.matches("that is not trusted").count(), 1, "{refused}");
+        assert!(!refused.stderr.contains("hunter2"), "{refused}");
+    }
 }
