@@ -22,6 +22,8 @@ use object_store::client::{
     HttpClient, HttpConnector, HttpError as StoreHttpError, HttpErrorKind, HttpRequest,
     HttpResponse, HttpResponseBody, HttpService,
 };
+use quick_xml::Reader;
+use quick_xml::events::Event;
 use reqwest::header::HeaderMap;
 use reqwest::{Method, Response, StatusCode};
 use url::Url;
@@ -168,10 +170,13 @@ impl Service {
 
         let body = if is_get && status.is_success() && !is_listing(&url) {
             stream_body(response, url, client.timeouts().stall)
-        } else if status.is_success() {
-            self.read(response, &url).await?.into()
         } else {
-            redact_error_body(&self.read(response, &url).await?, &secrets).into()
+            let text = self.read(response, &url).await?;
+            if status.is_success() && !is_error_document(&text) {
+                text.into()
+            } else {
+                redact_error_body(&text, &secrets).into()
+            }
         };
 
         let mut store_response = HttpResponse::new(body);
@@ -229,11 +234,29 @@ fn request_secrets(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
     fields.map(Secret::new).chain(pairs.map(|(_, value)| Secret::new(value))).collect()
 }
 
-/// Masks `secrets` in an error document and cuts it off after its message, where S3 repeats the
+/// Whether the root element of `body` is `Error`, even if the rest is malformed. S3 may send such a
+/// document with status 200, because it sends the status before it has finished a copy or an upload.
+fn is_error_document(body: &str) -> bool {
+    let mut reader = Reader::from_str(body);
+    loop {
+        match reader.read_event() {
+            Ok(Event::Start(root)) => return root.local_name().as_ref() == "Error",
+            Ok(Event::Eof) | Err(_) => return false,
+            Ok(_) => {}
+        }
+    }
+}
+
+/// Masks `secrets` in an error document and ends it after its message, where S3 repeats the
 /// request in several encodings.
 fn redact_error_body(error: &str, secrets: &[Secret]) -> Vec<u8> {
-    let start = error.split_inclusive("</Message>").next().filter(|start| start.contains("<Code>"));
-    secrets.iter().fold(start.unwrap_or(error).into(), |text, secret| secret.redact_bytes(text))
+    // Close the document, because the library retries a request whose response is truncated.
+    let shortened = match error.split_once("</Message>") {
+        Some((start, _)) if start.contains("<Code>") => format!("{start}</Message></Error>"),
+        Some(_) | None => error.to_owned(),
+    };
+
+    secrets.iter().fold(shortened.into(), |text, secret| secret.redact_bytes(text))
 }
 
 /// Whether the request lists objects. Every other `GET` returns an object, which the library
@@ -334,12 +357,26 @@ mod tests {
             &headers,
             b"a=b&client_secret=word",
         );
-        let error =
-            "<Code>C</Code><Message>session-token signature word</Message><Bytes>73 65</Bytes>";
+        let error = "<Error><Code>C</Code><Message>session-token signature word</Message>\
+            <Bytes>73 65</Bytes></Error>";
 
         assert_eq!(
             redact_error_body(error, &secrets),
-            b"<Code>C</Code><Message>*** *** ***</Message>"
+            b"<Error><Code>C</Code><Message>*** *** ***</Message></Error>"
         );
+    }
+
+    #[test]
+    fn only_the_root_element_makes_an_error_document() {
+        for (body, is_error) in [
+            ("<Error><Code>C</Code></Error>", true),
+            ("<?xml version=\"1.0\"?>\n  <!-- a --><s3:Error xmlns:s3=\"a\"><Code>", true),
+            ("<DeleteResult><Error><Code>C</Code></Error></DeleteResult>", false),
+            ("<AssumeRoleResponse></AssumeRoleResponse>", false),
+            ("{\"accessToken\": \"a\"}", false),
+            ("", false),
+        ] {
+            assert_eq!(is_error_document(body), is_error, "{body}");
+        }
     }
 }

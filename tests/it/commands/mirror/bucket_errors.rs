@@ -225,3 +225,31 @@ fn failed_deletion_in_a_google_bucket_is_retried_or_explained() {
     prune().expect_code(0);
     assert!(!bucket.keys().iter().any(|key| key.contains("1.0.0")), "{:#?}", bucket.keys());
 }
+
+#[test]
+fn error_document_with_status_200_does_not_repeat_the_session_token() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(MULTIPART_PAYLOAD);
+    let mut fixture = Fixture::with_providers([net]);
+    let bucket = TestBucket::start(&mut fixture.cx);
+    fixture.cx.env("AWS_SESSION_TOKEN", "hunter2");
+
+    // The first `POST` starts the upload, and the second completes it. Only the server's own
+    // problems are worth a retry.
+    for (code, exit, is_retried) in [
+        ("InvalidToken", exit_code::AUTHENTICATION, false),
+        ("InternalError", exit_code::REMOTE, true),
+    ] {
+        bucket.server.clear_requests();
+        bucket.reject_with("POST", When::From(2), error_response(200, code, "bad hunter2"));
+
+        let refused = mirror_all_versions(&fixture, &bucket.url(code), &["-v"]).expect_code(exit);
+
+        assert!(refused.stderr.contains(&format!("`{code}`: bad ***")), "{refused}");
+        assert!(!refused.stderr.contains("hunter2"), "{refused}");
+        let requests = bucket.server.requests();
+        let completions = requests
+            .iter()
+            .filter(|request| request.method == "POST" && request.target.contains("uploadId"));
+        assert_eq!(completions.count() > 1, is_retried, "{code}");
+    }
+}
