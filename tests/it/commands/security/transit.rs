@@ -1,8 +1,5 @@
 //! Promise 7: an export that was changed in transit is refused.
 
-use std::fs;
-use std::io::Read;
-
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
@@ -14,54 +11,13 @@ use provender_test_support::fixtures::air_gap::{
 use provender_test_support::fixtures::basic::{
     Fixture, with_compromised_registry, without_digests,
 };
+use provender_test_support::fixtures::export_file::{
+    Members, edit_catalog, pack, read_export, unpack, write_export,
+};
 use provender_test_support::fixtures::names::{LINUX, NET};
 use serde_json::{Value, json};
 
-const CATALOG: &str = "catalogs/1.json";
-
-/// The names and contents of the members of an export.
-type Members = Vec<(String, Vec<u8>)>;
 type Forgery = fn(&mut Members);
-
-fn read_export(fixture: &Fixture) -> Vec<u8> {
-    fs::read(fixture.cx.work_dir().join(EXPORT_FILE)).unwrap()
-}
-
-/// Writes an export, and returns its digest.
-fn write_export(fixture: &Fixture, bytes: &[u8]) -> String {
-    fixture.cx.write(EXPORT_FILE, bytes);
-    zh(bytes).replace("zh:", "sha256:")
-}
-
-fn unpack(bytes: &[u8]) -> Members {
-    let read = |entry: std::io::Result<tar::Entry<'_, &[u8]>>| {
-        let mut entry = entry.unwrap();
-        let mut content = Vec::new();
-        entry.read_to_end(&mut content).unwrap();
-        (String::from_utf8(entry.path_bytes().into_owned()).unwrap(), content)
-    };
-    tar::Archive::new(bytes).entries().unwrap().map(read).collect()
-}
-
-/// Writes a tar archive, even with member names that the `tar` crate refuses.
-fn pack(members: &Members) -> Vec<u8> {
-    let mut tar = tar::Builder::new(Vec::new());
-    for (name, content) in members {
-        let mut header = tar::Header::new_gnu();
-        header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
-        header.set_size(content.len() as u64);
-        header.set_cksum();
-        tar.append(&header, &content[..]).unwrap();
-    }
-    tar.into_inner().unwrap()
-}
-
-fn edit_catalog(members: &mut Members, edit: impl FnOnce(&mut Value)) {
-    let (_, content) = members.iter_mut().find(|(name, _)| name == CATALOG).unwrap();
-    let mut catalog = serde_json::from_slice(content).unwrap();
-    edit(&mut catalog);
-    *content = catalog.to_string().into_bytes();
-}
 
 /// Edits the second release, so that an import would have stored the first one.
 fn edit_release(members: &mut Members, edit: impl FnOnce(&mut Value)) {
