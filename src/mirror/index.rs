@@ -291,7 +291,7 @@ pub fn package_response(
     package: &ProviderPackage,
     urls: &dyn FileUrls,
 ) -> PackageResponse {
-    let key = release.checksums.as_ref().and_then(|checksums| catalog.keys.get(&checksums.key?));
+    let key = release.checksums.as_ref().and_then(|checksums| catalog.keys().get(checksums.key?));
     let key = key.map(|key| GpgPublicKey {
         key_id: key.key_id.clone(),
         ascii_armor: key.ascii_armor.clone(),

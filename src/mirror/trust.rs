@@ -201,7 +201,7 @@ impl TrustPolicy {
             return Ok(());
         };
 
-        let is_new = catalog.keys.is_empty()
+        let is_new = catalog.keys().is_empty()
             && self.allowed_signers(addr).is_empty()
             && catalog.releases().any(|release| release.checksums.is_some());
         if is_new && self.new_keys == NewKeyPolicy::Refuse {
@@ -219,7 +219,7 @@ impl TrustPolicy {
 
         Self {
             revoked: self.revoked.clone(),
-            pinned: catalog.keys.values().map(|key| key.fingerprint.clone()).collect(),
+            pinned: catalog.keys().iter().map(|key| key.fingerprint.clone()).collect(),
             named: self.named.for_provider(addr),
             ..*self
         }
@@ -229,7 +229,7 @@ impl TrustPolicy {
     /// signed.
     #[must_use]
     pub fn for_adding_to(&self, catalog: &Catalog) -> Self {
-        Self { is_strict: !catalog.keys.is_empty(), ..self.with_pinned_keys(catalog) }
+        Self { is_strict: !catalog.keys().is_empty(), ..self.with_pinned_keys(catalog) }
     }
 }
 
@@ -242,7 +242,7 @@ pub(crate) fn verify_release(
     policy: &TrustPolicy,
 ) -> Result<Option<ReleaseChecksums>, TrustError> {
     let CatalogId::Provider(addr) = &catalog.id else { return Ok(None) };
-    if release.packages.is_empty() {
+    if release.packages.is_empty() && release.checksums.is_none() {
         return Ok(None);
     }
 
@@ -295,7 +295,7 @@ fn verify_checksums(
     checksums: &Checksums,
 ) -> Result<ReleaseChecksums, TrustError> {
     let Checksums { document, signature, key, .. } = checksums;
-    let key = key.map(|key| catalog.keys.get(&key).ok_or(TrustError::MissingKey)).transpose()?;
+    let key = key.map(|key| catalog.keys().get(key).ok_or(TrustError::MissingKey)).transpose()?;
     let signing_keys =
         Vec::from_iter(key.map(|key| SigningKey { ascii_armor: key.ascii_armor.clone() }));
 
@@ -319,9 +319,9 @@ fn verify_checksums(
 #[cfg(test)]
 mod tests {
     use provender_protocols::signature::KeyExpiry;
+    use serde_json::json;
 
     use super::*;
-    use crate::catalog::PinnedKey;
 
     fn addr() -> ProviderAddr {
         ProviderAddr::parse("registry.example.test/acme/net", Tool::Terraform).unwrap()
@@ -349,11 +349,12 @@ mod tests {
     }
 
     fn catalog(pinned: &str) -> Catalog {
-        let mut catalog = Catalog::new(CatalogId::Provider(addr()));
-        for Signer { fingerprint, key_id, .. } in pinned.chars().map(signer) {
-            catalog.pin(PinnedKey { ascii_armor: fingerprint.clone(), fingerprint, key_id });
-        }
-        catalog
+        let record = |Signer { fingerprint, key_id, .. }| json!({ "fingerprint": fingerprint, "key_id": key_id, "ascii_armor": fingerprint });
+        let keys: Vec<_> = pinned.chars().map(signer).map(record).collect();
+
+        let id = CatalogId::Provider(addr());
+        let document = json!({ "format": 1, "id": id, "keys": keys, "entries": [] });
+        Catalog::parse(document.to_string().as_bytes()).unwrap()
     }
 
     /// Which of the keys `A`, `B` and `C` may sign; `-` if a package may be unsigned.

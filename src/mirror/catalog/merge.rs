@@ -15,7 +15,7 @@ use crate::catalog::{
 
 impl Catalog {
     /// Adds verified `contents` to their entry, or creates it as listed. Returns whether the
-    /// catalog has changed. Pin the signing key first.
+    /// catalog has changed. It pins no key; `merge_signed` does.
     ///
     /// Platforms, bundles and refs are added to an existing entry. An entry that was held back is
     /// listed once it has a package; other statuses stay. If `overwrite` allows other bytes than

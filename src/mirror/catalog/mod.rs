@@ -7,6 +7,7 @@
 mod evicted;
 mod foreign;
 mod id;
+mod keys;
 mod merge;
 mod module;
 mod origin;
@@ -28,18 +29,19 @@ use serde::{Deserialize, Serialize};
 pub(crate) use foreign::contradicts;
 pub use foreign::{AdoptedArchivePath, ExternalArchive};
 pub use id::{CatalogId, EntryId};
+pub(crate) use keys::VerifiedKey;
+pub use keys::{PinnedKey, PinnedKeys};
 pub(crate) use module::Bundle;
 pub use module::{Archive, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
 pub use origin::EntryOrigin;
 pub use provenance::{Provenance, ReleaseSource};
 pub(crate) use provider::base64_bytes;
-pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
+pub use provider::{Checksums, ProviderPackage, ProviderRelease};
 pub use status::Status;
 pub(crate) use unknown::UPGRADE_HINT;
 pub use upstream::UpstreamChanges;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::ModuleVersion;
@@ -63,10 +65,9 @@ const FORMAT: u32 = 1;
 pub struct Catalog {
     /// Decides where the catalog is stored, and which kind of entries it may have.
     pub id: CatalogId,
-    /// The keys that have signed a provider, by `PinnedKey::digest`.
-    pub keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
     /// Whether the registry's host is known to offer further services, such as `tfe.v2`.
     pub host_has_other_services: bool,
+    keys: PinnedKeys,
     entries: BTreeMap<EntryId, Arc<Entry>>,
     /// The contents of the entries that a size limit has removed. Never served.
     evicted: BTreeMap<EntryId, Arc<Entry>>,
@@ -165,8 +166,8 @@ impl Catalog {
     pub fn new(id: CatalogId) -> Self {
         Self {
             id,
-            keys: BTreeMap::new(),
             host_has_other_services: false,
+            keys: PinnedKeys::default(),
             entries: BTreeMap::new(),
             evicted: BTreeMap::new(),
             reserved: BTreeMap::new(),
@@ -180,7 +181,7 @@ impl Catalog {
     /// in this catalog.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let (document, unknown) = unknown::read(document)?;
-        let CatalogDocument::<Vec<PinnedKey>, Vec<Entry>, Entry> {
+        let CatalogDocument::<PinnedKeys, Vec<Entry>, Entry> {
             format,
             id,
             host_has_other_services,
@@ -193,11 +194,7 @@ impl Catalog {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
 
-        let mut catalog = Self { host_has_other_services, unknown, ..Self::new(id) };
-        for key in keys {
-            catalog.pin(key);
-        }
-
+        let mut catalog = Self { host_has_other_services, keys, unknown, ..Self::new(id) };
         for entry in entries {
             entry
                 .contents
@@ -282,7 +279,7 @@ impl Catalog {
         evicted: Vec<&Entry>,
         reserved: Vec<VersionReservation>,
     ) -> Vec<u8> {
-        let keys: Vec<&PinnedKey> = self.keys.values().map(Arc::as_ref).collect();
+        let keys: Vec<&PinnedKey> = self.keys.iter().collect();
         let document = CatalogDocument {
             format: FORMAT,
             id: self.id.clone(),
@@ -344,13 +341,6 @@ impl Catalog {
     /// Removes an entry, if it exists. Its files stay in the storage.
     pub fn remove(&mut self, id: &EntryId) {
         self.entries.remove(id);
-    }
-
-    /// Adds a key, and returns the digest by which entries refer to it.
-    pub(crate) fn pin(&mut self, key: PinnedKey) -> Sha256Digest {
-        let digest = key.digest();
-        self.keys.entry(digest).or_insert_with(|| Arc::new(key));
-        digest
     }
 
     /// Records that the entry `id`, if it exists, was requested on `day`. A pruned entry is listed

@@ -81,16 +81,6 @@ pub struct Checksums {
     pub reported: BTreeMap<Platform, ReportedPackage>,
 }
 
-/// A key that has signed the provider, and is therefore pinned for it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PinnedKey {
-    /// The primary key's fingerprint, in upper-case hex digits. Readers must not trust it.
-    pub fingerprint: String,
-    /// The primary key's id, in 16 upper-case hex digits.
-    pub key_id: String,
-    pub(crate) ascii_armor: String,
-}
-
 impl ProviderRelease {
     /// A version without packages.
     pub fn new(version: Version) -> Self {
@@ -168,14 +158,6 @@ impl ProviderPackage {
     /// The hashes that an index lists for the archive.
     pub(crate) fn hashes(&self) -> [PackageHash; 2] {
         [self.h1.clone(), PackageHash::zh(self.sha256)]
-    }
-}
-
-impl PinnedKey {
-    /// Identifies the key in the catalog. A renewed key has different armor, and so a different
-    /// digest.
-    pub(crate) fn digest(&self) -> Sha256Digest {
-        Sha256Digest::compute(self.ascii_armor.as_bytes())
     }
 }
 

@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::catalog::{
     Catalog, Entry, EntryContents, EntryId, Provenance, ProviderRelease, ReservationState,
-    UpstreamChanges, VersionReservation,
+    UpstreamChanges, VerifiedKey, VersionReservation,
 };
 use crate::{EntryOrigin, Overwrite};
 
@@ -86,12 +86,17 @@ impl Catalog {
         is_new
     }
 
-    /// Adds `entry` as published. Fails, and changes nothing, if its version has other content.
-    pub(crate) fn add_published(&mut self, entry: &Entry) -> Result<(), Diagnostic> {
+    /// Adds `entry` as published, and pins the key that has signed a provider. Fails, and changes
+    /// nothing, if its version has other content.
+    pub(crate) fn add_published(
+        &mut self,
+        entry: &Entry,
+        signers: &[VerifiedKey],
+    ) -> Result<(), Diagnostic> {
         let contents = self.unchanged_contents(entry)?.unwrap_or_else(|| entry.contents.clone());
 
         // Replace the hint of `merge`, because `--replace` does not apply to published versions.
-        self.merge(contents, Overwrite::Refuse).map_err(|error| {
+        self.merge_signed(contents, signers, Overwrite::Refuse).map_err(|error| {
             ErrorKind::Verification.error(error.to_string()).hint("publish a new version")
         })?;
 

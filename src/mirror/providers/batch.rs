@@ -9,10 +9,8 @@ use jiff::Timestamp;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::hash::Sha256Digest;
-use provender_protocols::signature::Signer;
 
-use crate::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
+use crate::catalog::{Checksums, PinnedKeys, ProviderPackage, ProviderRelease, VerifiedKey};
 use crate::index::entry_files;
 use crate::policy::apply_rules;
 use crate::providers::MirrorProviderWriter;
@@ -39,8 +37,7 @@ pub(super) struct PendingPackage {
     pub(crate) released: Option<Timestamp>,
     pub(crate) protocols: Vec<String>,
     pub(crate) checksums: Option<Arc<Checksums>>,
-    pub(crate) signer: Option<Signer>,
-    pub(crate) key: Option<Arc<PinnedKey>>,
+    pub(crate) key: Option<VerifiedKey>,
     /// The file, if this run has written it.
     pub(crate) written: Option<MirrorPath>,
 }
@@ -55,8 +52,10 @@ pub(super) struct CatalogBatch {
     pending: Vec<PendingPackage>,
     /// The number of pending packages that triggers a write of the catalog.
     batch_len: usize,
-    /// The keys that were pinned before the run, or have signed its packages.
-    keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
+    /// The keys that were pinned before the run.
+    pinned: PinnedKeys,
+    /// The fingerprints of the keys that have signed the packages of this run.
+    signers: BTreeSet<String>,
     /// Files to delete at the end, unless the catalog has them then.
     obsolete: BTreeSet<MirrorPath>,
     /// The packages that could not be added to the catalog.
@@ -84,11 +83,7 @@ impl PendingPackage {
             packages: [(self.id.platform.clone(), self.package.clone())].into(),
             external: BTreeMap::new(),
         };
-        catalog.merge(EntryContents::Provider(release), overwrite)?;
-
-        let name = self.checksums.as_ref().and_then(|checksums| checksums.key);
-        catalog.keys.extend(name.zip(self.key.clone()));
-        Ok(())
+        catalog.merge_signed(EntryContents::Provider(release), self.key.as_slice(), overwrite)
     }
 }
 
@@ -105,7 +100,7 @@ impl CatalogBatch {
             Overwrite::Replace => paths(catalog, requests.keys().filter_map(|id| catalog.get(id))),
             Overwrite::Refuse => BTreeSet::new(),
         };
-        let keys = catalog.keys.clone();
+        let pinned = catalog.keys().clone();
 
         Self {
             batch_len: batch_len(catalog),
@@ -113,7 +108,8 @@ impl CatalogBatch {
             requests,
             damaged,
             pending: Vec::new(),
-            keys,
+            pinned,
+            signers: BTreeSet::new(),
             obsolete,
             rejected: Vec::new(),
         }
@@ -121,13 +117,14 @@ impl CatalogBatch {
 
     /// Adds a package to the batch, in memory. Equal keys and checksums share one allocation.
     pub(super) fn push(&mut self, mut new: PendingPackage) {
-        if let Some(key) = &mut new.key {
-            *key = Arc::clone(self.keys.entry(key.digest()).or_insert_with(|| Arc::clone(key)));
-        }
+        self.signers.extend(new.key.iter().map(|key| key.signer().fingerprint.clone()));
 
         let mut recent = self.pending.iter().rev().take(MAX_LOOKBACK);
-        if let Some(same) = recent.find(|addition| addition.checksums == new.checksums) {
+        if new.checksums.is_some()
+            && let Some(same) = recent.find(|addition| addition.checksums == new.checksums)
+        {
             new.checksums.clone_from(&same.checksums);
+            new.key.clone_from(&same.key);
         }
 
         self.pending.push(new);
@@ -162,21 +159,22 @@ impl CatalogBatch {
     /// Writes the pending packages and the requests to the catalog, and then its index files.
     async fn write_catalog(&mut self, writer: &MirrorProviderWriter<'_>) -> Result<(), Diagnostic> {
         let MirrorProviderWriter { mirror, source, trust, options, .. } = writer;
-        let Self { snapshot, requests, damaged, pending, keys, .. } = self;
+        let Self { snapshot, requests, damaged, pending, pinned, signers, .. } = self;
 
         let versions = pending.iter().map(|new| EntryId::Provider(new.id.version.clone()));
         let unrequested: Vec<_> = versions.filter(|id| !requests.contains_key(id)).collect();
 
         let change = |catalog: &mut Catalog| {
             // Another writer may have pinned a key since the signers were checked.
-            let has_new_key = catalog.keys.keys().any(|name| !keys.contains_key(name));
+            let has_new_key =
+                catalog.keys().added_since(pinned).any(|key| !signers.contains(&key.fingerprint));
             let trust = has_new_key.then(|| trust.for_adding_to(catalog));
             let is_new = |id: &&EntryId| catalog.get(id).is_none();
             let adopted: Vec<&EntryId> = unrequested.iter().filter(is_new).collect();
 
             let add = |new: &PendingPackage| {
                 if let Some(trust) = &trust {
-                    trust.check_signer(&new.id.addr, new.signer.as_ref())?;
+                    trust.check_signer(&new.id.addr, new.key.as_ref().map(VerifiedKey::signer))?;
                 }
                 new.apply(catalog, options.overwrite)
             };

@@ -43,7 +43,7 @@ impl ProviderMirrorRun<'_> {
         let key = release
             .checksums
             .as_ref()
-            .and_then(|checksums| provider.catalog.keys.get(&checksums.key?));
+            .and_then(|checksums| provider.catalog.keys().get(checksums.key?));
         let TrustPolicy { named, enforcement, .. } = self.writer.trust;
         let is_trusted = if let Some(key) = key {
             provider.trust.check_key(&id.addr, &key.fingerprint).is_ok()

@@ -15,7 +15,6 @@ mod package;
 mod run;
 
 pub use batch::find_package;
-pub(crate) use package::pinned_key;
 pub use package::preview_package;
 pub(crate) use run::{MirroredProviders, mirrored_platforms};
 

@@ -1,9 +1,7 @@
 //! Verifies one provider package, and stores it unless the mirror has the same bytes.
 
 use std::collections::BTreeMap;
-use std::slice;
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use jiff::Timestamp;
 
@@ -16,16 +14,14 @@ use provender_packages::provider::verify::{
     PackageExpectation, UnverifiedPackage, VerifiedPackage, authenticate,
 };
 use provender_packages::provider::{
-    ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceError, SourceTrust,
-    UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
+    ExpectedChecksums, PackageLocation, PackageMeta, SourceError, SourceTrust, UnpackMode,
+    VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
 use provender_packages::report::{Action, PackageOutcome, PackageStage};
-use provender_protocols::signature::{
-    GpgEnforcement, Signer, SigningKey, Verdict, verify_detached,
-};
+use provender_protocols::signature::{GpgEnforcement, Verdict};
 
 use crate::backend::LocalCopy;
-use crate::catalog::{AdoptedArchivePath, Checksums, PinnedKey, ProviderPackage};
+use crate::catalog::{AdoptedArchivePath, Checksums, ProviderPackage, VerifiedKey};
 use crate::layout::{provider_archive, stored_archive};
 use crate::policy::date_or_warn;
 use crate::providers::batch::{PendingPackage, find_package};
@@ -426,13 +422,12 @@ fn addition(
         verdict,
     };
 
-    let signer = meta.shasums().and_then(|sums| sums.verified.signer());
-    let key = meta.shasums().zip(signer).and_then(|(sums, signer)| pinned_key(sums, signer));
+    let key = meta.shasums().and_then(VerifiedKey::from_checksums);
     let checksums = meta.shasums().map(|sums| Checksums {
         document: sums.verified.document().to_vec(),
         signature: sums.signature.clone(),
-        key: key.as_ref().map(PinnedKey::digest),
-        signed_at: signer.and_then(|signer| Timestamp::try_from(signer.signed_at).ok()),
+        key: key.as_ref().map(|key| key.record().digest()),
+        signed_at: key.as_ref().and_then(VerifiedKey::signed_at),
         reported,
     });
 
@@ -442,29 +437,7 @@ fn addition(
         released: None,
         protocols: meta.protocols.clone(),
         checksums: checksums.map(Arc::new),
-        signer: signer.cloned(),
-        key: key.map(Arc::new),
+        key,
         written: None,
     }
-}
-
-/// Finds the key that made the signature among the registry's keys. A key may be listed twice,
-/// before and after it was renewed.
-pub(crate) fn pinned_key(sums: &ReleaseChecksums, signer: &Signer) -> Option<PinnedKey> {
-    let has_signed = |key: &&SigningKey| {
-        let document = sums.verified.document();
-        let now = SystemTime::now();
-        let found = verify_detached(document, &sums.signature, slice::from_ref(*key), now);
-        found.is_ok_and(|found| {
-            found.fingerprint == signer.fingerprint && found.expires_at == signer.expires_at
-        })
-    };
-
-    let (last, others) = sums.signing_keys.split_last()?;
-    let key = others.iter().find(has_signed).unwrap_or(last);
-    Some(PinnedKey {
-        fingerprint: signer.fingerprint.clone(),
-        key_id: signer.key_id.clone(),
-        ascii_armor: key.ascii_armor.clone(),
-    })
 }

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
@@ -19,7 +18,7 @@ use provender_protocols::signature::{
 };
 
 use crate::EntryContents;
-use crate::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease, base64_bytes};
+use crate::catalog::{Checksums, ProviderPackage, ProviderRelease, VerifiedKey, base64_bytes};
 use crate::publish::error::invalid;
 
 pub(super) const EXPORT_HINT: &str = "export the public key with `gpg --armor --export KEY_ID > release.asc`, and pass `--key release.asc`";
@@ -44,8 +43,7 @@ pub struct ProviderManifest {
 
 pub(super) struct CheckedProvider {
     pub(super) contents: EntryContents,
-    pub(super) signer: Signer,
-    pub(super) key: PinnedKey,
+    pub(super) key: VerifiedKey,
 }
 
 /// A line of SHA256SUMS.
@@ -107,16 +105,12 @@ pub(super) fn check_provider(
         packages.insert(platform, check_archive(addr, listed, path, &signer)?);
     }
 
-    let key = PinnedKey {
-        fingerprint: signer.fingerprint.clone(),
-        key_id: signer.key_id.clone(),
-        ascii_armor: manifest.key.clone(),
-    };
+    let key = VerifiedKey::new(signer, manifest.key.clone());
     let checksums = Checksums {
         document: manifest.shasums.clone(),
         signature: manifest.signature.clone(),
-        key: Some(key.digest()),
-        signed_at: Timestamp::try_from(signer.signed_at).ok(),
+        key: Some(key.record().digest()),
+        signed_at: key.signed_at(),
         reported: [].into(),
     };
     let release = ProviderRelease {
@@ -127,7 +121,7 @@ pub(super) fn check_provider(
         packages,
         external: BTreeMap::new(),
     };
-    Ok(CheckedProvider { contents: EntryContents::Provider(release), signer, key })
+    Ok(CheckedProvider { contents: EntryContents::Provider(release), key })
 }
 
 fn check_documents(manifest: &ProviderManifest) -> Result<(), Diagnostic> {

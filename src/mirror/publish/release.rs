@@ -11,10 +11,9 @@ use provender_foundation::archive::PackedFiles;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempDir, sha256_file};
 use provender_foundation::task::run_cpu_bound;
-use provender_protocols::signature::Signer;
 
 use crate::Entry;
-use crate::catalog::{PinnedKey, Provenance, ReleaseSource};
+use crate::catalog::{Provenance, ReleaseSource, VerifiedKey};
 use crate::publish::ReleaseId;
 use crate::publish::error::invalid;
 use crate::publish::exclusion::ExclusionReason;
@@ -81,8 +80,8 @@ pub struct CheckedRelease {
     pub(super) files: Release,
     /// The catalog entry for the release. Its packages are in the order of the archives.
     pub(super) entry: Entry,
-    /// The signer and public key of a provider; `None` for a module.
-    pub(super) signer: Option<(Signer, PinnedKey)>,
+    /// The key that has signed a provider; `None` for a module.
+    pub(super) key: Option<VerifiedKey>,
 }
 
 impl Release {
@@ -95,13 +94,13 @@ impl Release {
     }
 
     fn check_blocking(self) -> Result<CheckedRelease, Diagnostic> {
-        let (contents, signer) = match (&self.id, &self.manifest, self.archives.as_slice()) {
+        let (contents, key) = match (&self.id, &self.manifest, self.archives.as_slice()) {
             (ReleaseId::Module(_, version), ReleaseManifest::Module(manifest), [archive]) => {
                 (check_module(version, manifest, archive, self.scratch.path())?, None)
             }
             (ReleaseId::Provider(addr, version), ReleaseManifest::Provider(manifest), archives) => {
                 let checked = check_provider(addr, version, manifest, archives)?;
-                (checked.contents, Some((checked.signer, checked.key)))
+                (checked.contents, Some(checked.key))
             }
             _ => return Err(invalid("the upload does not match the kind of its address")),
         };
@@ -111,7 +110,7 @@ impl Release {
         let source = self.source.clone().sanitized();
         let provenance = Provenance { date: Timestamp::now(), token: self.token.clone(), source };
         let entry = Entry { provenance: Some(Box::new(provenance)), ..Entry::new(contents) };
-        Ok(CheckedRelease { files: self, entry, signer })
+        Ok(CheckedRelease { files: self, entry, key })
     }
 }
 

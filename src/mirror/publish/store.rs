@@ -72,7 +72,8 @@ impl CheckedRelease {
         };
 
         let reserve = |catalog: &mut Catalog| {
-            catalog.keys = self.added_to(catalog, trust)?.keys;
+            // This is only a check. The key is pinned later, together with the packages.
+            self.added_to(catalog, trust)?;
             catalog.reserve(&self.entry);
             Ok(())
         };
@@ -97,14 +98,16 @@ impl CheckedRelease {
     /// A copy of `catalog` with this release, and with its key pinned.
     fn added_to(&self, catalog: &Catalog, trust: &TrustPolicy) -> Result<Catalog, Diagnostic> {
         let mut changed = catalog.clone();
-        changed.add_published(&self.entry)?;
+        changed.add_published(&self.entry, self.key.as_slice())?;
         changed.request(&self.entry.id(), today(), &BTreeSet::new());
 
-        if let Some((signer, key)) = &self.signer
+        if let Some(key) = &self.key
             && let CatalogId::Provider(addr) = &catalog.id
         {
-            trust.for_adding_to(catalog).check_signer(addr, Some(signer)).map_err(untrusted)?;
-            changed.pin(key.clone());
+            trust
+                .for_adding_to(catalog)
+                .check_signer(addr, Some(key.signer()))
+                .map_err(untrusted)?;
         }
 
         Ok(changed)

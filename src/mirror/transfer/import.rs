@@ -1,6 +1,6 @@
 //! Verifies an export or another mirror, and adds its contents to a mirror.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
@@ -10,7 +10,6 @@ use tokio::sync::Semaphore;
 use provender_foundation::archive::hash_zip;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile, copy_hashed_to};
-use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::provider::{PackageError, SignaturePolicy};
 use provender_packages::report::{
@@ -21,7 +20,9 @@ use provender_settings::{ReleaseRules, RuleAction};
 
 use crate::add::update::MirrorUpdate;
 use crate::adopt::SourceMirror;
-use crate::catalog::{ProviderPackage, ProviderRelease, ReservationState, VersionReservation};
+use crate::catalog::{
+    ProviderPackage, ProviderRelease, ReservationState, VerifiedKey, VersionReservation,
+};
 use crate::policy::{apply_rules, find_rule, outcome};
 use crate::transfer::diff::TransferDiff;
 use crate::transfer::export_file::ExportFile;
@@ -85,14 +86,22 @@ struct CatalogImport {
     /// The source's catalog before filtering. It has the non-standard names under which the source
     /// stores adopted archives.
     original: Catalog,
-    /// The stored catalog after adding `incoming`.
+    /// The stored catalog after adding `incoming`. It gains keys only when it is written.
     merged: Catalog,
+    /// The keys that have signed the new and changed entries of `incoming`.
+    signers: BTreeMap<EntryId, Vec<VerifiedKey>>,
     /// The packages that the mirror lacks.
     needed: Vec<PackageFile>,
     /// The packages that the destination had before the import.
     inventory: StoredPackages,
     failed: BTreeSet<EntryId>,
     summary: Summary,
+}
+
+/// A release of the source with its verdicts and dates taken from its signature.
+struct VerifiedRelease {
+    release: ProviderRelease,
+    signers: Vec<VerifiedKey>,
 }
 
 impl Importer<'_> {
@@ -175,9 +184,8 @@ impl Importer<'_> {
         let mut addition = self.plan(pass, incoming).await?;
 
         self.reject_unsigned(pass, &mut addition);
-        if !matches!(pass, ImportPass::Store(_)) {
-            self.verify_signatures(&mut addition).await;
-        }
+        // An import verifies in both passes, because the mirror may change between them.
+        self.verify_signatures(&mut addition).await;
         if self.mode == WriteMode::DryRun {
             return Ok(self.finish(pass, addition, Action::WouldFetch));
         }
@@ -247,8 +255,8 @@ impl Importer<'_> {
             return;
         }
 
-        for (digest, key) in &addition.merged.keys {
-            if !stored.keys.contains_key(digest) && known.insert(key.fingerprint.clone()) {
+        for key in addition.signers.values().flatten().map(VerifiedKey::record) {
+            if stored.keys().get(key.digest()).is_none() && known.insert(key.fingerprint.clone()) {
                 tracing::warn!("accepting the new key `{}` for `{addr}`", key.fingerprint);
             }
         }
@@ -298,7 +306,7 @@ impl Importer<'_> {
         // blocks afterwards.
         apply_rules(&mut merged, self.rules);
         let incoming = outgoing(incoming, now, |entry| {
-            let added = add_entry(&mut merged, incoming, entry, self.overwrite, now);
+            let added = add_entry(&mut merged, incoming, entry, &[], self.overwrite, now);
             let Err(error) = added else { return true };
 
             summary.failures.push(error);
@@ -342,6 +350,7 @@ impl Importer<'_> {
             incoming,
             original,
             merged,
+            signers: BTreeMap::new(),
             needed,
             inventory,
             failed,
@@ -402,7 +411,7 @@ impl Importer<'_> {
     /// while it stores the rest.
     fn reject_unsigned(&self, pass: ImportPass<'_>, addition: &mut CatalogImport) {
         let CatalogImport { snapshot, incoming, merged, .. } = &*addition;
-        if self.unsigned == NewKeyPolicy::Accept || snapshot.catalog.keys.is_empty() {
+        if self.unsigned == NewKeyPolicy::Accept || snapshot.catalog.keys().is_empty() {
             return;
         }
 
@@ -441,14 +450,21 @@ impl Importer<'_> {
             // applied that rule.
             let trust = if is_unsigned(entry) { &unpinned } else { &trust };
 
-            let error = verify_incoming(incoming, release, &stored, trust, signatures).err()?;
-            Some((entry.id(), error))
+            Some((entry.id(), verify_incoming(incoming, release, &stored, trust, signatures)))
         };
 
-        let failures: Vec<_> = run_cpu_bound(move || {
+        let results: Vec<_> = run_cpu_bound(move || {
             incoming.entries().filter_map(|entry| verify(entry, &incoming)).collect()
         })
         .await;
+
+        let mut failures = Vec::new();
+        for (id, result) in results {
+            match result {
+                Ok(verified) => addition.accept(id, verified),
+                Err(error) => failures.push((id, error)),
+            }
+        }
         addition.fail(failures);
     }
 
@@ -508,7 +524,7 @@ impl Importer<'_> {
 
     /// Changes the catalog and the index files, and deletes the packages that were replaced.
     async fn update_catalog(&self, addition: &mut CatalogImport) -> Result<(), Diagnostic> {
-        let CatalogImport { snapshot, incoming, merged, .. } = addition;
+        let CatalogImport { snapshot, incoming, merged, signers, .. } = addition;
         let mut current = snapshot.clone();
         let now = Timestamp::now();
 
@@ -516,9 +532,15 @@ impl Importer<'_> {
         *merged = Catalog::new(incoming.id.clone());
 
         let change = |catalog: &mut Catalog| {
+            // Another writer may have pinned a key since the signers were checked.
+            if catalog.keys() != snapshot.catalog.keys() {
+                self.check_signers(catalog, signers.values().flatten())?;
+            }
+
             apply_rules(catalog, self.rules);
             for entry in incoming.entries() {
-                add_entry(catalog, incoming, entry, self.overwrite, now)?;
+                let signers = signers.get(&entry.id()).map_or(&[][..], Vec::as_slice);
+                add_entry(catalog, incoming, entry, signers, self.overwrite, now)?;
             }
             for reservation in incoming.reservations() {
                 catalog.add_reservation(reservation);
@@ -540,6 +562,19 @@ impl Importer<'_> {
         let replaced = Vec::from_iter(&paths(&snapshot.catalog) - &paths(&current.catalog));
         self.mirror.backend().delete(&incoming.id, &replaced).await
     }
+
+    /// Fails unless all `signers` may add packages to `catalog`.
+    fn check_signers<'k>(
+        &self,
+        catalog: &Catalog,
+        mut signers: impl Iterator<Item = &'k VerifiedKey>,
+    ) -> Result<(), Diagnostic> {
+        let CatalogId::Provider(addr) = &catalog.id else { return Ok(()) };
+
+        let trust = self.trust.for_adding_to(catalog);
+        let checked = signers.try_for_each(|key| trust.check_signer(addr, Some(key.signer())));
+        checked.map_err(|error| Diagnostic::from(error).context(format!("cannot mirror `{addr}`")))
+    }
 }
 
 impl CatalogImport {
@@ -549,6 +584,17 @@ impl CatalogImport {
             stored.status.is_denied()
                 && self.merged.get(&stored.id()).is_none_or(|merged| !merged.status.is_denied())
         })
+    }
+
+    /// Replaces the source's claims about the entry `id` with what the verification has found.
+    fn accept(&mut self, id: EntryId, VerifiedRelease { release, signers }: VerifiedRelease) {
+        // An entry that stays the same goes on sharing its memory with the source's catalog.
+        if self.incoming.get(&id).and_then(Entry::release) != Some(&release)
+            && let Some(entry) = self.incoming.get_mut(&id)
+        {
+            entry.contents = EntryContents::Provider(release);
+        }
+        self.signers.insert(id, signers);
     }
 
     /// Reports the failures, and leaves their entries out.
@@ -563,6 +609,7 @@ impl CatalogImport {
 
     fn leave_out(&mut self, id: &EntryId) {
         self.incoming.remove(id);
+        self.signers.remove(id);
         self.needed.retain(|file| file.entry != *id);
         self.failed.insert(id.clone());
     }
@@ -628,33 +675,38 @@ fn verify_incoming(
     stored: &Catalog,
     trust: &TrustPolicy,
     signatures: SignaturePolicy,
-) -> Result<(), Diagnostic> {
+) -> Result<VerifiedRelease, Diagnostic> {
     let checksums = verify_release(incoming, release, trust)?;
-    let signer = checksums.as_ref().and_then(|checksums| checksums.verified.signer());
+    let key = checksums.as_ref().and_then(VerifiedKey::from_checksums);
+    let signer = key.as_ref().map(VerifiedKey::signer);
 
     // A version that is denied or held back has no packages to sign.
     if signatures == SignaturePolicy::Required && signer.is_none() && !release.packages.is_empty() {
         return Err(PackageError::Unsigned.into());
     }
+    trust.check_first_key(stored, signer)?;
 
-    Ok(trust.check_first_key(stored, signer)?)
-}
+    let mut release = release.clone();
+    if let (Some(claimed), Some(checksums)) = (&mut release.checksums, &checksums) {
+        claimed.signed_at = key.as_ref().and_then(VerifiedKey::signed_at);
+        for package in release.packages.values_mut() {
+            package.verdict = checksums.verified.verdict();
+        }
+    }
 
-fn signing_key(entry: &Entry) -> Option<Sha256Digest> {
-    entry.release()?.checksums.as_ref()?.key
+    Ok(VerifiedRelease { release, signers: Vec::from_iter(key) })
 }
 
 fn is_unsigned(entry: &Entry) -> bool {
     entry.release().is_some_and(|release| !release.packages.is_empty())
-        && signing_key(entry).is_none()
+        && entry.signing_keys().next().is_none()
 }
 
-/// Whether `merged` has neither contents nor a key from `entry` that `stored` lacks.
+/// Whether `entry` adds neither contents nor a key to `stored`. `merged` is the planned result.
 fn is_unchanged(entry: &Entry, stored: &Catalog, merged: &Catalog) -> bool {
     let id = entry.id();
-    let is_new_key = |key| merged.keys.contains_key(&key) && !stored.keys.contains_key(&key);
 
-    !signing_key(entry).is_some_and(is_new_key)
+    entry.signing_keys().all(|key| stored.keys().get(key).is_some())
         && stored.get(&id).map(|old| &old.contents) == merged.get(&id).map(|new| &new.contents)
 }
 

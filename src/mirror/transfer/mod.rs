@@ -18,6 +18,7 @@ mod receipt;
 mod rules;
 mod stored;
 mod unpacked;
+mod unverified;
 
 pub use air_gap::{
     DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport, ReceiptRequest, export,

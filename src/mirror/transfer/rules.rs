@@ -1,14 +1,16 @@
 //! Which entries are transferred between mirrors, and what they change at the destination. No I/O.
 
 use std::collections::BTreeSet;
+use std::mem;
 
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
 use provender_foundation::diagnostic::{Diagnostic, shell};
 
-use crate::catalog::{ModuleRelease, ProviderRelease, Repository};
+use crate::catalog::{ModuleRelease, ProviderRelease, Repository, VerifiedKey};
 use crate::policy::is_old_enough;
+use crate::transfer::unverified::keep_stored_fields;
 use crate::{
     Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Overwrite, PackageFile, Status,
 };
@@ -27,24 +29,32 @@ pub(super) fn outgoing(
 ) -> Catalog {
     // A clone shares the memory of the entries that stay the same.
     let mut outgoing = catalog.clone();
-    outgoing.keys.clear();
     outgoing.forget_evicted();
     outgoing.retain_reservations(|_| catalog.id.may_have_own_releases());
 
     for stored in catalog.entries() {
         let entry = outgoing_entry(&catalog.id, stored, now);
-        let Some(entry) = entry.and_then(|mut entry| select(&mut entry).then_some(entry)) else {
+        let Some(mut entry) = entry.and_then(|mut entry| select(&mut entry).then_some(entry))
+        else {
             outgoing.remove(&stored.id());
             continue;
         };
 
-        copy_key(catalog, &entry, &mut outgoing);
+        // Only a package ties a SHA256SUMS and its key to a version (promise 3).
+        if let Some(release) = entry.release_mut()
+            && release.packages.is_empty()
+        {
+            let external = mem::take(&mut release.external);
+            *release =
+                ProviderRelease { external, ..ProviderRelease::new(release.version.clone()) };
+        }
+
         if entry != *stored {
             outgoing.insert(entry);
         }
     }
 
-    outgoing
+    outgoing.without_unused_keys()
 }
 
 fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<Entry> {
@@ -93,22 +103,15 @@ pub(super) fn without_packages(entry: &Entry) -> Entry {
     Entry { status: status.clone(), ..Entry::new(contents) }
 }
 
-fn copy_key(from: &Catalog, entry: &Entry, to: &mut Catalog) {
-    if let EntryContents::Provider(ProviderRelease { checksums: Some(checksums), .. }) =
-        &entry.contents
-        && let Some((name, key)) = checksums.key.and_then(|key| from.keys.get_key_value(&key))
-    {
-        to.keys.insert(*name, key.clone());
-    }
-}
-
-/// Adds an `entry` of the [`outgoing`] catalog `from` to `catalog`. Changes nothing if it fails.
+/// Adds an `entry` of the [`outgoing`] catalog `from` to `catalog`, and pins its `signers`. Changes
+/// nothing if it fails.
 ///
 /// A pruned version is listed again. A denied one stays denied, and a deleted one stays deleted.
 pub(super) fn add_entry(
     catalog: &mut Catalog,
     from: &Catalog,
     entry: &Entry,
+    signers: &[VerifiedKey],
     overwrite: Overwrite,
     now: Timestamp,
 ) -> Result<(), Diagnostic> {
@@ -119,33 +122,18 @@ pub(super) fn add_entry(
 
     let is_denied = catalog.get(&id).is_some_and(|stored| stored.status.is_denied());
     if entry.is_own_release(&catalog.id) || (entry.status.is_listed() && !is_denied) {
-        add_packages(catalog, from, entry, overwrite, now)?;
+        add_packages(catalog, from, entry, signers, overwrite, now)?;
     }
 
     add_status(catalog, entry);
     Ok(())
 }
 
-/// Keeps the `h1:` of each archive that the destination has. A transfer does not read these
-/// archives, so it cannot verify what the source claims about them (promise 3).
-fn with_stored_h1(mut contents: EntryContents, stored: Option<&Entry>) -> EntryContents {
-    if let EntryContents::Provider(release) = &mut contents {
-        for (platform, package) in &mut release.packages {
-            let stored = stored.and_then(|entry| entry.release()?.packages.get(platform));
-            if let Some(stored) = stored.filter(|stored| stored.sha256 == package.sha256) {
-                package.h1.clone_from(&stored.h1);
-                package.h1_reported = stored.h1_reported;
-            }
-        }
-    }
-
-    contents
-}
-
 fn add_packages(
     catalog: &mut Catalog,
     from: &Catalog,
     entry: &Entry,
+    signers: &[VerifiedKey],
     overwrite: Overwrite,
     now: Timestamp,
 ) -> Result<(), Diagnostic> {
@@ -168,8 +156,12 @@ fn add_packages(
     let stored = catalog.get(&id);
     let last_request = stored.and_then(|stored| stored.requested);
     let stored_files = stored.map_or(0, |stored| stored.files(&catalog.id).len());
-    catalog.merge(with_stored_h1(contents.clone(), stored), overwrite)?;
-    copy_key(from, entry, catalog);
+
+    let mut contents = contents.clone();
+    if let Some(stored) = stored {
+        keep_stored_fields(&stored.contents, &mut contents, overwrite);
+    }
+    catalog.merge_signed(contents, signers, overwrite)?;
 
     if entry.is_own_release(&catalog.id) {
         catalog.mark_published(&id, provenance.as_deref());
@@ -277,7 +269,7 @@ mod tests {
             let entry = from.entries().next().unwrap();
 
             let mut destination = catalog(stored);
-            add_entry(&mut destination, &from, entry, Overwrite::Refuse, now).unwrap();
+            add_entry(&mut destination, &from, entry, &[], Overwrite::Refuse, now).unwrap();
 
             assert_eq!(destination, catalog(expected), "{sent} to {stored}");
         }

@@ -185,7 +185,7 @@ impl<'a> UncatalogedVerifier<'a> {
 
     fn check_unindexed(&mut self, scan: &MirrorScan, package: &UnindexedPackage) {
         let UnindexedPackage { id, layout, path, files, link } = package;
-        let is_signed = !scan.snapshot.catalog.keys.is_empty() || scan.has_checksums(&id.version);
+        let is_signed = !scan.snapshot.catalog.keys().is_empty() || scan.has_checksums(&id.version);
         let has_plugin = package.names().any(|name| is_plugin_name(name, id.addr.ty()));
 
         let problem = match (link, layout) {

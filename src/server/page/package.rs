@@ -399,7 +399,7 @@ fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)
     match &entry.contents {
         EntryContents::Provider(release) => {
             let key =
-                release.checksums.as_ref().and_then(|checksums| catalog.keys.get(&checksums.key?));
+                release.checksums.as_ref().and_then(|checksums| catalog.keys().get(checksums.key?));
             vec![
                 ("Signed by key", key.map(|key| key.key_id.clone())),
                 ("Fingerprint", key.map(|key| in_groups(&key.fingerprint))),

@@ -66,7 +66,7 @@ impl Rules {
     fn untrusted(&self, catalog: &Catalog, entry: &Entry) -> Option<Status> {
         let CatalogId::Provider(addr) = &catalog.id else { return None };
         let checksums = provider_release(entry)?.checksums.as_ref();
-        let key = checksums.and_then(|checksums| catalog.keys.get(&checksums.key?));
+        let key = checksums.and_then(|checksums| catalog.keys().get(checksums.key?));
 
         let trust = self.trust.with_pinned_keys(catalog);
         let checked = match key {

@@ -16,8 +16,7 @@ use provender_packages::provider::{
 use provender_packages::report::pluralize;
 use provender_protocols::registry::AvailableVersion;
 
-use crate::catalog::{PinnedKey, ReleaseSource};
-use crate::providers::pinned_key;
+use crate::catalog::{ReleaseSource, VerifiedKey};
 use crate::publish::error::invalid;
 use crate::publish::migrate::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
@@ -30,7 +29,7 @@ use crate::{Catalog, Entry, OmissionReason};
 struct SignedRelease {
     id: PackageId,
     manifest: ProviderManifest,
-    key: PinnedKey,
+    key: VerifiedKey,
     /// The platforms in SHA256SUMS.
     platforms: BTreeSet<Platform>,
 }
@@ -105,8 +104,8 @@ impl Migration<'_> {
             PublishTarget::Server(_) | PublishTarget::Mirror(..) => {}
         }
 
-        let pinned = &former.catalog.keys;
-        keys.retain(|key| !pinned.values().any(|pinned| pinned.fingerprint == key.fingerprint));
+        let pinned = former.catalog.keys();
+        keys.retain(|key| !pinned.iter().any(|pinned| pinned.fingerprint == key.fingerprint));
         keys
     }
 
@@ -145,9 +144,8 @@ impl Migration<'_> {
         let id = PackageId { addr: addr.clone(), version: entry.version.clone(), platform };
         let meta = self.run.clients.source.package_meta(&id).await?;
 
-        let signed = meta
-            .shasums()
-            .and_then(|sums| Some((sums, pinned_key(sums, sums.verified.signer()?)?)));
+        let signed =
+            meta.shasums().and_then(|sums| Some((sums, VerifiedKey::from_checksums(sums)?)));
         let Some((sums, key)) = signed else {
             return Err(invalid("it is not signed, and the tools refuse that for your host")
                 .hint("sign its archives, and publish them from a directory")
@@ -159,7 +157,7 @@ impl Migration<'_> {
         let manifest = ProviderManifest {
             shasums,
             signature: sums.signature.clone(),
-            key: key.ascii_armor.clone(),
+            key: key.record().ascii_armor.clone(),
             protocols: meta.protocols.clone(),
             absent: BTreeSet::new(),
         };
@@ -260,9 +258,8 @@ impl Migration<'_> {
 fn former_keys(releases: &[(String, SignedReleaseResult)]) -> Vec<SourceRegistryKey> {
     let mut keys: Vec<SourceRegistryKey> = Vec::new();
     for (version, release) in releases {
-        let Ok(SignedRelease { key: PinnedKey { fingerprint, .. }, .. }) = release else {
-            continue;
-        };
+        let Ok(release) = release else { continue };
+        let fingerprint = &release.key.signer().fingerprint;
 
         match keys.iter_mut().find(|key| key.fingerprint == *fingerprint) {
             Some(key) => key.versions.push(version.clone()),

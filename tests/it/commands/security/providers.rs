@@ -1,6 +1,7 @@
 //! Promise 3: a provider matches the lock file and the publisher's signature. A mirror refuses a replaced release, a new
 //! key and a missing signature, and `verify --registry` trusts nothing in the checkout.
 
+mod forged_catalogs;
 mod mutations;
 #[cfg(unix)]
 mod races;

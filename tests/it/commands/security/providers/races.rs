@@ -4,7 +4,7 @@ use provender_test_support::fixtures::basic::{Fixture, with_compromised_registry
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::fixtures::security::write_unsigned_mirror;
 use provender_test_support::registry::paths;
-use provender_test_support::{Fault, Reply, TestServer, exit_code};
+use provender_test_support::{Fault, Reply, TestBucket, TestServer, exit_code};
 
 /// The path of the archive of `acme/net` for Linux.
 fn archive(version: &str) -> String {
@@ -29,6 +29,26 @@ fn later_of_two_first_runs_accepts_no_other_key() {
     assert!(!outcome.stderr.contains("could not be compared"), "{outcome}");
     assert!(!fixture.mirrored("net").join("2.0.0.json").exists());
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+#[test]
+fn copy_accepts_no_other_key_than_one_that_was_pinned_meanwhile() {
+    let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let source = bucket.url("source");
+    let hostile = format!("{NET}@2.0.0");
+    fixture.run(["mirror", &hostile, "--to", &source, "--platform", LINUX]).expect_code(0);
+
+    let path = format!("/mirrors/source/{NET}/{}", paths::filename("acme/net", "2.0.0", LINUX));
+    bucket.server.clear_requests();
+    bucket.server.fault(&format!("GET {path}"), Fault::Stall { after: 100 });
+    let late = fixture.cx.spawn(["mirror", "copy", "--from", &source, "--to", "mirror"]);
+    bucket.server.wait_for(&path, 1);
+    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+
+    bucket.server.resume_stalled();
+    late.wait().expect_failure(exit_code::VERIFICATION, "but this provider is known to use `");
+    assert!(!fixture.mirrored("net").join("2.0.0.json").exists());
 }
 
 #[test]
