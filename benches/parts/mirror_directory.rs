@@ -45,6 +45,7 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, CatalogSnapshot), Box<dyn Error>
                 h1: PackageHash::h1(sha256),
                 h1_reported: false,
                 from_directory: false,
+                checksums: None,
                 verdict: Verdict::Checksum,
             };
             release.packages.insert(id.platform, package);

@@ -480,6 +480,10 @@ const MIRROR_FILES: &[(&str, &str)] = &[
         "Index files of the provider registry protocol.",
     ),
     (
+        "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH_SHA256SUMS, ..._OS_ARCH_SHA256SUMS.sig",
+        "The checksums and the signature for one platform, if the publisher signs each platform separately. The version then has no joint SHA256SUMS.",
+    ),
+    (
         "modules/HOST/NAMESPACE/NAME/SYSTEM/versions, VERSION/download, VERSION/module.zip",
         "A static module registry.",
     ),

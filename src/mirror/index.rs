@@ -20,7 +20,8 @@ use crate::catalog::{
     ProviderRelease, Status,
 };
 use crate::layout::{
-    ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, provider_archive, stored_archive,
+    ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, parse_checksums_name,
+    provider_archive, stored_archive,
 };
 
 /// A file that is generated from a catalog for clients to read, such as `index.json`.
@@ -65,6 +66,18 @@ pub(crate) fn is_download_response(catalog: &Catalog, path: &MirrorPath) -> bool
     };
 
     version.parse().is_ok_and(|version| catalog.get(&EntryId::Provider(version)).is_some())
+}
+
+/// Whether `path` is a joint or separate SHA256SUMS, or its signature, of a version for which
+/// `catalog` has either kind.
+pub(crate) fn is_checksums_file(catalog: &Catalog, path: &MirrorPath) -> bool {
+    let CatalogId::Provider(addr) = &catalog.id else { return false };
+    let dir = format!("{}/", catalog.id.package_dir());
+    let name = path.as_str().strip_prefix(&dir).unwrap_or_default();
+    let Some((version, ..)) = parse_checksums_name(addr, name) else { return false };
+
+    let release = catalog.get(&EntryId::Provider(version)).and_then(Entry::release);
+    release.is_some_and(ProviderRelease::has_checksums)
 }
 
 /// Whether `path` is an index file that the tools have written under the Unicode form of a host,
@@ -185,7 +198,7 @@ pub fn listed_version(catalog: &Catalog, release: &ProviderRelease) -> Option<Li
 
     // List the release date only if it is later than the signature's date, which clients read
     // themselves.
-    let signed = release.checksums.as_ref().and_then(|checksums| checksums.signed_at);
+    let signed = release.all_checksums().filter_map(|checksums| checksums.signed_at).min();
     let discovered = release.released.filter(|time| Some(*time) > signed);
 
     let entry = catalog.get(&EntryId::Provider(release.version.clone()));
@@ -259,9 +272,14 @@ fn registry_files(
     addr: &ProviderAddr,
     release: &ProviderRelease,
 ) -> Vec<IndexFile> {
-    let Some(checksums) = &release.checksums else { return Vec::new() };
-    let documents = [ChecksumsPart::Document, ChecksumsPart::Signature].map(|part| {
-        file(checksums_path(addr, &release.version, part), checksums_file(checksums, part))
+    let joint = release.checksums.iter().map(|checksums| (None, checksums));
+    let separate = (release.packages.iter())
+        .filter_map(|(platform, package)| Some((Some(platform), package.checksums.as_deref()?)));
+    let documents = joint.chain(separate).flat_map(|(platform, checksums)| {
+        [ChecksumsPart::Document, ChecksumsPart::Signature].map(|part| {
+            let path = checksums_path(addr, &release.version, platform, part);
+            file(path, checksums_file(checksums, part))
+        })
     });
 
     let dir = catalog.id.index_dir().join(&release.version).join("download");
@@ -272,7 +290,7 @@ fn registry_files(
         file(dir.join(platform.os()).join(platform.arch()), to_json(&response))
     });
 
-    documents.into_iter().chain(responses).collect()
+    documents.chain(responses).collect()
 }
 
 /// The contents of SHA256SUMS or of its signature.
@@ -291,12 +309,16 @@ pub fn package_response(
     package: &ProviderPackage,
     urls: &dyn FileUrls,
 ) -> PackageResponse {
-    let key = release.checksums.as_ref().and_then(|checksums| catalog.keys().get(checksums.key?));
+    let checksums = release.checksums_for(&id.platform);
+    let key = checksums.and_then(|checksums| catalog.keys().get(checksums.key?));
     let key = key.map(|key| GpgPublicKey {
         key_id: key.key_id.clone(),
         ascii_armor: key.ascii_armor.clone(),
     });
-    let checksums_url = |part| urls.checksums(&checksums_path(&id.addr, &id.version, part));
+
+    let platform = release.is_separate().then_some(&id.platform);
+    let checksums_url =
+        |part| urls.checksums(&checksums_path(&id.addr, &id.version, platform, part));
 
     PackageResponse {
         protocols: release.protocols.clone(),

@@ -264,17 +264,43 @@ pub enum ChecksumsPart {
     Signature,
 }
 
-/// The path of a version's SHA256SUMS document, or of its signature.
+/// The path of a version's SHA256SUMS document, or of its signature. `platform` names a separate
+/// document.
 pub(super) fn checksums_path(
     addr: &ProviderAddr,
     version: &Version,
+    platform: Option<&Platform>,
     part: ChecksumsPart,
 ) -> MirrorPath {
+    let platform = platform.map(|platform| format!("_{platform}")).unwrap_or_default();
     let suffix = match part {
         ChecksumsPart::Document => "",
         ChecksumsPart::Signature => ".sig",
     };
 
     let dir = CatalogId::Provider(addr.clone()).package_dir();
-    dir.join(format_args!("terraform-provider-{}_{version}_SHA256SUMS{suffix}", addr.ty()))
+    dir.join(format_args!(
+        "terraform-provider-{}_{version}{platform}_SHA256SUMS{suffix}",
+        addr.ty()
+    ))
+}
+
+/// Reads the name `terraform-provider-TYPE_VERSION[_OS_ARCH]_SHA256SUMS[.sig]`; `None` for the name
+/// of any other file.
+pub fn parse_checksums_name(
+    addr: &ProviderAddr,
+    name: &str,
+) -> Option<(Version, Option<Platform>, ChecksumsPart)> {
+    let name = name.strip_prefix("terraform-provider-")?.strip_prefix(addr.ty())?;
+    let (subject, kind) = name.strip_prefix('_')?.rsplit_once('_')?;
+    let part = match kind {
+        "SHA256SUMS" => ChecksumsPart::Document,
+        "SHA256SUMS.sig" => ChecksumsPart::Signature,
+        _ => return None,
+    };
+
+    Some(match subject.split_once('_') {
+        Some((version, platform)) => (version.parse().ok()?, Some(platform.parse().ok()?), part),
+        None => (subject.parse().ok()?, None, part),
+    })
 }

@@ -14,7 +14,7 @@ use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary}
 use provender_protocols::signature::Verdict;
 
 use crate::adopt::PreviewScope;
-use crate::catalog::Provenance;
+use crate::catalog::{Provenance, ProviderRelease};
 use crate::{
     Catalog, CatalogId, Entry, EntryContents, EntryOrigin, MirrorContext, Status, existing_mirror,
 };
@@ -146,7 +146,7 @@ impl ListedEntry {
             platforms: platforms.into_iter().collect(),
             verdict: release
                 .and_then(|release| Some(release.packages.values().next()?.verdict.clone())),
-            signed: release.and_then(|release| release.checksums.as_ref()?.signed_at),
+            signed: release.and_then(ProviderRelease::signed_at),
             requested: entry.requested,
             required_by: entry.required_by.clone(),
         }

@@ -7,7 +7,8 @@ use provender_foundation::hash::Sha256Digest;
 
 use crate::catalog::{Catalog, Entry, EntryId, ProviderRelease, ReservationState};
 use crate::index::{
-    IndexFile, entry_files, is_download_response, is_misplaced_index, list_files, list_paths,
+    IndexFile, entry_files, is_checksums_file, is_download_response, is_misplaced_index,
+    list_files, list_paths,
 };
 use crate::layout::{MirrorPath, PackageFile, is_os_metadata, provider_archive};
 
@@ -110,9 +111,11 @@ impl MirrorPlan {
         observed.retain(|path, _| !is_os_metadata(path.as_ref()));
 
         // Delete outdated index files, such as the download response for a platform that a replaced
-        // release has lost.
+        // release has lost, or separate documents that a joint one has replaced.
         let is_obsolete = |path: &MirrorPath| {
-            is_download_response(catalog, path) || is_misplaced_index(catalog, path)
+            is_download_response(catalog, path)
+                || is_checksums_file(catalog, path)
+                || is_misplaced_index(catalog, path)
         };
         let (obsolete, strays): (Vec<_>, _) = observed.into_keys().partition(is_obsolete);
         plan.deletes.extend(obsolete);
@@ -236,6 +239,7 @@ mod tests {
             h1: PackageHash::h1(sha256),
             h1_reported: false,
             from_directory: false,
+            checksums: None,
             verdict: Verdict::Checksum,
         };
         let mut release = ProviderRelease::new("1.0.0".parse().unwrap());

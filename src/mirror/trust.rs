@@ -4,10 +4,11 @@
 //! An attacker who takes over a registry can list a new key and sign with it. So a mirror pins the
 //! first key of a provider, and any other one needs the user's consent.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::SystemTime;
 
-use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::address::{Platform, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_packages::context::{PackageSources, RunContext};
@@ -73,6 +74,8 @@ pub enum TrustError {
     /// The catalog claims a signature, but lacks the key or misnames it.
     #[error("the catalog does not have the key that signed the version")]
     MissingKey,
+    #[error("the catalog has a separate SHA256SUMS that is unsigned, or lists several files")]
+    NotSeparate,
     #[error(transparent)]
     Unlisted(#[from] ShasumsError),
     #[error("the publisher lists SHA-256 `{listed}` for `{}`, but the catalog has `{got}`", filename.escape_debug())]
@@ -84,7 +87,11 @@ impl TrustError {
     fn is_contradiction(&self) -> bool {
         matches!(
             self,
-            Self::Signature(_) | Self::MissingKey | Self::Unlisted(_) | Self::Digest { .. }
+            Self::Signature(_)
+                | Self::MissingKey
+                | Self::NotSeparate
+                | Self::Unlisted(_)
+                | Self::Digest { .. }
         )
     }
 }
@@ -104,7 +111,7 @@ impl Classify for TrustError {
             Self::Expired { .. } => {
                 "ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`"
             }
-            Self::Signature(_) | Self::MissingKey | Self::Unlisted(_) | Self::Digest { .. } => {
+            Self::Signature(_) | Self::MissingKey | Self::NotSeparate | Self::Unlisted(_) | Self::Digest { .. } => {
                 "the mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`"
             }
         })
@@ -203,7 +210,7 @@ impl TrustPolicy {
 
         let is_new = catalog.keys().is_empty()
             && self.allowed_signers(addr).is_empty()
-            && catalog.releases().any(|release| release.checksums.is_some());
+            && catalog.releases().any(ProviderRelease::has_checksums);
         if is_new && self.new_keys == NewKeyPolicy::Refuse {
             return Err(TrustError::FirstKey { got: signer.fingerprint.clone() });
         }
@@ -233,40 +240,48 @@ impl TrustPolicy {
     }
 }
 
-/// Checks a release of a provider's `catalog` offline: the signature, the signer, and that the
-/// signed document lists the digest of every package. Returns the document, if there is one. Reads
-/// no package, and blocks for a few milliseconds.
+/// The verified SHA256SUMS of each package of a release; empty if it has none. The packages share a
+/// joint document.
+pub(crate) type ChecksumsByPlatform = BTreeMap<Platform, Arc<ReleaseChecksums>>;
+
+/// Checks a release of a provider's `catalog` offline: each signature, its signer, and that a signed
+/// document lists the digest of every package. Reads no package, and blocks for a few milliseconds
+/// for each document.
 pub(crate) fn verify_release(
     catalog: &Catalog,
     release: &ProviderRelease,
     policy: &TrustPolicy,
-) -> Result<Option<ReleaseChecksums>, TrustError> {
-    let CatalogId::Provider(addr) = &catalog.id else { return Ok(None) };
-    if release.packages.is_empty() && release.checksums.is_none() {
-        return Ok(None);
-    }
+) -> Result<ChecksumsByPlatform, TrustError> {
+    let mut verified = BTreeMap::new();
+    let CatalogId::Provider(addr) = &catalog.id else { return Ok(verified) };
 
-    let checksums = release.checksums.as_ref();
-    let checksums =
-        checksums.map(|checksums| verify_checksums(catalog, addr, checksums)).transpose()?;
-    let signer = checksums.as_ref().and_then(|checksums| checksums.verified.signer());
-    policy.check_signer(addr, signer)?;
+    let verify = |checksums: &Checksums| {
+        let checksums = verify_checksums(catalog, addr, release, checksums)?;
+        policy.check_signer(addr, checksums.verified.signer())?;
+        Ok::<_, TrustError>(Arc::new(checksums))
+    };
+    let joint = release.checksums.as_ref().map(verify).transpose()?;
 
     for (platform, package) in &release.packages {
-        if signer.is_none() && matches!(package.verdict, Verdict::Signed { .. }) {
-            return Err(TrustError::MissingKey);
+        let checksums = package.checksums.as_deref().map(verify).transpose()?.or(joint.clone());
+        if checksums.as_ref().is_none_or(|checksums| checksums.verified.signer().is_none()) {
+            policy.check_signer(addr, None)?;
+            if matches!(package.verdict, Verdict::Signed { .. }) {
+                return Err(TrustError::MissingKey);
+            }
         }
 
-        let Some(checksums) = &checksums else { continue };
+        let Some(checksums) = checksums else { continue };
         let id = release.package_id(addr, platform);
         let listed = checksums.parsed.digest_for(&id, &package.filename, policy.names)?;
         if listed != package.sha256 {
             let filename = package.filename.clone();
             return Err(TrustError::Digest { filename, listed, got: package.sha256 });
         }
+        verified.insert(platform.clone(), checksums);
     }
 
-    Ok(checksums)
+    Ok(verified)
 }
 
 /// Fails if one of the `entries` contradicts its own signed document, regardless of the signer.
@@ -292,6 +307,7 @@ pub(super) fn check_consistency<'e>(
 fn verify_checksums(
     catalog: &Catalog,
     addr: &ProviderAddr,
+    release: &ProviderRelease,
     checksums: &Checksums,
 ) -> Result<ReleaseChecksums, TrustError> {
     let Checksums { document, signature, key, .. } = checksums;
@@ -311,9 +327,21 @@ fn verify_checksums(
         return Err(TrustError::MissingKey);
     }
 
-    let parsed = Shasums::parse(document);
-    let signature = signature.clone();
-    Ok(ReleaseChecksums { verified, parsed, signature, signing_keys, is_own_release: false })
+    let checksums = ReleaseChecksums {
+        verified,
+        parsed: Shasums::parse(document),
+        signature: signature.clone(),
+        signing_keys,
+        is_own_release: false,
+        separate_platforms: release.separate_platforms.clone(),
+    };
+
+    // If a joint document could pass for a separate one, an invented platform would turn off the
+    // check for forged hashes.
+    if release.is_separate() && !checksums.may_be_separate() {
+        return Err(TrustError::NotSeparate);
+    }
+    Ok(checksums)
 }
 
 #[cfg(test)]

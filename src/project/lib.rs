@@ -37,7 +37,7 @@ pub use exec::{
     install_for_call,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
-pub use hash_owners::{HashOwners, LockCoverage, has_checksums};
+pub use hash_owners::{COMMON_PLATFORMS, HashOwners, LockCoverage, has_checksums};
 pub use install::{
     InstallOptions, InstallReport, LockUpdate, StateProviders, install, install_addresses,
     install_roots, preview_install,

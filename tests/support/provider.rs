@@ -42,6 +42,13 @@ pub enum Signing {
     Garbage,
 }
 
+/// Whether the platforms of a version share their SHA256SUMS.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum SumsLayout {
+    Joint,
+    Separate,
+}
+
 type EditJson = Arc<dyn Fn(&mut Value) + Send + Sync>;
 type EditText = Arc<dyn Fn(String) -> String + Send + Sync>;
 
@@ -58,6 +65,7 @@ pub struct VersionSpec {
     pub(super) executable: bool,
     pub(super) archives: BTreeMap<String, Bytes>,
     pub(super) signing: Signing,
+    pub(super) sums: SumsLayout,
     pub(super) age: Duration,
     pub(super) wrong_shasum: bool,
     pub(super) tampered: bool,
@@ -78,6 +86,7 @@ impl VersionSpec {
             executable: true,
             archives: BTreeMap::new(),
             signing: Signing::Publisher,
+            sums: SumsLayout::Joint,
             age: Duration::ZERO,
             wrong_shasum: false,
             tampered: false,
@@ -207,6 +216,11 @@ impl ProviderSpec {
     /// How it is signed; by the publisher if not called.
     pub fn signing(self, signing: Signing) -> Self {
         self.set(|spec| spec.signing = signing)
+    }
+
+    /// Each platform has its own SHA256SUMS, which lists only its archive.
+    pub fn separate_sums(self) -> Self {
+        self.set(|spec| spec.sums = SumsLayout::Separate)
     }
 
     /// How long ago it was signed; just now if not called.

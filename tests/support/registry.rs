@@ -252,11 +252,10 @@ impl TestRegistry {
                 .route(&paths::download(&address, version, platform), Reply::json(&metadata));
         }
 
-        files.route(&paths::sums(&address, version), Reply::file("text/plain", release.sums));
-        files.route(
-            &paths::signature(&address, version),
-            Reply::file("application/octet-stream", release.signature),
-        );
+        for (path, sums, signature) in release.documents() {
+            files.route(&path, Reply::file("text/plain", sums));
+            files.route(&format!("{path}.sig"), Reply::file("application/octet-stream", signature));
+        }
     }
 
     /// The URL of `path` on the file server, as it appears in the metadata.

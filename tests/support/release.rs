@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::archive::{self, archive_digest};
 use super::fault::flip_bit;
-use super::provider::{ProviderSpec, Signing, VersionSpec};
+use super::provider::{ProviderSpec, Signing, SumsLayout, VersionSpec};
 use super::registry::{Dialect, paths};
 use super::signing::Signer;
 
@@ -17,14 +17,10 @@ pub(super) struct Release<'a> {
     spec: &'a VersionSpec,
     /// By platform, as summed and signed.
     pub(super) archives: BTreeMap<String, Bytes>,
-    /// SHA256SUMS.
-    pub(super) sums: String,
-    /// The signature of SHA256SUMS.
-    pub(super) signature: Vec<u8>,
 }
 
 impl<'a> Release<'a> {
-    /// Builds the archives and SHA256SUMS, and signs SHA256SUMS.
+    /// Builds the archives.
     pub(super) fn new(provider: &'a ProviderSpec, spec: &'a VersionSpec) -> Self {
         let published =
             spec.platforms.iter().filter(|platform| !spec.unpublished.contains(platform));
@@ -32,9 +28,35 @@ impl<'a> Release<'a> {
             .map(|platform| (platform.clone(), spec.archive(&provider.ty, platform)))
             .collect();
 
-        let sums = sums(provider, spec, &archives);
-        let signature = signature(spec, sums.as_bytes());
-        Self { provider, spec, archives, sums, signature }
+        Self { provider, spec, archives }
+    }
+
+    /// Each SHA256SUMS by its path on the file server, with its signature.
+    pub(super) fn documents(&self) -> Vec<(String, String, Vec<u8>)> {
+        let mut by_path = BTreeMap::<_, BTreeMap<_, _>>::new();
+        for (platform, archive) in &self.archives {
+            by_path
+                .entry(self.sums_path(platform))
+                .or_default()
+                .insert(platform.clone(), archive.clone());
+        }
+
+        let sign = |(path, archives)| {
+            let sums = sums(self.provider, self.spec, &archives);
+            let signature = signature(self.spec, sums.as_bytes());
+            (path, sums, signature)
+        };
+        by_path.into_iter().map(sign).collect()
+    }
+
+    fn sums_path(&self, platform: &str) -> String {
+        let address = self.provider.address();
+        match self.spec.sums {
+            SumsLayout::Joint => paths::sums(&address, &self.spec.version),
+            SumsLayout::Separate => {
+                paths::archive(&address, &self.spec.version, platform) + ".sums"
+            }
+        }
     }
 
     /// The archive as the server sends it.
@@ -61,8 +83,8 @@ impl<'a> Release<'a> {
             "arch": arch,
             "filename": paths::filename(&address, version, platform),
             "download_url": url(paths::archive(&address, version, platform)),
-            "shasums_url": url(paths::sums(&address, version)),
-            "shasums_signature_url": url(paths::signature(&address, version)),
+            "shasums_url": url(self.sums_path(platform)),
+            "shasums_signature_url": url(self.sums_path(platform) + ".sig"),
             "shasum": self.shasum(platform),
             "signing_keys": { "gpg_public_keys": self.keys() },
         });

@@ -269,6 +269,7 @@ pub(super) fn unauthenticated(
         h1_reported: false,
         from_directory: false,
         verdict: Verdict::Unauthenticated,
+        checksums: None,
     }
 }
 

@@ -23,7 +23,8 @@ use crate::catalog::{AdoptedArchivePath, ExternalArchive};
 use crate::index::{mirror_index, version_document};
 use crate::providers::find_package;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, EntryContents, EntryId, Mirror, MirrorPath, PackageFile,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, MirrorPath,
+    PackageFile,
 };
 
 const INDEX_FILE: &str = "index.json";
@@ -571,11 +572,13 @@ fn is_accounted_for(catalog: &Catalog, id: &PackageId, listed: &ArchiveEntry) ->
     is_evicted || is_external || catalog.immutable_entry(&entry).is_some()
 }
 
-/// Whether the version's SHA256SUMS lacks the platform, so that somebody else has built the
-/// archive.
+/// Whether the version has a SHA256SUMS, but none that lists the platform. Somebody else has built
+/// the archive, or its separate document is missing.
 pub(super) fn is_unpublished(catalog: &Catalog, id: &PackageId) -> bool {
     let entry = catalog.get(&EntryId::Provider(id.version.clone()));
-    let checksums = entry.and_then(|entry| entry.release()?.checksums.as_ref());
+    let Some(release) = entry.and_then(Entry::release) else { return false };
 
-    checksums.is_some_and(|sums| Shasums::parse(&sums.document).find_package_digest(id).is_none())
+    let checksums = release.checksums_for(&id.platform);
+    let listed = checksums.and_then(|sums| Shasums::parse(&sums.document).find_package_digest(id));
+    release.has_checksums() && listed.is_none()
 }

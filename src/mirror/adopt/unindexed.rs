@@ -9,9 +9,10 @@ use provender_foundation::version::Version;
 
 use crate::adopt::{MirrorInventory, MirrorScan};
 use crate::backend::DirListing;
+use crate::catalog::ProviderRelease;
 use crate::layout::archive_name;
 use crate::providers::find_package;
-use crate::{EntryId, Mirror, MirrorPath};
+use crate::{Entry, EntryId, Mirror, MirrorPath};
 
 /// A provider package that no index file lists, and that is recognized only by its path.
 #[derive(Debug, Clone)]
@@ -211,6 +212,6 @@ impl MirrorScan {
     /// Whether the catalog has the publisher's SHA256SUMS for `version`.
     pub(crate) fn has_checksums(&self, version: &Version) -> bool {
         let entry = self.snapshot.catalog.get(&EntryId::Provider(version.clone()));
-        entry.and_then(|entry| entry.release()?.checksums.as_ref()).is_some()
+        entry.and_then(Entry::release).is_some_and(ProviderRelease::has_checksums)
     }
 }

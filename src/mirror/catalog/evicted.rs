@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use crate::Overwrite;
 use crate::catalog::{Catalog, Entry, EntryContents, EntryId, ModuleRelease};
 
 impl Catalog {
@@ -26,7 +27,7 @@ impl Catalog {
         if let EntryContents::Repository(repository) = &mut contents {
             repository.bundles.clear();
         }
-        contents.add(entry.contents.clone());
+        contents.add(entry.contents.clone(), Overwrite::Refuse);
 
         let record = Entry { contents, ..entry.to_record() };
         self.evicted.insert(id.clone(), Arc::new(record));
@@ -61,6 +62,6 @@ impl Catalog {
             return None;
         }
 
-        evicted.clone().add(new.contents.clone())
+        evicted.clone().add(new.contents.clone(), Overwrite::Refuse)
     }
 }

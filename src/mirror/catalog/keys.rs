@@ -3,7 +3,7 @@
 //! A key enters a catalog only as the verified signer of a package that is stored with it, and its
 //! record never changes. Otherwise another mirror could name any key, and then sign with it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -17,7 +17,7 @@ use provender_packages::provider::ReleaseChecksums;
 use provender_protocols::signature::{Signer, SigningKey, verify_detached};
 
 use crate::Overwrite;
-use crate::catalog::{Catalog, Entry, EntryContents};
+use crate::catalog::{Catalog, Entry, EntryContents, ProviderRelease};
 
 /// A key that has signed the provider, and is therefore pinned for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -145,9 +145,10 @@ impl Catalog {
         self.merge(entry.contents, overwrite)?;
 
         // The entry may have kept its earlier document, which another key has signed.
+        let used = self.get(&id).map(Entry::signing_keys).unwrap_or_default();
         for VerifiedKey { record, .. } in signers {
             let digest = record.digest();
-            if self.get(&id).is_some_and(|entry| entry.signing_keys().any(|key| key == digest)) {
+            if used.contains(&digest) {
                 self.keys.0.entry(digest).or_insert_with(|| Arc::clone(record));
             }
         }
@@ -182,8 +183,8 @@ impl Catalog {
 
 impl Entry {
     /// The keys in [`Catalog::keys`] that have signed the entry's packages, if it has any.
-    pub fn signing_keys(&self) -> impl Iterator<Item = Sha256Digest> {
+    pub(crate) fn signing_keys(&self) -> BTreeSet<Sha256Digest> {
         let release = self.release().filter(|release| !release.packages.is_empty());
-        release.and_then(|release| release.checksums.as_ref()?.key).into_iter()
+        release.map(ProviderRelease::signing_keys).unwrap_or_default()
     }
 }

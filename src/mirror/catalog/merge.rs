@@ -1,5 +1,6 @@
 //! The one rule for adding packages to a catalog.
 
+use std::collections::BTreeMap;
 use std::mem;
 
 use provender_foundation::address::Platform;
@@ -8,9 +9,10 @@ use provender_foundation::hash::PackageHash;
 use provender_protocols::signature::Shasums;
 
 use crate::Overwrite;
+use crate::catalog::separate::{add_separate, are_separate};
 use crate::catalog::{
-    Catalog, Entry, EntryContents, ModulePackage, ProviderRelease, Status, UpstreamChanges,
-    contradicts,
+    Catalog, Checksums, Entry, EntryContents, ModulePackage, ProviderRelease, Status,
+    UpstreamChanges, contradicts,
 };
 
 impl Catalog {
@@ -32,10 +34,7 @@ impl Catalog {
         overwrite: Overwrite,
     ) -> Result<bool, Diagnostic> {
         let entry = Entry::new(contents);
-        if let Err(reason) = entry.contents.validate(&self.id) {
-            let name = self.entry_name(&entry);
-            return Err(ErrorKind::Verification.error(format!("cannot mirror {name}: {reason}")));
-        }
+        self.validate(&entry)?;
 
         let Some(unchanged) = self.unchanged_contents(&entry)? else {
             return self.merge_entry(entry, overwrite);
@@ -44,6 +43,13 @@ impl Catalog {
         let has_changed = self.merge_entry(Entry::new(unchanged), Overwrite::Refuse)?;
         self.mark_published(&entry.id(), None);
         Ok(has_changed)
+    }
+
+    fn validate(&self, entry: &Entry) -> Result<(), Diagnostic> {
+        entry.contents.validate(&self.id).map_err(|reason| {
+            let name = self.entry_name(entry);
+            ErrorKind::Verification.error(format!("cannot mirror {name}: {reason}"))
+        })
     }
 
     fn merge_entry(&mut self, mut entry: Entry, overwrite: Overwrite) -> Result<bool, Diagnostic> {
@@ -55,17 +61,16 @@ impl Catalog {
         }
 
         if let Some(stored) = self.get(&entry.id()) {
-            if let (Some(old), Some(new)) = (stored.release(), entry.release_mut()) {
-                keep_reported(old, new, overwrite);
-            }
-
             let added = mem::replace(&mut entry, stored.clone()).contents;
-            if let Some(conflict) = entry.contents.add(added) {
+            if let Some(conflict) = entry.contents.add(added, overwrite) {
                 if overwrite == Overwrite::Refuse {
                     return Err(self.replaced_error(stored, &conflict));
                 }
                 entry.upstream = UpstreamChanges::default();
             }
+
+            // Together, the two may exceed a limit, and the catalog could not be read again.
+            self.validate(&entry)?;
 
             if let Some(release) = entry.release_mut() {
                 release.compare_with_checksums(&self.id);
@@ -109,10 +114,10 @@ impl Catalog {
 
 impl EntryContents {
     /// Merges `new` into these contents. If the two conflict, `new` wins, and a description of the
-    /// conflict is returned.
-    pub(super) fn add(&mut self, new: Self) -> Option<String> {
+    /// conflict is returned. `overwrite` decides only about unsigned data, which causes no conflict.
+    pub(super) fn add(&mut self, new: Self, overwrite: Overwrite) -> Option<String> {
         match (self, new) {
-            (Self::Provider(old), Self::Provider(new)) => add_release(old, new),
+            (Self::Provider(old), Self::Provider(new)) => add_release(old, new, overwrite),
             (Self::Module(old), Self::Module(new)) => {
                 old.released = old.released.max(new.released);
                 let new = new.package?;
@@ -143,7 +148,11 @@ fn replace_package(old: &mut ModulePackage, new: ModulePackage) -> Option<String
     conflict
 }
 
-fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<String> {
+fn add_release(
+    old: &mut ProviderRelease,
+    mut new: ProviderRelease,
+    overwrite: Overwrite,
+) -> Option<String> {
     let conflict = new.packages.iter().find_map(|(platform, package)| {
         let got = package.sha256;
         let expected = old.packages.get(platform)?.sha256;
@@ -157,8 +166,15 @@ fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<St
         old.protocols = mem::take(&mut new.protocols);
     }
 
-    let contradiction = add_checksums(old, &mut new);
+    let contradiction = if are_separate(old, &new) {
+        add_separate(old, &mut new, overwrite);
+        None
+    } else {
+        add_checksums(old, &mut new, overwrite)
+    };
+
     add_packages(old, new);
+    old.join_single_document();
     conflict.or(contradiction)
 }
 
@@ -180,6 +196,7 @@ fn replace_external(old: &mut ProviderRelease, new: &ProviderRelease) -> Option<
 /// unless the new one comes with checksums. A computed `h1:` is never replaced by a reported one,
 /// and an archive keeps its name.
 fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
+    let has_checksums = new.has_checksums();
     for (platform, mut package) in new.packages {
         if let Some(stored) = old.packages.get(&platform) {
             package.foreign_name.clone_from(&stored.foreign_name);
@@ -194,7 +211,7 @@ fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
             package.h1_reported = false;
         }
 
-        if stored.is_none() || new.checksums.is_some() {
+        if stored.is_none() || has_checksums {
             old.packages.insert(platform, package);
         }
     }
@@ -202,8 +219,7 @@ fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
 
 /// Copies the hashes and sizes that the registry has reported from `old` to `new`. Nobody has signed
 /// them, so another source changes them only if `overwrite` allows it (promise 3).
-fn keep_reported(old: &ProviderRelease, new: &mut ProviderRelease, overwrite: Overwrite) {
-    let (Some(old), Some(new)) = (&old.checksums, &mut new.checksums) else { return };
+pub(super) fn keep_reported(old: &Checksums, new: &mut Checksums, overwrite: Overwrite) {
     let is_kept = overwrite == Overwrite::Refuse && !old.reported.is_empty();
 
     if old.document == new.document && (is_kept || new.reported.is_empty()) {
@@ -214,29 +230,40 @@ fn keep_reported(old: &ProviderRelease, new: &mut ProviderRelease, overwrite: Ov
     }
 }
 
-/// An entry has one SHA256SUMS document, which lists all its packages. A publisher may add
-/// platforms to it or sign it again, so a new document replaces the stored one if it lists every
-/// stored package. An older revision of the document is ignored. Returns the description of a
-/// conflict.
-fn add_checksums(old: &mut ProviderRelease, new: &mut ProviderRelease) -> Option<String> {
-    if new.checksums == old.checksums {
+/// The SHA256SUMS of an entry lists all its packages. A publisher may add platforms to it or sign
+/// it again, so a new document replaces the stored one if it lists every stored package. An older
+/// revision of the document is ignored. Separate documents on one side count as one. Returns the
+/// description of a conflict.
+fn add_checksums(
+    old: &mut ProviderRelease,
+    new: &mut ProviderRelease,
+    overwrite: Overwrite,
+) -> Option<String> {
+    for stored in old.all_checksums() {
+        let separate =
+            new.packages.values_mut().filter_map(|package| package.checksums.as_deref_mut());
+        for added in new.checksums.iter_mut().chain(separate) {
+            keep_reported(stored, added, overwrite);
+        }
+    }
+    if new.all_checksums().eq(old.all_checksums())
+        && new.separate_platforms == old.separate_platforms
+    {
         return None;
     }
 
-    let is_signed = |release: &ProviderRelease| {
-        release.checksums.as_ref().is_some_and(|checksums| checksums.key.is_some())
-    };
+    let is_signed = |release: &ProviderRelease| !release.signing_keys().is_empty();
     let dropped = unlisted(old, new);
     let added = unlisted(new, old);
-    let is_weaker = new.checksums.is_none() || is_signed(old) && !is_signed(new);
-    if old.checksums.is_some() && added.is_empty() && (is_weaker || !dropped.is_empty()) {
-        new.checksums = None;
+    let is_weaker = !new.has_checksums() || is_signed(old) && !is_signed(new);
+    if old.has_checksums() && added.is_empty() && (is_weaker || !dropped.is_empty()) {
+        new.remove_checksums();
         return None;
     }
 
     let replaced =
         replaced_file(old, new).map(|name| format!("the SHA-256 of `{name}` has changed"));
-    let conflict = if is_weaker && old.checksums.is_some() {
+    let conflict = if is_weaker && old.has_checksums() {
         added
             .first()
             .map(|platform| format!("its SHA256SUMS does not list the new package for {platform}"))
@@ -247,16 +274,26 @@ fn add_checksums(old: &mut ProviderRelease, new: &mut ProviderRelease) -> Option
     };
 
     old.packages.retain(|platform, _| !dropped.contains(platform));
+    old.remove_checksums();
     old.checksums.clone_from(&new.checksums);
+    old.separate_platforms.clone_from(&new.separate_platforms);
     conflict.or(replaced)
 }
 
-/// A file that both SHA256SUMS documents list, with different digests. The mirror need not have it.
+/// A file that the documents of both releases list, with different digests. The mirror need not have
+/// it.
 fn replaced_file(old: &ProviderRelease, new: &ProviderRelease) -> Option<String> {
-    let old = Shasums::parse(&old.checksums.as_ref()?.document);
-    let new = Shasums::parse(&new.checksums.as_ref()?.document);
-    let old = old.digests();
-    let new = new.digests();
+    let digests = |release: &ProviderRelease| {
+        let mut digests = BTreeMap::new();
+        for checksums in release.all_checksums() {
+            let parsed = Shasums::parse(&checksums.document);
+            digests
+                .extend(parsed.digests().into_iter().map(|(name, digest)| (name.to_vec(), digest)));
+        }
+        digests
+    };
+    let old = digests(old);
+    let new = digests(new);
 
     let replaced = old
         .iter()
@@ -266,8 +303,8 @@ fn replaced_file(old: &ProviderRelease, new: &ProviderRelease) -> Option<String>
 
 /// The platforms of `release` whose packages the SHA256SUMS of `other` does not list.
 fn unlisted(release: &ProviderRelease, other: &ProviderRelease) -> Vec<Platform> {
-    let probe = ProviderRelease { checksums: other.checksums.clone(), ..release.clone() };
-    let listed: Vec<_> = probe.checksummed().map(|(platform, _)| platform).collect();
+    let listed: Vec<_> =
+        other.listed_among(&release.packages).map(|(platform, _)| platform).collect();
     release.packages.keys().filter(|platform| !listed.contains(platform)).cloned().collect()
 }
 
@@ -279,7 +316,7 @@ mod tests {
     use provender_protocols::signature::Verdict;
 
     use super::*;
-    use crate::catalog::{Checksums, ProviderPackage};
+    use crate::catalog::ProviderPackage;
 
     fn digest(text: &str) -> Sha256Digest {
         Sha256Digest::compute(text.as_bytes())
@@ -297,6 +334,7 @@ mod tests {
                 h1_reported: false,
                 from_directory: false,
                 verdict: Verdict::Checksum,
+                checksums: None,
             };
             (format!("linux_{}", &word[..1]).parse().unwrap(), package)
         };

@@ -14,6 +14,7 @@ mod origin;
 mod provenance;
 mod provider;
 mod published;
+mod separate;
 mod status;
 mod unknown;
 mod upstream;
@@ -533,6 +534,7 @@ impl EntryContents {
 
         let (version, rest) = match (catalog, self) {
             (CatalogId::Provider(addr), Self::Provider(release)) => {
+                release.validate_documents()?;
                 let platforms = release.packages.keys().map(|platform| platform.to_string().len());
                 (release.version.to_string(), addr.ty().len() + platforms.max().unwrap_or(0))
             }

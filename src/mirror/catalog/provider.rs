@@ -25,9 +25,14 @@ pub struct ProviderRelease {
     /// The plugin protocols that the registry lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub protocols: Vec<String>,
-    /// The publisher's SHA256SUMS and its signature; `None` if the source had none.
+    /// The publisher's SHA256SUMS for all platforms; `None` if the source had none, or if each package
+    /// has its own. [`Self::checksums_for`] covers both.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub checksums: Option<Checksums>,
+    pub(crate) checksums: Option<Checksums>,
+    /// All platforms of the registry, if the publisher signs one SHA256SUMS for each; otherwise
+    /// empty. The mirror may lack some. Nobody has signed this list.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) separate_platforms: BTreeSet<Platform>,
     /// The mirrored platforms, which may be fewer than the publisher offers.
     #[serde(default)]
     pub packages: BTreeMap<Platform, ProviderPackage>,
@@ -60,9 +65,12 @@ pub struct ProviderPackage {
     /// The result of the verification when the package was added. Readers must not trust it.
     #[serde(with = "StrictVerdict")]
     pub verdict: Verdict,
+    /// The package's own SHA256SUMS, if the publisher signs one for each platform.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checksums: Option<Box<Checksums>>,
 }
 
-/// The SHA256SUMS document of a version and its detached signature, as received.
+/// A SHA256SUMS document and its detached signature, as received.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checksums {
     #[serde(with = "base64_bytes")]
@@ -89,6 +97,7 @@ impl ProviderRelease {
             released: None,
             protocols: Vec::new(),
             checksums: None,
+            separate_platforms: BTreeSet::new(),
             packages: BTreeMap::new(),
             external: BTreeMap::new(),
         }
@@ -102,15 +111,53 @@ impl ProviderRelease {
         self.packages.keys().chain(self.external.keys()).cloned()
     }
 
+    /// The SHA256SUMS documents of the version: none, one, or one for each package.
+    pub(crate) fn all_checksums(&self) -> impl Iterator<Item = &Checksums> {
+        let separate = self.packages.values().filter_map(|package| package.checksums.as_deref());
+        self.checksums.iter().chain(separate)
+    }
+
+    /// Whether the version came with the publisher's SHA256SUMS, signed or not.
+    pub fn has_checksums(&self) -> bool {
+        self.all_checksums().next().is_some()
+    }
+
+    /// The SHA256SUMS that has to list the package for `platform`. Without a platform, the one for
+    /// all platforms.
+    pub fn checksums_for<'p>(
+        &self,
+        platform: impl Into<Option<&'p Platform>>,
+    ) -> Option<&Checksums> {
+        let package = platform.into().and_then(|platform| self.packages.get(platform));
+        package.and_then(|package| package.checksums.as_deref()).or(self.checksums.as_ref())
+    }
+
+    /// Like [`Self::checksums_for`], to change the document's record.
+    pub(crate) fn checksums_for_mut(&mut self, platform: &Platform) -> Option<&mut Checksums> {
+        let package = self.packages.get_mut(platform);
+        package.and_then(|package| package.checksums.as_deref_mut()).or(self.checksums.as_mut())
+    }
+
+    /// The keys in [`Catalog::keys`](super::Catalog::keys) that have signed the version's
+    /// documents; empty if it is unsigned.
+    pub fn signing_keys(&self) -> BTreeSet<Sha256Digest> {
+        self.all_checksums().filter_map(|checksums| checksums.key).collect()
+    }
+
+    /// The date of the latest signature.
+    pub fn signed_at(&self) -> Option<Timestamp> {
+        self.all_checksums().filter_map(|checksums| checksums.signed_at).max()
+    }
+
     /// The platforms in the publisher's checksums, and the stored ones. `None` without checksums,
     /// or if their file names do not show the platforms.
     pub(crate) fn published_platforms(&self, addr: &ProviderAddr) -> Option<BTreeSet<Platform>> {
-        let checksums = Shasums::parse(&self.checksums.as_ref()?.document);
-
-        let mut platforms = BTreeSet::new();
-        for name in checksums.digests().into_keys() {
-            let parsed = parse_packed_name(&String::from_utf8_lossy(name), addr.ty());
-            platforms.extend(parsed.map(|(_, platform)| platform));
+        let mut platforms = self.separate_platforms.clone();
+        if let Some(checksums) = &self.checksums {
+            for name in Shasums::parse(&checksums.document).digests().into_keys() {
+                let parsed = parse_packed_name(&String::from_utf8_lossy(name), addr.ty());
+                platforms.extend(parsed.map(|(_, platform)| platform));
+            }
         }
         if platforms.is_empty() {
             return None;
@@ -127,7 +174,7 @@ impl ProviderRelease {
         &self,
         platform: &Platform,
     ) -> Option<&BTreeMap<Platform, ReportedPackage>> {
-        let reported = &self.checksums.as_ref()?.reported;
+        let reported = &self.checksums_for(platform)?.reported;
         let package = self.packages.get(platform)?;
         let ReportedPackage { hashes, size } = reported.get(platform)?;
 
@@ -143,14 +190,25 @@ impl ProviderRelease {
         (is_described && !has_other_h1).then_some(reported)
     }
 
-    /// The packages that the SHA256SUMS document lists, which the registry protocol can serve.
+    /// The packages that a SHA256SUMS document lists, which the registry protocol can serve.
     pub fn checksummed(&self) -> impl Iterator<Item = (&Platform, &ProviderPackage)> {
+        self.listed_among(&self.packages)
+    }
+
+    /// Those of `packages` that the documents of this release list.
+    pub(super) fn listed_among<'p>(
+        &self,
+        packages: &'p BTreeMap<Platform, ProviderPackage>,
+    ) -> impl Iterator<Item = (&'p Platform, &'p ProviderPackage)> {
         let document =
             self.checksums.as_ref().map(|checksums| checksums.document.to_ascii_lowercase());
         let document = String::from_utf8_lossy(&document.unwrap_or_default()).into_owned();
-        self.packages
-            .iter()
-            .filter(move |(_, package)| document.contains(&package.sha256.to_string()))
+
+        packages.iter().filter(move |(platform, package)| match self.packages.get(platform) {
+            // A separate document lists only its own platform, even if another has the same archive.
+            Some(own) if own.checksums.is_some() => own.sha256 == package.sha256,
+            Some(_) | None => document.contains(&package.sha256.to_string()),
+        })
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
-use provender_foundation::address::PackageId;
+use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 
 use crate::catalog::{Checksums, PinnedKeys, ProviderPackage, ProviderRelease, VerifiedKey};
@@ -37,6 +37,8 @@ pub(super) struct PendingPackage {
     pub(crate) released: Option<Timestamp>,
     pub(crate) protocols: Vec<String>,
     pub(crate) checksums: Option<Arc<Checksums>>,
+    /// All platforms of the release, if `checksums` is a separate document.
+    pub(crate) separate_platforms: BTreeSet<Platform>,
     pub(crate) key: Option<VerifiedKey>,
     /// The file, if this run has written it.
     pub(crate) written: Option<MirrorPath>,
@@ -75,14 +77,18 @@ impl PendingPackage {
         catalog: &mut Catalog,
         overwrite: Overwrite,
     ) -> Result<(), Diagnostic> {
-        let release = ProviderRelease {
-            version: self.id.version.clone(),
+        let mut release = ProviderRelease {
             released: self.released,
             protocols: self.protocols.clone(),
             checksums: self.checksums.as_deref().cloned(),
+            separate_platforms: self.separate_platforms.clone(),
             packages: [(self.id.platform.clone(), self.package.clone())].into(),
-            external: BTreeMap::new(),
+            ..ProviderRelease::new(self.id.version.clone())
         };
+        if release.is_separate() {
+            release.make_separate();
+        }
+
         catalog.merge_signed(EntryContents::Provider(release), self.key.as_slice(), overwrite)
     }
 }

@@ -8,6 +8,7 @@ use provender_packages::provider::verify::TrustSource;
 use provender_packages::report::{Action, PackageOutcome, WriteMode};
 use provender_protocols::signature::Verdict;
 
+use crate::catalog::ProviderRelease;
 use crate::providers::run::{PackageJob, ProviderMirrorRun, ProviderState};
 use crate::providers::{ExistingPackageCheck, MirrorProviderWriter, find_package};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
@@ -27,7 +28,7 @@ impl ProviderMirrorRun<'_> {
             || collects_key;
 
         let is_verified = find_package(&provider.catalog, id).is_some_and(|(release, package)| {
-            (release.checksums.is_some() && package.verdict != Verdict::Unauthenticated)
+            (release.has_checksums() && package.verdict != Verdict::Unauthenticated)
                 || source.accepts_cached_verdict(id, &package.verdict, &TrustSource::Mirror)
         });
         !must_ask && is_verified && self.is_acceptable(provider, id)
@@ -41,8 +42,7 @@ impl ProviderMirrorRun<'_> {
         }
 
         let key = release
-            .checksums
-            .as_ref()
+            .checksums_for(&id.platform)
             .and_then(|checksums| provider.catalog.keys().get(checksums.key?));
         let TrustPolicy { named, enforcement, .. } = self.writer.trust;
         let is_trusted = if let Some(key) = key {
@@ -81,8 +81,7 @@ impl ProviderMirrorRun<'_> {
         job: &PackageJob,
     ) -> Result<Option<PackageOutcome>, Diagnostic> {
         let Some(unindexed) = self.unindexed else { return Ok(None) };
-        let is_signed =
-            |entry: &Entry| entry.release().is_some_and(|release| release.checksums.is_some());
+        let is_signed = |entry: &Entry| entry.release().is_some_and(ProviderRelease::has_checksums);
         if !self.accepts_unsigned(job) || job.provider.catalog.entries().any(is_signed) {
             return Ok(None);
         }

@@ -13,10 +13,12 @@ mod keep;
 mod locks;
 mod package;
 mod run;
+mod separate;
 
 pub use batch::find_package;
 pub use package::preview_package;
 pub(crate) use run::{MirroredProviders, mirrored_platforms};
+pub(crate) use separate::separate_platforms;
 
 use provender_foundation::address::Tool;
 use provender_packages::provider::{PackageSource, ProviderDownloader};

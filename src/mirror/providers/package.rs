@@ -26,6 +26,7 @@ use crate::layout::{provider_archive, stored_archive};
 use crate::policy::date_or_warn;
 use crate::providers::batch::{PendingPackage, find_package};
 use crate::providers::run::{FileState, JobResult, PackageJob, ProviderMirrorRun};
+use crate::providers::separate::with_separate_platforms;
 use crate::providers::{ExistingPackageCheck, MirrorProviderWriter};
 use crate::trust::{TrustError, TrustPolicy, verify_release};
 use crate::{Catalog, CatalogId, Entry, EntryId, Overwrite, PackageFile};
@@ -44,6 +45,7 @@ impl ProviderMirrorRun<'_> {
             job.provider.trust.check_first_key(&job.provider.catalog, signer)?;
         }
 
+        let meta = &Box::pin(with_separate_platforms(self.writer.source, meta.clone())).await?;
         let store = Box::pin(async {
             match self.authenticate_by_digest(job, meta)? {
                 Some(addition) => Ok(finished(addition, Action::Kept)),
@@ -303,8 +305,9 @@ impl ProviderMirrorRun<'_> {
         self.locked.compare(&job.id, &hashes);
 
         addition.package.foreign_name = foreign_name(job).cloned();
-        if self.has_own_build(job, meta) {
+        if self.stays_unsigned(job, meta) {
             addition.checksums = None;
+            addition.separate_platforms.clear();
             addition.package.verdict = Verdict::Unauthenticated;
         }
 
@@ -312,15 +315,16 @@ impl ProviderMirrorRun<'_> {
         Ok(addition)
     }
 
-    /// Whether the version has an adopted archive for a platform that its publisher does not offer.
-    /// An entry's SHA256SUMS lists all its packages, so the version stays unsigned, if it may.
-    fn has_own_build(&self, job: &PackageJob, meta: &PackageMeta) -> bool {
+    /// Whether the version has unsigned archives that the SHA256SUMS of `meta` would remove, because
+    /// the documents of an entry list all its packages. The version then stays unsigned, if it may.
+    fn stays_unsigned(&self, job: &PackageJob, meta: &PackageMeta) -> bool {
         let MirrorProviderWriter { downloader, options, trust, .. } = self.writer;
         let entry = job.provider.catalog.get(&EntryId::Provider(job.id.version.clone()));
         let (Some(release), Some(sums)) = (entry.and_then(Entry::release), meta.shasums()) else {
             return false;
         };
 
+        // An adopted archive may be for a platform that its publisher does not offer.
         let is_own_build = |(platform, package): (&Platform, &ProviderPackage)| {
             let id = PackageId { platform: platform.clone(), ..job.id.clone() };
             package.verdict == Verdict::Unauthenticated
@@ -328,11 +332,24 @@ impl ProviderMirrorRun<'_> {
                 && sums.parsed.find_package_digest(&id).is_none()
         };
 
-        release.checksums.is_none()
-            && options.overwrite == Overwrite::Refuse
+        // Separate documents arrive one by one, so they must replace all archives in the same run.
+        let is_left_out = |platform: &Platform| {
+            let id = PackageId { platform: platform.clone(), ..job.id.clone() };
+            sums.separate_platforms.contains(platform) && !job.provider.requested.contains(&id)
+        };
+
+        let would_lose_archive = match options.overwrite {
+            Overwrite::Refuse if sums.separate_platforms.is_empty() => {
+                release.packages.iter().any(is_own_build)
+            }
+            Overwrite::Refuse => !release.packages.is_empty(),
+            Overwrite::Replace => release.packages.keys().any(is_left_out),
+        };
+
+        would_lose_archive
+            && !release.has_checksums()
             && downloader.accepts(&Verdict::Unauthenticated)
             && trust.named.fingerprints(&job.id.addr).is_empty()
-            && release.packages.iter().any(is_own_build)
     }
 
     /// The `h1:` that `tofu` would take from the registry, so that the package need not be
@@ -420,6 +437,7 @@ fn addition(
         h1_reported: false,
         from_directory: false,
         verdict,
+        checksums: None,
     };
 
     let key = meta.shasums().and_then(VerifiedKey::from_checksums);
@@ -437,6 +455,10 @@ fn addition(
         released: None,
         protocols: meta.protocols.clone(),
         checksums: checksums.map(Arc::new),
+        separate_platforms: meta
+            .shasums()
+            .map(|sums| sums.separate_platforms.clone())
+            .unwrap_or_default(),
         key,
         written: None,
     }

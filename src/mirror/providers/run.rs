@@ -83,6 +83,8 @@ pub(super) struct ProviderState {
     /// The catalog as it was before the run.
     pub(crate) catalog: Arc<Catalog>,
     pub(crate) trust: TrustPolicy,
+    /// The packages that the run requires.
+    pub(crate) requested: BTreeSet<PackageId>,
     batch: tokio::sync::Mutex<CatalogBatch>,
     open_jobs: AtomicUsize,
 }
@@ -292,6 +294,7 @@ impl<'a> ProviderMirrorRun<'a> {
         let provider = Arc::new(ProviderState {
             catalog: Arc::clone(&snapshot.catalog),
             trust: trust.for_adding_to(&snapshot.catalog),
+            requested: ids.iter().cloned().collect(),
             batch: CatalogBatch::new(snapshot, requests, damaged, options.overwrite).into(),
             open_jobs: AtomicUsize::new(0),
         });

@@ -114,12 +114,10 @@ pub(super) fn check_provider(
         reported: [].into(),
     };
     let release = ProviderRelease {
-        version: version.clone(),
-        released: None,
         protocols: manifest.protocols.clone(),
         checksums: Some(checksums),
         packages,
-        external: BTreeMap::new(),
+        ..ProviderRelease::new(version.clone())
     };
     Ok(CheckedProvider { contents: EntryContents::Provider(release), key })
 }
@@ -192,6 +190,7 @@ fn check_archive(
         sha256,
         size: path.metadata().map_err(DiskError::wrap("read", path))?.len(),
         h1: contents.h1_zip,
+        checksums: None,
         h1_reported: false,
         from_directory: false,
         verdict: Verdict::Signed {

@@ -127,7 +127,7 @@ impl MirrorSource {
         let signed = release.clone();
         let trust = Arc::clone(&self.trust);
         let shasums = run_cpu_bound(move || verify_release(&catalog, &signed, &trust)).await;
-        let shasums = shasums.map_err(|error| self.untrusted(id, error))?;
+        let shasums = shasums.map_err(|error| self.untrusted(id, error))?.remove(&id.platform);
 
         let archive = MirroredArchive { mirror: self.reader.mirror().await?, file };
         Ok(PackageMeta {
@@ -146,7 +146,7 @@ impl MirrorSource {
         &self,
         release: &ProviderRelease,
         platform: &Platform,
-        shasums: Option<ReleaseChecksums>,
+        shasums: Option<Arc<ReleaseChecksums>>,
     ) -> ExpectedChecksums {
         let package = &release.packages[platform];
         let digest = package.sha256;
@@ -158,7 +158,7 @@ impl MirrorSource {
                 filename: package.filename.clone(),
                 listed: Box::new(Ok(digest)),
                 announced: digest,
-                shasums: Arc::new(shasums),
+                shasums,
                 packages: release.reported_with(platform).cloned().unwrap_or_default(),
             },
             Some(_) | None if locks_archive_hash => ExpectedChecksums::Mirror {

@@ -676,37 +676,43 @@ fn verify_incoming(
     trust: &TrustPolicy,
     signatures: SignaturePolicy,
 ) -> Result<VerifiedRelease, Diagnostic> {
-    let checksums = verify_release(incoming, release, trust)?;
-    let key = checksums.as_ref().and_then(VerifiedKey::from_checksums);
-    let signer = key.as_ref().map(VerifiedKey::signer);
-
-    // A version that is denied or held back has no packages to sign.
-    if signatures == SignaturePolicy::Required && signer.is_none() && !release.packages.is_empty() {
-        return Err(PackageError::Unsigned.into());
-    }
-    trust.check_first_key(stored, signer)?;
+    let documents = verify_release(incoming, release, trust)?;
 
     let mut release = release.clone();
-    if let (Some(claimed), Some(checksums)) = (&mut release.checksums, &checksums) {
-        claimed.signed_at = key.as_ref().and_then(VerifiedKey::signed_at);
-        for package in release.packages.values_mut() {
+    let mut signers = Vec::new();
+    for (platform, checksums) in documents {
+        let key = VerifiedKey::from_checksums(&checksums);
+        trust.check_first_key(stored, key.as_ref().map(VerifiedKey::signer))?;
+
+        if let Some(claimed) = release.checksums_for_mut(&platform) {
+            claimed.signed_at = key.as_ref().and_then(VerifiedKey::signed_at);
+        }
+        if let Some(package) = release.packages.get_mut(&platform) {
             package.verdict = checksums.verified.verdict();
         }
+        signers.extend(key);
+    }
+    signers.dedup_by(|one, other| one.record() == other.record());
+
+    // A version that is denied or held back has no packages to sign.
+    if signatures == SignaturePolicy::Required && signers.is_empty() && !release.packages.is_empty()
+    {
+        return Err(PackageError::Unsigned.into());
     }
 
-    Ok(VerifiedRelease { release, signers: Vec::from_iter(key) })
+    Ok(VerifiedRelease { release, signers })
 }
 
 fn is_unsigned(entry: &Entry) -> bool {
     entry.release().is_some_and(|release| !release.packages.is_empty())
-        && entry.signing_keys().next().is_none()
+        && entry.signing_keys().is_empty()
 }
 
 /// Whether `entry` adds neither contents nor a key to `stored`. `merged` is the planned result.
 fn is_unchanged(entry: &Entry, stored: &Catalog, merged: &Catalog) -> bool {
     let id = entry.id();
 
-    entry.signing_keys().all(|key| stored.keys().get(key).is_some())
+    entry.signing_keys().into_iter().all(|key| stored.keys().get(key).is_some())
         && stored.get(&id).map(|old| &old.contents) == merged.get(&id).map(|new| &new.contents)
 }
 

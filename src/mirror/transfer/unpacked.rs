@@ -54,7 +54,7 @@ fn displaced(source: &Catalog, existing: &Entry, id: &PackageId) -> Option<Resul
             Some(Ok(()))
         }
         Some(old) if old.from_directory => None,
-        None if release.checksums.is_none() && !release.external.contains_key(&id.platform) => None,
+        None if !release.has_checksums() && !release.external.contains_key(&id.platform) => None,
         Some(_) | None => Some(Err(ErrorKind::Verification
             .error(format!("the unpacked {id} differs from the release that the mirror has"))
             .hint("in the other mirror, give it its own version number, or move it away"))),

@@ -57,6 +57,8 @@ fn keep_provider_release(
         packages,
         // The transfer verifies a document that differs from the stored one.
         checksums: _,
+        // The merge takes further platforms only with a further package.
+        separate_platforms: _,
         // A transfer has no external archives.
         external: _,
     } = new;
@@ -87,6 +89,8 @@ fn keep_provider_package(stored: &ProviderPackage, new: &mut ProviderPackage) {
         foreign_name: _,
         // The merge takes this name only with a SHA256SUMS, which has to list it.
         filename: _,
+        // The transfer verifies a document that differs from the stored one.
+        checksums: _,
     } = new;
     if *sha256 != stored.sha256 {
         return;

@@ -9,6 +9,7 @@ use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
 use tracing::Instrument;
 
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
@@ -64,11 +65,14 @@ pub(super) async fn verify_catalog(
     }
 }
 
+/// The signer of each package of a provider version; empty if the version is unsigned.
+type SignersByPlatform = BTreeMap<Platform, Signer>;
+
 struct CatalogVerifier<'a> {
     request: &'a VerifyMirrorRequest,
     catalog: &'a Arc<Catalog>,
-    /// The signer of each provider version that is trusted; `None` if it needs no signature.
-    signers: BTreeMap<EntryId, Option<Signer>>,
+    /// The signers of each provider version that is trusted.
+    signers: BTreeMap<EntryId, SignersByPlatform>,
     /// The entries with a package that is wrong or cannot be read.
     failed: BTreeSet<EntryId>,
     results: VerifyResults,
@@ -120,11 +124,11 @@ impl<'a> CatalogVerifier<'a> {
     async fn check_signatures(&mut self) {
         let catalog = Arc::clone(self.catalog);
         let trust = self.request.trust.with_pinned_keys(&catalog);
-        for (entry, signer) in run_blocking(move || signers(&catalog, &trust)).await {
-            match signer {
-                Ok(signer) => {
-                    self.warn_if_expired(&entry, signer.as_ref());
-                    self.signers.insert(entry, signer);
+        for (entry, result) in run_blocking(move || signers(&catalog, &trust)).await {
+            match result {
+                Ok(signers) => {
+                    self.warn_if_expired(&entry, &signers);
+                    self.signers.insert(entry, signers);
                 }
                 Err(error) => {
                     let path = self.catalog.id.path();
@@ -136,8 +140,9 @@ impl<'a> CatalogVerifier<'a> {
         }
     }
 
-    fn warn_if_expired(&self, entry: &EntryId, signer: Option<&Signer>) {
-        if let Some(Signer { key_id, expired: Some(_), .. }) = signer
+    fn warn_if_expired(&self, entry: &EntryId, signers: &SignersByPlatform) {
+        if let Some(Signer { key_id, .. }) =
+            signers.values().find(|signer| signer.expired.is_some())
             && self.request.trust.expired_keys == ExpiredKeyPolicy::Warn
         {
             let name = self.catalog.name();
@@ -245,7 +250,7 @@ impl<'a> CatalogVerifier<'a> {
     }
 
     fn verdict(&self, file: &PackageFile, package: &ProviderPackage) -> Option<Verdict> {
-        Some(match self.signers.get(&file.entry)? {
+        Some(match self.signers.get(&file.entry)?.get(file.platform.as_ref()?) {
             Some(signer) => {
                 Verdict::Signed { key_id: signer.key_id.clone(), expired: signer.expired.is_some() }
             }
@@ -353,13 +358,16 @@ async fn read_package(
 pub(super) fn signers(
     catalog: &Catalog,
     trust: &TrustPolicy,
-) -> Vec<(EntryId, Result<Option<Signer>, TrustError>)> {
+) -> Vec<(EntryId, Result<SignersByPlatform, TrustError>)> {
     let verify = |entry: &Entry| {
         let EntryContents::Provider(release) = &entry.contents else { return None };
-        let checksums = verify_release(catalog, release, trust);
-        let signer = checksums
-            .map(|checksums| checksums.and_then(|checksums| checksums.verified.signer().cloned()));
-        Some((entry.id(), signer))
+        let signers = verify_release(catalog, release, trust).map(|documents| {
+            let documents = documents.into_iter();
+            documents
+                .filter_map(|(platform, sums)| Some((platform, sums.verified.signer()?.clone())))
+                .collect()
+        });
+        Some((entry.id(), signers))
     };
 
     catalog.entries().filter_map(verify).collect()
@@ -373,6 +381,7 @@ fn trust_finding_kind(error: &TrustError) -> FindingKind {
         TrustError::Revoked { .. }
         | TrustError::Signature(_)
         | TrustError::MissingKey
+        | TrustError::NotSeparate
         | TrustError::Unlisted(_)
         | TrustError::Digest { .. } => FindingKind::BadSignature,
     }

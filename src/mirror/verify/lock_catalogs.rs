@@ -41,7 +41,8 @@ pub(super) async fn compare_with_catalogs(
     Ok(findings)
 }
 
-/// The hashes in the signed document of the locked version, if its signature is valid.
+/// The hashes in the signed documents of the locked version, if the mirror has all of them, and their
+/// signatures are valid.
 fn signed_hashes(
     catalog: &Catalog,
     lock: &ProviderLock,
@@ -49,10 +50,17 @@ fn signed_hashes(
 ) -> Option<Vec<PackageHash>> {
     let entry = catalog.get(&EntryId::Provider(lock.version.clone()))?;
     let EntryContents::Provider(release) = &entry.contents else { return None };
+    if release.lacks_documents() {
+        return None;
+    }
 
     // Ignore an invalid signature here, because the check of the packages reports it.
-    let checksums = verify_release(catalog, release, trust).ok()??;
-    checksums.verified.signer().and(checksums.parsed.package_hashes())
+    let mut hashes = Vec::new();
+    for checksums in verify_release(catalog, release, trust).ok()?.into_values() {
+        checksums.verified.signer()?;
+        hashes.extend(checksums.parsed.package_hashes()?);
+    }
+    Some(hashes)
 }
 
 /// The `zh:` hashes that are not `published`, although others of the same lock are.

@@ -17,7 +17,7 @@ use provender_foundation::version::Version;
 pub(crate) use search::check_metadata;
 
 /// The platforms that lock files usually have, most frequent first.
-const COMMON_PLATFORMS: [&str; 5] =
+pub const COMMON_PLATFORMS: [&str; 5] =
     ["linux_amd64", "darwin_arm64", "darwin_amd64", "linux_arm64", "windows_amd64"];
 
 /// Maps the hashes of one provider version, at one package source, to their platforms.
@@ -42,6 +42,8 @@ pub struct HashOwners {
     /// Whether the source has the publisher's `SHA256SUMS`. Only that file shows which packages
     /// exist beyond the ones that the source offers.
     has_checksums: bool,
+    /// The platforms that a mirror knows to have their own `SHA256SUMS`, even if it lacks them.
+    separate_platforms: BTreeSet<Platform>,
     failures: Vec<Diagnostic>,
 }
 
@@ -114,6 +116,7 @@ impl HashOwners {
             listed: BTreeSet::new(),
             has_platforms: false,
             has_checksums: false,
+            separate_platforms: BTreeSet::new(),
             failures: Vec::new(),
         }
     }
@@ -255,9 +258,14 @@ impl HashOwners {
     }
 
     /// Whether all of the publisher's checksums are known. Some publishers have one document for
-    /// each platform, so every platform must have been requested.
+    /// each platform, so every platform must have been requested, and a mirror must lack none.
     fn has_all_checksums(&self) -> bool {
-        self.has_checksums && self.has_platforms && self.unrequested_platforms().is_empty()
+        let unavailable = self.select(|package| package.availability == Availability::Unavailable);
+
+        self.has_checksums
+            && self.has_platforms
+            && self.unrequested_platforms().is_empty()
+            && !unavailable.iter().any(|platform| self.separate_platforms.contains(platform))
     }
 
     fn has_all_packages(&self) -> bool {

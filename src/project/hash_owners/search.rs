@@ -86,6 +86,11 @@ impl HashOwners {
         if let Some(checksums) = meta.shasums() {
             package.hashes.extend(meta.announced_digest().map(PackageHash::zh));
             self.add_checksums(&checksums.parsed);
+
+            for platform in &checksums.separate_platforms {
+                self.candidate(platform).is_published = true;
+                self.separate_platforms.insert(platform.clone());
+            }
         }
 
         if let ExpectedChecksums::Mirror { platforms, .. } = &meta.checksums {

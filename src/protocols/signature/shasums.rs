@@ -169,6 +169,11 @@ impl Shasums {
         files.filter_map(|(name, line)| Some((&**name, *line.digest.as_ref().ok()?))).collect()
     }
 
+    /// Whether the document lists only one file. Other platforms may then have their own documents.
+    pub fn has_single_file(&self) -> bool {
+        self.digests.as_ref().is_some_and(|digests| digests.len() == 1)
+    }
+
     /// The `zh:` hashes of all lines in order, whatever their file names. `None` if any line is
     /// malformed, because then the list as a whole is not trusted (facts/providers 3.3).
     pub fn package_hashes(&self) -> Option<Vec<PackageHash>> {

@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use maud::{Markup, html};
 
 use provender_foundation::address::Platform;
-use provender_mirror::catalog::{Archive, ModuleRelease, Provenance, ProviderRelease};
+use provender_mirror::catalog::{Archive, ModuleRelease, PinnedKey, Provenance, ProviderRelease};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_packages::report::format_bytes;
 use provender_settings::{Rule, RuleAction, format_utc_minute};
@@ -398,11 +398,16 @@ fn provenance_rows(Provenance { date, token, source }: &Provenance) -> Markup {
 fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)> {
     match &entry.contents {
         EntryContents::Provider(release) => {
-            let key =
-                release.checksums.as_ref().and_then(|checksums| catalog.keys().get(checksums.key?));
+            let digests = release.signing_keys().into_iter();
+            let keys: Vec<_> = digests.filter_map(|digest| catalog.keys().get(digest)).collect();
+            let list = |describe: fn(&PinnedKey) -> String| {
+                let described: Vec<_> = keys.iter().copied().map(describe).collect();
+                (!described.is_empty()).then(|| described.join(", "))
+            };
+
             vec![
-                ("Signed by key", key.map(|key| key.key_id.clone())),
-                ("Fingerprint", key.map(|key| in_groups(&key.fingerprint))),
+                ("Signed by key", list(|key| key.key_id.clone())),
+                ("Fingerprint", list(|key| in_groups(&key.fingerprint))),
                 ("Protocols", Some(release.protocols.join(", ")).filter(|list| !list.is_empty())),
             ]
         }

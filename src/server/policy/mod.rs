@@ -98,9 +98,7 @@ impl ReloadablePolicy {
 
     /// The release date of a version: the latest of its stored dates and its origin's date.
     pub(super) fn released(&self, catalog: &Catalog, id: &EntryId) -> Option<Timestamp> {
-        let checksums =
-            catalog.get(id).and_then(provider_release).map(|release| &release.checksums);
-        let signed = checksums.and_then(|checksums| checksums.as_ref()?.signed_at);
+        let signed = catalog.get(id).and_then(|entry| provider_release(entry)?.signed_at());
         let stored = catalog.get(id).and_then(Entry::released);
         signed.max(stored).max(self.known_date(&catalog.id, id).flatten())
     }

@@ -65,13 +65,14 @@ impl Rules {
     /// otherwise keep serving packages that a revoked key has signed (promise 3).
     fn untrusted(&self, catalog: &Catalog, entry: &Entry) -> Option<Status> {
         let CatalogId::Provider(addr) = &catalog.id else { return None };
-        let checksums = provider_release(entry)?.checksums.as_ref();
-        let key = checksums.and_then(|checksums| catalog.keys().get(checksums.key?));
+        let digests = provider_release(entry)?.signing_keys().into_iter();
+        let keys: Vec<_> = digests.filter_map(|digest| catalog.keys().get(digest)).collect();
 
         let trust = self.trust.with_pinned_keys(catalog);
-        let checked = match key {
-            Some(key) => trust.check_key(addr, &key.fingerprint),
-            None => trust.check_signer(addr, None),
+        let checked = if keys.is_empty() {
+            trust.check_signer(addr, None)
+        } else {
+            keys.iter().try_for_each(|key| trust.check_key(addr, &key.fingerprint))
         };
 
         checked.err().map(|error| Status::Denied { reason: Some(error.to_string()) })

@@ -149,7 +149,8 @@ pub(crate) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Rep
         (None, Some(EntryContents::Provider(evicted))) => evicted,
         _ => listed_release(catalog, &route.version)?,
     };
-    let checksums = release.checksums.as_ref().ok_or_else(RequestError::not_found)?;
+    let checksums =
+        release.checksums_for(route.platform.as_ref()).ok_or_else(RequestError::not_found)?;
 
     Ok(Reply::Checksums(index::checksums_file(checksums, route.part).into()))
 }

@@ -59,7 +59,7 @@ pub(super) fn has_digest(catalog: &Catalog, id: &PackageId, named: Option<Sha256
 
 pub(super) fn find_checksums<'c>(catalog: &'c Catalog, id: &PackageId) -> Option<&'c Checksums> {
     let (release, _) = find_package(catalog, id)?;
-    release.checksums.as_ref()
+    release.checksums_for(&id.platform)
 }
 
 fn digest(checksums: &Checksums) -> Sha256Digest {

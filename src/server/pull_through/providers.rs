@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
-use futures_util::FutureExt as _;
+use futures_util::{FutureExt as _, StreamExt as _, stream};
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
@@ -17,7 +17,7 @@ use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{find_package, preview_package};
 use provender_mirror::trust::TrustError;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, index};
-use provender_packages::provider::{ExpectedChecksums, PackageMeta};
+use provender_packages::provider::{ExpectedChecksums, PackageMeta, ReleaseChecksums};
 use provender_protocols::registry::{
     ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument,
 };
@@ -44,6 +44,8 @@ const MAX_DOWNLOADS: usize = 16;
 /// How many platforms are tried for the SHA256SUMS of a version. A registry may list some that it
 /// does not have.
 const MAX_PLATFORM_ATTEMPTS: usize = 3;
+/// How many platforms are requested at once, if each has its own SHA256SUMS.
+const MAX_METADATA_REQUESTS: usize = 8;
 
 /// How long a metadata request waits for the upstream. The tools give up on a JSON request after
 /// ten seconds (facts/serving 2.1).
@@ -417,7 +419,12 @@ impl<'a> Provider<'a> {
         let meta = self.any_meta(&ids).await?;
         self.verify(&meta)?;
 
+        // A document with only one file says nothing about the other platforms.
+        let may_be_separate = meta.shasums().is_some_and(ReleaseChecksums::may_be_separate);
+        let separate = if may_be_separate { self.verified_metas(&ids).await? } else { Vec::new() };
+
         let listed = |id: &PackageId| {
+            let meta = separate.iter().find(|own| own.id == *id).unwrap_or(&meta);
             let digest = meta.shasums()?.parsed.find_package_digest(id);
             let announced = if meta.id == *id { meta.announced_digest() } else { None };
             let digest = announced.or(digest)?;
@@ -434,6 +441,28 @@ impl<'a> Provider<'a> {
         }
 
         Ok(document)
+    }
+
+    /// The metadata of all packages in `ids` that the upstream has. Fails if one is refused.
+    async fn verified_metas(
+        &self,
+        ids: &[PackageId],
+    ) -> Result<Vec<Arc<PackageMeta>>, RequestError> {
+        let requests: Vec<_> = ids.iter().map(|id| self.meta(id)).collect();
+        let mut responses = stream::iter(requests).buffered(MAX_METADATA_REQUESTS);
+
+        let mut metas = Vec::new();
+        while let Some(response) = responses.next().await {
+            if response.as_ref().is_err_and(RequestError::is_unknown_path) {
+                continue;
+            }
+
+            let meta = response?;
+            self.verify(&meta)?;
+            metas.push(meta);
+        }
+
+        Ok(metas)
     }
 
     async fn any_meta(&self, ids: &[PackageId]) -> Result<Arc<PackageMeta>, RequestError> {

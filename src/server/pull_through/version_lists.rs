@@ -155,7 +155,7 @@ async fn list_or_empty<V: VersionList>(
 /// Whether a provider came without a registry's SHA256SUMS, as a private build does.
 fn is_unpublished(catalog: &Catalog, entry: &EntryId) -> bool {
     let contents = catalog.get(entry).map(|entry| &entry.contents);
-    matches!(contents, Some(EntryContents::Provider(release)) if release.checksums.is_none())
+    matches!(contents, Some(EntryContents::Provider(release)) if !release.has_checksums())
 }
 
 /// Fails if the host that serves the files, usually not the registry, is down. One failed download

@@ -9,7 +9,7 @@ use provender_foundation::address::{Hostname, ModuleAddr, PackageId, Platform, P
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 use provender_mirror::backend::{PULL_PATH, PullTarget};
-use provender_mirror::layout::{ChecksumsPart, MODULE_ARCHIVE};
+use provender_mirror::layout::{ChecksumsPart, MODULE_ARCHIVE, parse_checksums_name};
 use provender_mirror::publish::ReleaseId;
 use provender_mirror::publish::wire::{HOST_PARAMETER, UPLOAD_SEGMENT};
 use provender_mirror::{CatalogId, MirrorPath};
@@ -75,7 +75,7 @@ pub(crate) enum ProviderRoute {
     Archives(Version),
     /// `VERSION/download/OS/ARCH` of a registry.
     Metadata(PackageId),
-    /// `terraform-provider-TYPE_VERSION_SHA256SUMS[.sig]`
+    /// `terraform-provider-TYPE_VERSION[_OS_ARCH]_SHA256SUMS[.sig]`
     Checksums(ChecksumsRoute),
     /// `[VERSION/]terraform-provider-TYPE_VERSION_OS_ARCH.zip`
     Package(PackageId),
@@ -344,28 +344,17 @@ impl ProviderRoute {
     }
 
     fn from_file_name(addr: &ProviderAddr, name: &str, query: &str) -> Option<Self> {
+        if let Some((version, platform, part)) = parse_checksums_name(addr, name) {
+            let parameter = |name: &str| form_field(query.as_bytes(), name);
+            let platform = platform.or_else(|| parameter(PLATFORM_PARAMETER)?.parse().ok());
+            let digest = parameter(DIGEST_PARAMETER).and_then(|value| value.parse().ok());
+            return Some(Self::Checksums(ChecksumsRoute { version, part, platform, digest }));
+        }
+
         let name = name.strip_prefix("terraform-provider-")?.strip_prefix(addr.ty())?;
         let (version, rest) = name.strip_prefix('_')?.split_once('_')?;
-
-        let part = match rest {
-            "SHA256SUMS" => ChecksumsPart::Document,
-            "SHA256SUMS.sig" => ChecksumsPart::Signature,
-            _ => {
-                let (os, arch) = rest.strip_suffix(".zip")?.split_once('_')?;
-                return package_id(addr, version, os, arch).map(Self::Package);
-            }
-        };
-
-        let parameter = |name: &str| form_field(query.as_bytes(), name);
-        let platform = parameter(PLATFORM_PARAMETER).and_then(|value| value.parse().ok());
-        let digest = parameter(DIGEST_PARAMETER).and_then(|value| value.parse().ok());
-
-        Some(Self::Checksums(ChecksumsRoute {
-            version: version.parse().ok()?,
-            part,
-            platform,
-            digest,
-        }))
+        let (os, arch) = rest.strip_suffix(".zip")?.split_once('_')?;
+        package_id(addr, version, os, arch).map(Self::Package)
     }
 }
 

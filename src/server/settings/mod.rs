@@ -130,7 +130,7 @@ pub(super) fn is_public_registry(host: &Hostname) -> bool {
 }
 
 fn is_signed(release: &ProviderRelease) -> bool {
-    let has_key = release.checksums.as_ref().is_some_and(|checksums| checksums.key.is_some());
+    let has_key = !release.signing_keys().is_empty();
     release.packages.is_empty()
         || (has_key && release.checksummed().count() == release.packages.len())
 }

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::{
-    configuration, current_platform, portable_provider, publish_module_version, services,
+    FOREIGN_PLATFORMS, configuration, current_platform, portable_provider, publish_module_version,
+    services,
 };
 use provender_test_support::module::versioned_call;
 use provender_test_support::programs::git_command;
@@ -110,4 +111,38 @@ fn init_fills_an_empty_mirror_and_then_needs_no_origin() {
             scope.spawn(move || assert_pulls_through(&tool));
         }
     });
+}
+
+#[test]
+fn tools_lock_a_release_with_a_document_for_each_platform() {
+    let registry =
+        TestRegistry::new([portable_provider("acme/net").separate_sums().version("1.0.0")]);
+    let platforms =
+        [current_platform().as_str(), FOREIGN_PLATFORMS[0]].map(|name| format!("-platform={name}"));
+    let lock = |client: &TestContext, tool: &RealTool| {
+        client.write("main.tf", configuration(&[(&format!("{HOST}/acme/net"), "1.0.0")]));
+        let arguments = ["providers", "lock", "-no-color", &platforms[0], &platforms[1]];
+        let locked = client.run_program(&tool.program, arguments).expect_code(0);
+
+        assert_eq!(locked.stdout.matches("signed, key ID").count(), 2, "{locked}");
+        client.run_program(&tool.program, ["init", "-no-color"]).expect_code(0);
+        client.read(".terraform.lock.hcl")
+    };
+
+    for tool in terraform::all() {
+        let mut host = context();
+        host.config(&services(&registry));
+        let direct = lock(&host, &tool);
+
+        // The first server fills the mirror, and the second has only that.
+        for options in [&["--pull-through", "--upstream", HOST][..], &[]] {
+            let serve = [&["serve", "mirror"], options].concat();
+            let server = MirrorServer::from_command(host.command(serve));
+            let mut client = context();
+            client.env("SSL_CERT_FILE", client.path("no-certificates"));
+            server.configure(&mut client);
+
+            assert_eq!(lock(&client, &tool), direct, "{options:?}");
+        }
+    }
 }

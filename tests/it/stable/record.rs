@@ -80,8 +80,12 @@ fn start_registry() -> TestRegistry {
     for version in ["0.9.0", "1.0.0", "1.1.0", "2.0.0"] {
         net = net.version(version).platforms(FIXED_PLATFORMS).age(RELEASE_AGE);
     }
-    let dns =
-        ProviderSpec::new("acme/dns").version("1.0.0").platforms(FIXED_PLATFORMS).age(RELEASE_AGE);
+    // The mirror gets only one of the platforms, each of which has its own SHA256SUMS.
+    let dns = ProviderSpec::new("acme/dns")
+        .separate_sums()
+        .version("1.0.0")
+        .platforms(FIXED_PLATFORMS)
+        .age(RELEASE_AGE);
     let dns = dns.version("1.1.0").platforms(FIXED_PLATFORMS).age(Duration::ZERO);
 
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);

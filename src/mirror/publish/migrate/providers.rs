@@ -17,6 +17,7 @@ use provender_packages::report::pluralize;
 use provender_protocols::registry::AvailableVersion;
 
 use crate::catalog::{ReleaseSource, VerifiedKey};
+use crate::providers::separate_platforms;
 use crate::publish::error::invalid;
 use crate::publish::migrate::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
@@ -151,6 +152,14 @@ impl Migration<'_> {
                 .hint("sign its archives, and publish them from a directory")
                 .into());
         };
+
+        // A published version has one SHA256SUMS and never changes, so it would lack the other
+        // platforms for good.
+        if !separate_platforms(&*self.run.clients.source, &meta).await?.is_empty() {
+            return Err(invalid("it has a separate SHA256SUMS for each platform")
+                .hint("sign one SHA256SUMS for all its archives, and publish them from a directory")
+                .into());
+        }
 
         let shasums = sums.verified.document().to_vec();
         let platforms = listed_archives(addr, &id.version, &shasums).into_keys().collect();

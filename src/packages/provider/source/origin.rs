@@ -1,6 +1,7 @@
 //! The origin registry of each provider as a source. Fetches metadata once per package, and
 //! SHA256SUMS and its signature once per version.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -200,6 +201,7 @@ impl OriginSource {
             signature,
             signing_keys: package.signing_keys.clone(),
             is_own_release: package.is_own_release,
+            separate_platforms: BTreeSet::new(),
         })
     }
 }

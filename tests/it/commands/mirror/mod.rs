@@ -45,6 +45,7 @@ mod repositories;
 #[cfg(unix)]
 mod required_packages;
 mod selection;
+mod separate_checksums;
 mod stale;
 #[cfg(unix)]
 mod storage;

@@ -17,13 +17,13 @@ module "nested" {
 }
 
 module "network" {
-  source  = "https://localhost:33417/downloads/network.zip"
+  source  = "https://localhost:36519/downloads/network.zip"
   archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
   hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 }
 
 module "vpc" {
   source = "git::https://git.example.test/vpc?ref=v1"
-  commit = "dcf26b64d9190fb4c72e1f615e46a42ade4be8c6"
+  commit = "5592d453a7882725941081def59b13f81c45a83c"
   hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 }

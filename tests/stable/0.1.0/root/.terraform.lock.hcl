@@ -6,7 +6,6 @@ provider "registry.terraform.io/acme/dns" {
   hashes = [
     "h1:+foXeY8Sm8zc+33a+eBgqV+ISMxtiQUK0E4cDr/Msrw=",
     "zh:a9f8f1163007294222cd00f8dade22e192f537725f83367c80ab2e2c9626447b",
-    "zh:ecf5969001fbd4ece2ec59a7b9aa54a9b27d5f09a5f8d8e4c7f66c9a8db8a33a",
   ]
 }
 

@@ -132,7 +132,7 @@ fn document_with_fewer_packages_does_not_replace_one_with_more() {
     fixture.mirror(["--platform", MACOS, NET]).expect_code(0);
     verify(&fixture, &["--require-signature"]).expect_code(0);
 
-    let first = net().version("1.0.0").platforms([LINUX]);
+    let first = net().version("1.0.0").platforms([LINUX, "linux_arm64"]);
     let fixture = mirror_then_republish(first, net().version("1.0.0").platforms([MACOS]));
     let before = mirror_digests(&fixture);
     let outcome = fixture.mirror(["--platform", MACOS, NET]).expect_code(exit_code::VERIFICATION);

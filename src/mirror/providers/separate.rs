@@ -1,0 +1,92 @@
+//! Finds out whether a registry has a separate SHA256SUMS for each platform of a release. One
+//! document cannot show that: a release for a single platform has only one line, too.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use futures_util::{StreamExt, stream};
+
+use provender_foundation::address::{PackageId, Platform};
+use provender_packages::provider::{ExpectedChecksums, PackageMeta, PackageSource, SourceError};
+use provender_project::COMMON_PLATFORMS;
+
+/// How many platforms are requested at once.
+const MAX_REQUESTS: usize = 8;
+
+/// Returns `meta` with the `separate_platforms` of its document. Makes requests only for a
+/// registry's signed document that lists one file.
+///
+/// Fails if the registry's versions cannot be listed.
+pub(super) async fn with_separate_platforms(
+    source: &dyn PackageSource,
+    mut meta: PackageMeta,
+) -> Result<PackageMeta, SourceError> {
+    let platforms = separate_platforms(source, &meta).await?;
+
+    if let ExpectedChecksums::Registry { shasums, .. } = &mut meta.checksums
+        && shasums.separate_platforms != platforms
+    {
+        Arc::make_mut(shasums).separate_platforms = platforms;
+    }
+    Ok(meta)
+}
+
+/// All platforms of the release of `meta`, if each has its own SHA256SUMS; otherwise empty.
+///
+/// Fails like [`with_separate_platforms`].
+pub(crate) async fn separate_platforms(
+    source: &dyn PackageSource,
+    meta: &PackageMeta,
+) -> Result<BTreeSet<Platform>, SourceError> {
+    let Some(sums) = meta.shasums() else { return Ok(BTreeSet::new()) };
+    if !meta.is_from_registry() || !sums.may_be_separate() {
+        return Ok(sums.separate_platforms.clone());
+    }
+
+    let request = |platform| async move {
+        let id = PackageId { platform, ..meta.id.clone() };
+        let response = source.package_meta(&id).await;
+        (id.platform, response)
+    };
+    let others = other_platforms(source, &meta.id).await?;
+    let requests: Vec<_> = others.into_iter().map(request).collect();
+    let mut responses = stream::iter(requests).buffer_unordered(MAX_REQUESTS);
+
+    let mut platforms = BTreeSet::from([meta.id.platform.clone()]);
+    let mut has_other_document = false;
+    while let Some((platform, response)) = responses.next().await {
+        // Some registries list platforms that they do not have.
+        if response.as_ref().is_err_and(SourceError::is_missing_platform) {
+            continue;
+        }
+
+        // A platform whose request fails may exist, so the mirror must not call it unpublished.
+        let other = response.as_ref().ok().and_then(PackageMeta::shasums);
+        has_other_document |=
+            other.is_none_or(|other| other.verified.document() != sums.verified.document());
+        platforms.insert(platform);
+    }
+
+    Ok(if has_other_document { platforms } else { BTreeSet::new() })
+}
+
+/// The other platforms that the registry lists for the version of `id`, or the common ones if it
+/// lists none.
+async fn other_platforms(
+    source: &dyn PackageSource,
+    id: &PackageId,
+) -> Result<Vec<Platform>, SourceError> {
+    let available = match source.available_versions(&id.addr).await {
+        Err(error) if error.is_not_found() => Arc::default(),
+        available => available?,
+    };
+
+    let listed = available.get(&id.version).map(|entry| entry.platforms.clone());
+    let mut platforms = listed.unwrap_or_default();
+    if platforms.is_empty() {
+        platforms.extend(COMMON_PLATFORMS.iter().filter_map(|name| name.parse().ok()));
+    }
+
+    platforms.retain(|platform| *platform != id.platform);
+    Ok(platforms)
+}
