@@ -22,9 +22,10 @@ const KEYS_PER_PAGE: usize = 50;
 
 /// Which requests are refused.
 struct Rejection {
-    method: &'static str,
+    /// The start of the request line: a method, and optionally a path.
+    line: String,
     when: When,
-    /// The number of requests with this method since the rejection was set.
+    /// The number of such requests since the rejection was set.
     seen: usize,
     reply: Reply,
 }
@@ -117,9 +118,11 @@ impl TestBucket {
         self.reject_with(method, When::From(remaining + 1), reply);
     }
 
-    /// Sends `reply` for some of the requests with this method, and serves the others.
-    pub fn reject_with(&self, method: &'static str, when: When, reply: Reply) {
-        lock_objects(&self.objects).rejection = Some(Rejection { method, when, seen: 0, reply });
+    /// Sends `reply` for some of the requests that start with `line`, such as `PUT` or `GET /PATH`,
+    /// and serves the others.
+    pub fn reject_with(&self, line: &str, when: When, reply: Reply) {
+        let line = line.to_owned();
+        lock_objects(&self.objects).rejection = Some(Rejection { line, when, seen: 0, reply });
     }
 
     /// Serves all requests again.
@@ -145,7 +148,7 @@ fn lock_objects(objects: &Mutex<Objects>) -> MutexGuard<'_, Objects> {
 impl Objects {
     fn respond(&mut self, request: &Request) -> Reply {
         if let Some(rejection) = &mut self.rejection
-            && rejection.method == request.method
+            && request.line().starts_with(&rejection.line)
         {
             rejection.seen += 1;
             if rejection.when.applies_to(rejection.seen) {

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::ModuleAddr;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::{ModuleVersion, VersionSortKey};
 use provender_packages::context::RunContext;
 use provender_packages::module::{
@@ -264,13 +264,15 @@ impl VersionListingMirror for StoredVersions<'_> {
         Ok(refused_releases(&snapshot.catalog, rules))
     }
 
-    async fn mirrored_versions(&self, addr: ModuleAddr) -> Result<Vec<ModuleVersion>, String> {
-        let catalog = self
-            .mirror
-            .read(&CatalogId::Module(addr))
-            .await
-            .map_err(|error| error.to_string())?
-            .catalog;
+    async fn mirrored_versions(&self, addr: ModuleAddr) -> Result<Vec<ModuleVersion>, Diagnostic> {
+        let catalog = match self.mirror.read(&CatalogId::Module(addr)).await {
+            // An absent catalog reads as empty. So the storage itself was not found, which says
+            // nothing about the module.
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                return Err(error.with_kind(ErrorKind::Remote));
+            }
+            snapshot => snapshot?.catalog,
+        };
 
         let is_usable = |entry: &&Entry| self.offered.includes(&catalog.id, entry);
         let versions = catalog.entries().filter(is_usable).filter_map(|entry| match entry.id() {

@@ -56,8 +56,10 @@ impl PackagesToKeep {
 
             let named = &named_packages(group, &stored).await?;
             let mut requirements = needed.add(group, named, mirror, OfferedVersions::Listed).await;
-            if !module_errors(&requirements).is_empty() {
-                // The files of a pruned version stay if a call matches nothing else.
+            let is_readable = unreadable_modules(&requirements).is_empty();
+            if is_readable && !module_errors(&requirements).is_empty() {
+                // The files of a pruned version stay if a call matches nothing else. After a failed
+                // read, this could select a pruned version in place of the listed one.
                 requirements =
                     needed.add(group, named, mirror, OfferedVersions::ListedOrPruned).await;
             }

@@ -43,8 +43,8 @@ pub(crate) async fn lookup_release(
 pub trait VersionListingMirror: Sync {
     /// The versions of `addr` whose packages the mirror has and offers.
     ///
-    /// Fails with the text of a warning if the module's catalog cannot be read.
-    async fn mirrored_versions(&self, addr: ModuleAddr) -> Result<Vec<ModuleVersion>, String>;
+    /// Fails if the module's catalog cannot be read, and never with kind `NotFound`.
+    async fn mirrored_versions(&self, addr: ModuleAddr) -> Result<Vec<ModuleVersion>, Diagnostic>;
 
     /// The versions of `addr` that the mirror does not accept: those that it has deleted, and those
     /// that it denies unless `rules` allow them again.
@@ -66,23 +66,28 @@ pub enum OfflineVersions<'r> {
 }
 
 impl OfflineVersions<'_> {
-    /// The versions of a module. An error is logged as a warning and gives an empty list.
-    pub(crate) async fn list(self, addr: &ModuleAddr, tool: Tool) -> Vec<ModuleVersion> {
+    /// The versions of a module. An unreadable cache causes a warning, and counts as empty.
+    ///
+    /// Fails if the mirror's catalog cannot be read. `mirror prune` would otherwise remove the module.
+    pub(crate) async fn list(
+        self,
+        addr: &ModuleAddr,
+        tool: Tool,
+    ) -> Result<Vec<ModuleVersion>, Diagnostic> {
         let addr = addr.clone();
-        let versions = match self {
+        match self {
             Self::Cache(None) => Ok(Vec::new()),
             Self::Cache(Some(releases)) => {
                 let releases = releases.clone();
                 let versions = run_blocking(move || releases.versions(&addr, tool)).await;
-                versions.map_err(|error| format!("the package cache cannot be read: {error}"))
+
+                Ok(versions.unwrap_or_else(|error| {
+                    tracing::warn!("the package cache cannot be read: {error}");
+                    Vec::new()
+                }))
             }
             Self::Mirror(mirror) => mirror.mirrored_versions(addr).await,
-        };
-
-        versions.unwrap_or_else(|error| {
-            tracing::warn!("{error}");
-            Vec::new()
-        })
+        }
     }
 }
 

@@ -365,7 +365,7 @@ impl ModuleResolver {
                         .collect()
                 }
                 (None, Some(registry)) => registry.available_versions(addr).await?.versions.clone(),
-                (None, None) => offline.list(addr, self.tool()).await,
+                (None, None) => offline.list(addr, self.tool()).await?,
             };
 
             // The sort is stable, so the order of equal versions stays.

@@ -5,6 +5,7 @@ use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::buckets::{
     MULTIPART_PAYLOAD, mirror_all_versions, with_empty_bucket,
 };
+use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::{Fault, ProviderSpec, Reply, TestBucket, TestServer, When, exit_code};
 
@@ -252,4 +253,34 @@ fn error_document_with_status_200_does_not_repeat_the_session_token() {
             .filter(|request| request.method == "POST" && request.target.contains("uploadId"));
         assert_eq!(completions.count() > 1, is_retried, "{code}");
     }
+}
+
+#[test]
+fn prune_removes_nothing_if_the_catalog_of_a_module_cannot_be_read() {
+    let mut fixture = registry_with_app_module();
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let url = bucket.url("mirror");
+    fixture.cx.write("provender.hcl", format!("module \"{}\" {{}}\n", app_address()));
+    fixture.run(["mirror", "--to", &url, "--platform", LINUX]).expect_code(0);
+    let before = bucket.keys();
+    let prune =
+        ["mirror", "prune", &url, "--unused-for=0d", "--grace=0d", "--allow-empty", "--yes"];
+
+    // The project file names `app`, which calls `base`. The bucket recovers after two reads with all
+    // their retries, in time for the removal.
+    for (module, status, code, requests, exit) in [
+        ("app", 503, "SlowDown", 10, exit_code::REMOTE),
+        ("base", 403, "AccessDenied", 2, exit_code::AUTHENTICATION),
+        ("app", 404, "NoSuchBucket", 2, exit_code::REMOTE),
+    ] {
+        let line = format!("GET /mirrors/mirror/catalogs/modules/{HOST}/acme/{module}/any.json");
+        bucket.reject_with(&line, When::First(requests), error_response(status, code, "It is so."));
+
+        fixture.run(prune).expect_failure(exit, code);
+        assert_eq!(bucket.keys(), before, "{code}");
+    }
+
+    bucket.stop_rejecting();
+    fixture.run(prune).expect_code(0);
+    assert_eq!(bucket.keys(), before);
 }
