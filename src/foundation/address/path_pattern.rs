@@ -73,6 +73,11 @@ impl PathPattern {
         Ok(Self { matcher: compile_glob(&glob)?, glob })
     }
 
+    /// Whether `name`, as `HOST/PATH`, is a spelling of `package`. A `*` in it is no wildcard.
+    pub fn is_name_of(name: &str, package: &str) -> bool {
+        package_name(name).is_some_and(|name| Some(name) == package_name(package))
+    }
+
     /// Whether the pattern matches `package`: a source without its subdirectory, or an address with
     /// its host.
     pub fn matches(&self, package: &str) -> bool {

@@ -4,7 +4,9 @@
 use std::collections::BTreeSet;
 use std::iter;
 
-use provender_foundation::address::{Hostname, ModuleAddr, ModuleSource, ProviderAddr, Tool};
+use provender_foundation::address::{
+    Hostname, ModuleAddr, ModuleSource, PathPattern, ProviderAddr, Tool,
+};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, Version};
 
@@ -251,8 +253,30 @@ impl ReleaseRules {
             return Err(reason.source_error(package));
         }
 
+        self.warn_about_ineffective_denials(package);
         self.check_uncertain(PartlyKnownSource::Url(package))
             .map_err(|error| with_source_hints(error, package))
+    }
+
+    /// Warns about each `deny` block whose address is also the name of the repository `package`. The
+    /// block stays valid, because a registry may have the same host as a git server.
+    fn warn_about_ineffective_denials(&self, package: &str) {
+        for Self { file, rules, .. } in self.files() {
+            for Rule { action, releases, label, line, .. } in rules {
+                let kind = match releases {
+                    ReleasePattern::Provider(..) => "provider",
+                    ReleasePattern::Module(..) => "registry module",
+                    ReleasePattern::Path(_) => continue,
+                };
+
+                let address = label.split_once('@').map_or(label.as_str(), |(address, _)| address);
+                if *action == RuleAction::Deny && PathPattern::is_name_of(address, package) {
+                    tracing::warn!(
+                        "{file}:{line}: `{label}` names a {kind}, so it does not deny the repository of that name; to deny all its tags, write `deny \"{address}/**\" {{}}`"
+                    );
+                }
+            }
+        }
     }
 
     /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It

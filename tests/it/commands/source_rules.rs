@@ -139,3 +139,46 @@ fn rule_for_a_bucket_does_not_admit_its_name_with_git() {
     "#);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
+
+#[test]
+fn address_that_is_the_name_of_a_repository_gets_a_warning_with_a_pattern() {
+    let fixture = Fixture::standard();
+    // No repository is ever reached, so only the rules decide what is printed.
+    let install = |source: &str, rule: &str| {
+        fixture.cx.write("main.tf", call("lib", source));
+        fixture.cx.write("provender.hcl", rule);
+        fixture.run(["install", "--offline"]).stderr
+    };
+
+    for (source, label, kind) in [
+        ("github.com/acme/lib?ref=v1.1.0", "github.com/acme/lib@1.1.0", "provider"),
+        ("git@gitlab.com:Acme/lib.git//sub", "gitlab.com/acme/lib", "provider"),
+        (
+            "git::ssh://git@git.example.test:2222/acme/lib.git",
+            "git.example.test/acme/lib",
+            "provider",
+        ),
+        (
+            "git::https://gitlab.com/acme/team/lib.git",
+            "gitlab.com/acme/team/lib",
+            "registry module",
+        ),
+    ] {
+        let warned = install(source, &format!("deny \"{label}\" {{}}\n"));
+        let warning = format!("warning: provender.hcl:1: `{label}` names a {kind}");
+        assert_eq!(warned.matches(&warning).count(), 1, "{warned}");
+
+        let (_, advice) = warned.split_once("write `").unwrap();
+        let denied = install(source, advice.split('`').next().unwrap());
+        assert!(denied.contains("is denied") && !denied.contains("warning"), "{denied}");
+    }
+
+    for rule in [
+        "deny \"gitlab.com/acme/*\" {}",
+        "deny \"gitlab.com/acme/other\" {}",
+        "allow \"gitlab.com/acme/lib\" {}",
+    ] {
+        let printed = install("git::https://gitlab.com/acme/lib.git", rule);
+        assert!(!printed.contains("warning"), "{rule}: {printed}");
+    }
+}
