@@ -77,6 +77,9 @@ pub struct PruneReport {
     /// How many unused versions stay only because they are adopted.
     #[serde(skip)]
     pub kept_adopted: usize,
+    /// Whether clients lose an entry whose files stay for the grace period.
+    #[serde(skip)]
+    pub keeps_files: bool,
     /// Whether the previewed command would fail for lack of `--allow-empty`.
     #[serde(skip)]
     pub needs_allow_empty: bool,
@@ -245,6 +248,7 @@ async fn plan(
         );
     }
 
+    plan.report.keeps_files = hides_any && !retention.grace.is_zero();
     plan.report.empties_mirror = hides_any && !is_any_left;
     Ok(plan)
 }

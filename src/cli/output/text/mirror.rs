@@ -114,6 +114,11 @@ impl Report for PruneReport {
             printer.summary(format!("{verb} the files of {versions} pruned earlier"));
         }
 
+        if self.keeps_files {
+            printer.note(
+                "note: pruned files stay until a prune after the grace period; to delete them at once, pass `--grace 0d`",
+            );
+        }
         if self.needs_allow_empty {
             printer.note("note: nothing would remain in the mirror, so this needs `--allow-empty`");
         }

@@ -57,6 +57,7 @@ fn prune_removes_unused_versions() {
     would remove 1 provider package (1.3 KiB)
     --- stderr
     warning: clients of a directory, a bucket or a web server leave no record, nor do clients with a cache; they may still use these versions
+    note: pruned files stay until a prune after the grace period; to delete them at once, pass `--grace 0d`
     ");
 
     let document =
@@ -72,6 +73,7 @@ fn prune_removes_unused_versions() {
     removed 1 provider package (1.3 KiB)
     --- stderr
     warning: clients of a directory, a bucket or a web server leave no record, nor do clients with a cache; they may still use these versions
+    note: pruned files stay until a prune after the grace period; to delete them at once, pass `--grace 0d`
     ");
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_eq!(version_list_warnings(&fixture), Value::Null);
@@ -266,4 +268,16 @@ fn signers_are_remembered_when_everything_was_deleted() {
         .mirror(["--offline", "--from", "disk", NET])
         .expect_failure(exit_code::VERIFICATION, "must be signed");
     assert_eq!(archive_count(&fixture), 0);
+}
+
+#[test]
+fn prune_says_whether_the_files_stay() {
+    for (grace, stays) in [("--grace=14d", true), ("--grace=0d", false)] {
+        let fixture = outdated();
+
+        let outcome = run_prune(&fixture, [BY_AGE, grace, "--yes"]).expect_code(0);
+
+        assert_eq!(archive_count(&fixture) == 3, stays);
+        assert_eq!(outcome.stderr.contains("pass `--grace 0d`"), stays, "{outcome}");
+    }
 }
