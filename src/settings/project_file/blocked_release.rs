@@ -196,6 +196,11 @@ impl Classify for BlockedRelease {
                 hint!("run ")
                     .command(Suggestion::relock(addr.to_string()))
                     .text(" to select another version if the lock file has this one"),
+                hint!(
+                    "if the constraints allow no other version, run ",
+                    Suggestion::Upgrade(Some(addr.to_string())),
+                    " to raise them"
+                ),
                 hint!("to use it anyway, add ").item(allow).text(" to the end of the project file"),
             ],
             BlockReason::Deleted => vec![hint!(
