@@ -305,7 +305,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "BROWSER, DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION, PATH, PATHEXT",
-        "`BROWSER` is the command that opens a browser for `login`, unless that browser runs in the terminal. If it is unset, `login` \
+        "`BROWSER` is the command that opens a browser for `login`, unless that browser runs in the terminal. An absolute path without arguments may have spaces. If it is unset, `login` \
          opens the default browser, but not over SSH or without a display.",
     ),
     (

@@ -55,8 +55,7 @@ impl Browser {
 
 #[expect(clippy::disallowed_methods, reason = "starts the browser of the user")]
 fn configured_browser(command_line: &str, url: &Url) -> Option<Command> {
-    // Drop the placeholder `%s` from `BROWSER`, since the URL is always added as the last argument.
-    let mut words = command_line.split_whitespace().filter(|word| *word != "%s");
+    let mut words = split_command_line(command_line).into_iter();
     let program = Path::new(words.next()?);
     if TERMINAL_BROWSERS.iter().any(|name| program.ends_with(name)) {
         return None;
@@ -65,6 +64,19 @@ fn configured_browser(command_line: &str, url: &Url) -> Option<Command> {
     let mut command = Command::new(program);
     command.args(words).arg(url.as_str());
     Some(command)
+}
+
+/// The program and the arguments in `BROWSER`, without the placeholder `%s`, since the URL is always
+/// added as the last argument.
+fn split_command_line(command_line: &str) -> Vec<&str> {
+    // A path may have spaces, as under WSL. A relative one does not count, because a checkout could
+    // have a file with the name of a whole command line (promise 1).
+    let whole = command_line.strip_suffix(" %s").unwrap_or(command_line);
+    if Path::new(whole).is_absolute() && Path::new(whole).is_file() {
+        return vec![whole];
+    }
+
+    command_line.split_whitespace().filter(|word| *word != "%s").collect()
 }
 
 /// The first of the system's launchers that is installed.
@@ -122,6 +134,17 @@ mod tests {
     fn configured_browser_keeps_its_arguments() {
         let command = command(&[("BROWSER", "firefox --private-window %s")], PAGE);
         assert_eq!(command, Some(format!("firefox --private-window {PAGE}")));
+    }
+
+    #[test]
+    fn absolute_path_of_a_file_may_have_spaces() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("web browser.exe");
+        std::fs::write(&path, "").unwrap();
+        let path = path.to_str().unwrap();
+
+        assert_eq!(split_command_line(path), [path]);
+        assert_eq!(split_command_line(&format!("{path} %s")), [path]);
     }
 
     #[test]

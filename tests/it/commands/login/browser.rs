@@ -322,3 +322,43 @@ fn invalid_credentials_file_stops_the_login_and_stays_unchanged() {
     }
     assert_eq!(fixture.registry.requests().len(), 0);
 }
+
+#[cfg(unix)]
+#[test]
+fn browser_may_have_a_space_in_its_path_but_is_never_a_file_of_the_checkout() {
+    use provender_test_support::process::with_timeout;
+
+    let Some(mkfifo) = programs::find("mkfifo") else { return };
+    let mut fixture = LoginFixture::new();
+    let pipe = fixture.cx.path("seen");
+    assert!(std::process::Command::new(mkfifo).arg(&pipe).status().unwrap().success());
+
+    let spaced = fixture.cx.path("Program Files/browser.exe");
+    for (path, name) in [
+        (spaced.clone(), "spaced"),
+        (fixture.cx.path("bin/cmd.exe"), "launcher"),
+        (fixture.cx.work_dir().join("cmd.exe /c start"), "checkout"),
+    ] {
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        programs::write_executable(
+            &path,
+            &format!("#!/bin/sh\necho {name} > '{}'\n", pipe.display()),
+        );
+    }
+    fixture.cx.env("PATH", fixture.cx.path("bin"));
+
+    for (browser, started) in
+        [(spaced.to_str().unwrap(), "spaced\n"), ("cmd.exe /c start", "launcher\n")]
+    {
+        fixture.cx.env("BROWSER", browser);
+        let login = fixture.cx.spawn_interactive(["login", &fixture.host()]);
+        let url = login.wait_for_url();
+
+        let pipe = pipe.clone();
+        assert_eq!(with_timeout(move || fs::read_to_string(pipe)).unwrap(), started);
+
+        browse(&url);
+        login.wait().expect_code(0);
+        fixture.cx.run(["logout", &fixture.host()]).expect_code(0);
+    }
+}
