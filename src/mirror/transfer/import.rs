@@ -306,6 +306,11 @@ impl Importer<'_> {
         // blocks afterwards.
         apply_rules(&mut merged, self.rules);
         let incoming = outgoing(incoming, now, |entry| {
+            // A deleted version never changes the catalog, so nothing would verify its packages.
+            if merged.is_deleted(&entry.id()) {
+                return false;
+            }
+
             let added = add_entry(&mut merged, incoming, entry, &[], self.overwrite, now);
             let Err(error) = added else { return true };
 

@@ -83,6 +83,27 @@ fn key_of_a_package_that_does_not_arrive_is_not_pinned() {
 }
 
 #[test]
+fn package_of_a_deleted_version_is_not_stored() {
+    let delete = |catalog: &mut Value| {
+        release(catalog)["packages"] = json!({});
+        catalog["reserved"] = json!([{ "state": "deleted", "entry": catalog["entries"][0] }]);
+    };
+
+    for transfer in Transfer::ALL {
+        let fixture = with_three_mirrors();
+        transfer.run(&fixture, "hostile", "ours", delete).expect_code(0);
+
+        // The tools would find the archive in a filesystem mirror, even though no catalog lists it.
+        let outcome = transfer.run(&fixture, "hostile", "ours", |catalog| {
+            release(catalog)["checksums"] = Value::Null;
+        });
+
+        let names = fixture.names("ours");
+        assert!(!names.iter().any(|name| name.contains("2.0.0_linux")), "{transfer:?}: {outcome}");
+    }
+}
+
+#[test]
 fn source_cannot_rename_a_pinned_key() {
     for transfer in Transfer::ALL {
         let fixture = with_three_mirrors();
