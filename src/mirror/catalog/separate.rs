@@ -115,7 +115,7 @@ pub(super) fn add_separate(
 }
 
 /// Applies the rule of [`keep_reported`] to separate documents. A further platform must not bring
-/// other unsigned hashes than the stored ones, except its own, which clients get only if they match.
+/// other unsigned hashes than the stored ones. That includes its own, which the next could repeat.
 fn keep_reports(old: &ProviderRelease, new: &mut ProviderRelease, overwrite: Overwrite) {
     let stored: BTreeMap<_, _> =
         old.all_checksums().flat_map(|checksums| &checksums.reported).collect();
@@ -124,9 +124,7 @@ fn keep_reports(old: &ProviderRelease, new: &mut ProviderRelease, overwrite: Ove
         let Some(added) = package.checksums.as_deref_mut() else { continue };
 
         if overwrite == Overwrite::Refuse && !stored.is_empty() {
-            added.reported.retain(|platform, report| {
-                platform == own || stored.get(platform) == Some(&&*report)
-            });
+            added.reported.retain(|platform, report| stored.get(platform) == Some(&&*report));
         }
         if let Some(kept) = old.checksums_for(own) {
             keep_reported(kept, added, overwrite);

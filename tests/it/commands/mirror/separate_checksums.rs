@@ -277,6 +277,7 @@ fn further_platform_brings_no_other_reported_hashes() {
         let reported = &mut release(catalog)["packages"][MACOS]["checksums"]["reported"];
         reported[ARM]["hashes"] = json!([forged]);
         reported["plan9_arm"] = reported[ARM].clone();
+        reported[MACOS] = reported[ARM].clone();
     };
 
     for transfer in Transfer::ALL {
