@@ -7,6 +7,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::diagnostic::{Classify, ErrorKind};
 use provender_packages::provider::{ExpectedChecksums, PackageMeta, PackageSource, SourceError};
 use provender_project::COMMON_PLATFORMS;
 
@@ -55,12 +56,16 @@ pub(crate) async fn separate_platforms(
     let mut platforms = BTreeSet::from([meta.id.platform.clone()]);
     let mut has_other_document = false;
     while let Some((platform, response)) = responses.next().await {
-        // Some registries list platforms that they do not have.
-        if response.as_ref().is_err_and(SourceError::is_missing_platform) {
+        // Some registries list platforms that they do not have. One in a bucket then responds with
+        // 403.
+        let is_absent = |error: &SourceError| {
+            error.is_missing_platform() || error.kind() == ErrorKind::Authentication
+        };
+        if response.as_ref().is_err_and(is_absent) {
             continue;
         }
 
-        // A platform whose request fails may exist, so the mirror must not call it unpublished.
+        // A platform whose request fails otherwise may exist, so the mirror must not call it unpublished.
         let other = response.as_ref().ok().and_then(PackageMeta::shasums);
         has_other_document |=
             other.is_none_or(|other| other.verified.document() != sums.verified.document());

@@ -443,7 +443,7 @@ impl<'a> Provider<'a> {
         Ok(document)
     }
 
-    /// The metadata of all packages in `ids` that the upstream has. Fails if one is refused.
+    /// The metadata of the packages in `ids` for which the upstream responds. Fails if one is refused.
     async fn verified_metas(
         &self,
         ids: &[PackageId],
@@ -453,11 +453,9 @@ impl<'a> Provider<'a> {
 
         let mut metas = Vec::new();
         while let Some(response) = responses.next().await {
-            if response.as_ref().is_err_and(RequestError::is_unknown_path) {
-                continue;
-            }
+            // A failed request is logged, and must not stop the clients on other platforms.
+            let Ok(meta) = response else { continue };
 
-            let meta = response?;
             self.verify(&meta)?;
             metas.push(meta);
         }

@@ -12,7 +12,7 @@ use provender_test_support::fixtures::served_mirror::get_json;
 use provender_test_support::registry::paths;
 use provender_test_support::signing::Signer;
 use provender_test_support::{
-    Dialect, Outcome, ProviderSpec, Signing, TestRegistry, archive, exit_code,
+    Dialect, Outcome, ProviderSpec, Reply, Signing, TestRegistry, archive, exit_code,
 };
 use serde_json::{Value, json};
 
@@ -157,6 +157,21 @@ fn forged_hash_is_found_if_the_mirror_has_every_platform_that_exists() {
         let refused = run_line(&fixture, "mirror verify mirror --root .");
         assert!(refused.code != 0 && refused.to_string().contains("unpublished-hash"), "{refused}");
     }
+}
+
+#[test]
+fn platform_that_the_registry_forbids_does_not_exist() {
+    let fixture = Fixture::with_providers([joint().platforms([MACOS, LINUX]).unpublished(MACOS)]);
+    fixture.registry.route(&paths::download("acme/net", "1.0.0", MACOS), Reply::status(403));
+
+    fill(&fixture, "--platform linux_amd64").expect_code(0);
+
+    assert_eq!(
+        names(&fixture, "mirror", "SHA256SUMS"),
+        ["terraform-provider-net_1.0.0_SHA256SUMS"]
+    );
+    let server = serve_with_upstream(&fixture, &[]);
+    assert!(get_json(&server, &format!("{NET}/1.0.0.json"))["archives"][LINUX].is_object());
 }
 
 #[test]
