@@ -13,7 +13,7 @@ use provender_foundation::version::Version;
 use provender_packages::provider::{
     CachedProviderFetcher, PackageMeta, ProviderRequirement, VersionChoice, WorkerSlot,
 };
-use provender_project::{HashOwners, LockCoverage, PackageHasher, has_checksums};
+use provender_project::{HashOwners, LockCoverage, PackageHasher};
 
 /// A mirror keeps a refused package, so later runs fail even after its source has recovered.
 const REPLACE_HINT: &str = "after finding the cause, run `provender mirror --replace` with the same arguments to download the package again";
@@ -135,7 +135,7 @@ impl<'a> HashesByVersion<'a> {
         match owners.compare(&id.platform, hashes, locked) {
             LockCoverage::Locked | LockCoverage::PlatformNotLocked => return false,
             LockCoverage::Mismatch if has_archive_hash => return true,
-            LockCoverage::Unknown if has_checksums(locked) => return true,
+            LockCoverage::Unknown if owners.covers_all_platforms(locked) => return true,
             LockCoverage::Mismatch | LockCoverage::Unknown => {}
         }
 

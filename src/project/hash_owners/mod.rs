@@ -42,7 +42,7 @@ pub struct HashOwners {
     /// Whether the source has the publisher's `SHA256SUMS`. Only that file shows which packages
     /// exist beyond the ones that the source offers.
     has_checksums: bool,
-    /// The platforms that a mirror knows to have their own `SHA256SUMS`, even if it lacks them.
+    /// The platforms that may have their own `SHA256SUMS`, including those that a mirror lacks.
     separate_platforms: BTreeSet<Platform>,
     failures: Vec<Diagnostic>,
 }
@@ -228,6 +228,13 @@ impl HashOwners {
     /// Whether the source has the publisher's `SHA256SUMS`.
     pub(crate) fn has_published_checksums(&self) -> bool {
         self.has_checksums
+    }
+
+    /// Whether the `locked` hashes cover every platform. If each platform has its own `SHA256SUMS`,
+    /// several `zh:` hashes of the release cover only their own.
+    pub fn covers_all_platforms(&self, locked: &[PackageHash]) -> bool {
+        let has_unowned = self.unowned(locked).iter().any(|hash| hash.scheme() == HashScheme::Zh);
+        has_checksums(locked) && (self.separate_platforms.is_empty() || has_unowned)
     }
 
     /// Why a result is still unknown after a search. The text follows "because".

@@ -87,6 +87,9 @@ impl HashOwners {
             package.hashes.extend(meta.announced_digest().map(PackageHash::zh));
             self.add_checksums(&checksums.parsed);
 
+            if checksums.may_be_separate() {
+                self.separate_platforms.insert(meta.id.platform.clone());
+            }
             for platform in &checksums.separate_platforms {
                 self.candidate(platform).is_published = true;
                 self.separate_platforms.insert(platform.clone());

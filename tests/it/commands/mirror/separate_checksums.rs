@@ -142,6 +142,21 @@ fn partial_mirror_calls_platforms_missing_and_no_honest_hash_unpublished() {
 }
 
 #[test]
+fn platform_that_the_lock_file_lacks_is_not_called_replaced() {
+    let fixture = Fixture::with_providers([separate()]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.cx.write("provender.hcl", format!("platforms = {}\n", json!([LINUX, MACOS])));
+    fixture.run(["lock"]).expect_code(0);
+    let line = "mirror --root . --no-cache --platform linux_arm64";
+
+    let mirrored = run_line(&fixture, &format!("{line} --to mirror")).expect_code(0);
+    assert!(mirrored.stderr.contains("warning: none of the hashes"), "{mirrored}");
+
+    fixture.registry.publish(&separate().payload_size(99));
+    run_line(&fixture, &format!("{line} --to other")).expect_code(exit_code::VERIFICATION);
+}
+
+#[test]
 fn forged_hash_is_found_if_the_mirror_has_every_platform_that_exists() {
     for net in [
         separate(),
