@@ -9,6 +9,7 @@ use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
+use provender_protocols::signature::Verdict;
 
 use crate::catalog::{Checksums, PinnedKeys, ProviderPackage, ProviderRelease, VerifiedKey};
 use crate::index::entry_files;
@@ -30,7 +31,7 @@ const MAX_LOOKBACK: usize = 64;
 pub(super) type RequestedEntries = BTreeMap<EntryId, BTreeSet<String>>;
 
 /// A verified package that is not in the catalog yet.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct PendingPackage {
     pub(crate) id: PackageId,
     pub(crate) package: ProviderPackage,
@@ -65,6 +66,13 @@ pub(super) struct CatalogBatch {
 }
 
 impl PendingPackage {
+    /// Makes this a package without a SHA256SUMS, which can join a version that has none.
+    pub(super) fn remove_checksums(&mut self) {
+        self.checksums = None;
+        self.separate_platforms.clear();
+        self.package.verdict = Verdict::Unauthenticated;
+    }
+
     /// Fails if the package contradicts the digests that `catalog` has for its version. Otherwise
     /// an origin could replace a mirrored release unnoticed (promise 3).
     pub(super) fn check(&self, catalog: &Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, shell};
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
@@ -14,8 +14,8 @@ use provender_packages::provider::verify::{
     PackageExpectation, UnverifiedPackage, VerifiedPackage, authenticate,
 };
 use provender_packages::provider::{
-    ExpectedChecksums, PackageLocation, PackageMeta, SourceError, SourceTrust, UnpackMode,
-    VerifiedDownload, WorkerSlot, claim_download_file, today,
+    ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceError, SourceTrust,
+    UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
 use provender_packages::report::{Action, PackageOutcome, PackageStage};
 use provender_protocols::signature::{GpgEnforcement, Verdict};
@@ -305,10 +305,8 @@ impl ProviderMirrorRun<'_> {
         self.locked.compare(&job.id, &hashes);
 
         addition.package.foreign_name = foreign_name(job).cloned();
-        if self.stays_unsigned(job, meta) {
-            addition.checksums = None;
-            addition.separate_platforms.clear();
-            addition.package.verdict = Verdict::Unauthenticated;
+        if self.stays_unsigned(job, meta)? {
+            addition.remove_checksums();
         }
 
         addition.check(&job.provider.catalog, options.overwrite)?;
@@ -317,11 +315,13 @@ impl ProviderMirrorRun<'_> {
 
     /// Whether the version has unsigned archives that the SHA256SUMS of `meta` would remove, because
     /// the documents of an entry list all its packages. The version then stays unsigned, if it may.
-    fn stays_unsigned(&self, job: &PackageJob, meta: &PackageMeta) -> bool {
+    ///
+    /// Fails if it may not, and `--replace` would delete archives that it could have signed.
+    fn stays_unsigned(&self, job: &PackageJob, meta: &PackageMeta) -> Result<bool, Diagnostic> {
         let MirrorProviderWriter { downloader, options, trust, .. } = self.writer;
         let entry = job.provider.catalog.get(&EntryId::Provider(job.id.version.clone()));
         let (Some(release), Some(sums)) = (entry.and_then(Entry::release), meta.shasums()) else {
-            return false;
+            return Ok(false);
         };
 
         // An adopted archive may be for a platform that its publisher does not offer.
@@ -346,10 +346,23 @@ impl ProviderMirrorRun<'_> {
             Overwrite::Replace => release.packages.keys().any(is_left_out),
         };
 
-        would_lose_archive
-            && !release.has_checksums()
-            && downloader.accepts(&Verdict::Unauthenticated)
-            && trust.named.fingerprints(&job.id.addr).is_empty()
+        if !would_lose_archive || release.has_checksums() {
+            return Ok(false);
+        }
+
+        let may_stay = downloader.accepts(&Verdict::Unauthenticated)
+            && trust.named.fingerprints(&job.id.addr).is_empty();
+        if !may_stay && options.overwrite == Overwrite::Replace {
+            let platforms: Vec<_> = release.packages.keys().map(Platform::to_string).collect();
+            return Err(ErrorKind::Verification
+                .error("the mirror's other platforms of this version would stay unsigned")
+                .hint(format!(
+                    "to sign them all, add {}",
+                    shell::option("--platform", platforms.join(","))
+                )));
+        }
+
+        Ok(may_stay)
     }
 
     /// The `h1:` that `tofu` would take from the registry, so that the package need not be
@@ -385,7 +398,17 @@ pub fn preview_package(
     let sha256 = expected.announced;
     let size = meta.size.unwrap_or(0);
     let addition = addition(meta, sha256, size, PackageHash::zh(sha256), expected.verdict()?);
-    addition.check(catalog, Overwrite::Refuse)?;
+
+    // A separate document cannot list the other archives of an unsigned version. Such a version stays
+    // unsigned in the catalog, so only the digest has to agree.
+    let stored = catalog.get(&EntryId::Provider(meta.id.version.clone())).and_then(Entry::release);
+    let mut checked = addition.clone();
+    if stored.is_some_and(|release| !release.has_checksums())
+        && meta.shasums().is_some_and(ReleaseChecksums::may_be_separate)
+    {
+        checked.remove_checksums();
+    }
+    checked.check(catalog, Overwrite::Refuse)?;
 
     let mut preview = Catalog::new(catalog.id.clone());
     addition.apply(&mut preview, Overwrite::Refuse)?;

@@ -382,6 +382,18 @@ fn adopted_release_is_signed_once_all_its_platforms_are_replaced() {
         .cx
         .write(&format!("mirror/{NET}/1.0.0.json"), json!({ "archives": archives }).to_string());
 
+    let server = serve_with_upstream(&fixture, &[]);
+    for platform in [LINUX, ARM] {
+        let path = format!("{NET}/1.0.0/download/{}", platform.replace('_', "/"));
+        assert_eq!(
+            get_json(&server, &path)["filename"],
+            paths::filename("acme/net", "1.0.0", platform)
+        );
+    }
+    drop(server);
+
+    fill(&fixture, "--replace --platform linux_amd64 --require-signature")
+        .expect_failure(exit_code::VERIFICATION, "add `--platform darwin_arm64,linux_amd64`");
     for options in ["", "--replace --platform linux_amd64"] {
         fill(&fixture, options).expect_code(0);
         assert_eq!(names(&fixture, "mirror", ".zip").len(), 3, "{options}");
