@@ -62,6 +62,14 @@ impl Catalog {
             return None;
         }
 
+        // A merge skips a tag that looks outdated. But `new` may be stored without a merge, so its
+        // tags are compared directly.
+        if let EntryContents::Repository(old) = evicted
+            && let EntryContents::Repository(new) = &new.contents
+        {
+            return old.displacing_tag(new).map(|tag| format!("its tag `{tag}` has moved"));
+        }
+
         evicted.clone().add(new.contents.clone(), Overwrite::Refuse)
     }
 }

@@ -543,7 +543,9 @@ impl EntryContents {
                 (release.version.to_string(), 0)
             }
             (CatalogId::Archive(_), Self::Archive(archive)) => return archive.package.validate(),
-            (CatalogId::Repository(_), Self::Repository(_)) => return Ok(()),
+            (CatalogId::Repository(_), Self::Repository(repository)) => {
+                return repository.validate();
+            }
             _ => return Err("an entry is of another kind than its catalog"),
         };
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
+use provender_protocols::git::{TAG_PREFIX, is_branch_or_tag};
 
 /// Stands for the default branch in [`Repository::updated`].
 const HEAD: &str = "HEAD";
@@ -115,6 +116,15 @@ impl ModulePackage {
 }
 
 impl Repository {
+    /// Fails if a ref is neither a branch nor a tag. A ref named `refs` would displace all others.
+    pub(super) fn validate(&self) -> Result<(), &'static str> {
+        if !self.refs.keys().all(|name| is_branch_or_tag(name)) {
+            return Err("a ref is neither a branch nor a tag");
+        }
+
+        Ok(())
+    }
+
     /// The publisher's tags with their objects: the highest version first, other names last.
     pub fn tags(&self) -> Vec<(&str, String)> {
         let refs = self.refs.iter().filter(|(name, _)| !name.starts_with(KEPT_TAG_PREFIX));
@@ -151,6 +161,13 @@ impl Repository {
         self.refs.get(name).is_some_and(|old| old != object) || !self.conflicts(name).is_empty()
     }
 
+    /// The name of a tag in `other` that would move or remove one of this repository's tags.
+    pub(super) fn displacing_tag<'o>(&self, other: &'o Self) -> Option<&'o str> {
+        let mut displacing =
+            other.refs.iter().filter(|(name, object)| self.displaces(name, object));
+        displacing.find_map(|(name, _)| name.strip_prefix(TAG_PREFIX))
+    }
+
     fn conflicts(&self, name: &str) -> Vec<String> {
         let parents =
             name.match_indices('/').filter_map(|(end, _)| self.refs.get_key_value(&name[..end]));
@@ -185,13 +202,13 @@ impl Repository {
         is_later(name) || self.conflicts(name).iter().any(|conflict| is_later(conflict))
     }
 
-    /// Merges another state of the repository, and returns the name of a moved tag, if any. A
-    /// branch gets the later of its two values. Unless one state was derived from the other, the
-    /// objects that lose their refs are tagged.
+    /// Merges another state of the repository, and returns the name of a tag that has moved or is
+    /// gone, if any. A branch gets the later of its two values. Unless one state was derived from
+    /// the other, the objects that lose their refs are tagged.
     pub(super) fn add(&mut self, new: Self) -> Option<String> {
         let is_successor = self.bundles.iter().all(|bundle| new.bundles.contains(bundle));
         let is_predecessor = new.bundles.iter().all(|bundle| self.bundles.contains(bundle));
-        let mut moved_tag = None;
+        let earlier_refs = self.refs.clone();
 
         for (name, object) in new.refs {
             if self.displaces(&name, &object) {
@@ -200,9 +217,7 @@ impl Repository {
                     continue;
                 }
 
-                if let Some(tag) = name.strip_prefix("refs/tags/") {
-                    moved_tag = Some(tag.to_owned());
-                } else if is_outdated {
+                if is_outdated && !name.starts_with(TAG_PREFIX) {
                     self.keep(object);
                     continue;
                 }
@@ -230,7 +245,11 @@ impl Repository {
         }
 
         self.urls.extend(new.urls);
-        moved_tag
+
+        // The tags are compared before and after, because several steps above can change one.
+        let mut changed =
+            earlier_refs.iter().filter(|(name, old)| self.refs.get(*name) != Some(old));
+        changed.find_map(|(name, _)| name.strip_prefix(TAG_PREFIX)).map(str::to_owned)
     }
 }
 

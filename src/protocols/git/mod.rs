@@ -60,7 +60,7 @@ pub use head::checked_out_commit;
 pub use ignore::IgnoredFile;
 pub use lfs::LFS_POINTER_START;
 pub use listing::ListedRefs;
-pub use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX};
+pub use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX, is_branch_or_tag};
 pub use repository::{CommitLookup, GitRepository, no_such_ref_error};
 pub use source::{CommitScope, GitSource, LockedCommit, parse_pinned_commit};
 pub use upload_pack::WireProtocol;

@@ -167,7 +167,7 @@ fn parse_branch(name: &str) -> Option<Head> {
 }
 
 /// Whether git accepts the full name for a branch or tag.
-pub(crate) fn is_branch_or_tag(name: &str) -> bool {
+pub fn is_branch_or_tag(name: &str) -> bool {
     (name.starts_with(BRANCH_PREFIX) || name.starts_with(TAG_PREFIX)) && is_valid_ref_name(name)
 }
 
