@@ -430,7 +430,7 @@ mod tests {
         };
 
         let vpc = "modules/example.com/acme/vpc/aws";
-        let git = &*format!("git/{}", digest(""));
+        let git = &*format!("git/{}", digest("example.com/a"));
 
         for (id, stored, added, is_conflict) in [
             (vpc, module("a", "x"), module("a", "x"), false),

@@ -543,8 +543,8 @@ impl EntryContents {
                 (release.version.to_string(), 0)
             }
             (CatalogId::Archive(_), Self::Archive(archive)) => return archive.package.validate(),
-            (CatalogId::Repository(_), Self::Repository(repository)) => {
-                return repository.validate();
+            (CatalogId::Repository(id), Self::Repository(repository)) => {
+                return repository.validate(*id);
             }
             _ => return Err("an entry is of another kind than its catalog"),
         };

@@ -116,8 +116,15 @@ impl ModulePackage {
 }
 
 impl Repository {
-    /// Fails if a ref is neither a branch nor a tag. A ref named `refs` would displace all others.
-    pub(super) fn validate(&self) -> Result<(), &'static str> {
+    /// Fails unless this is the repository of the catalog with the digest `id`, and has only
+    /// branches and tags.
+    pub(super) fn validate(&self, id: Sha256Digest) -> Result<(), &'static str> {
+        // Clients find a repository by the digest, but `deny` blocks match its name.
+        if Sha256Digest::compute(self.source.as_bytes()) != id {
+            return Err("the repository has another name than its catalog");
+        }
+
+        // A ref named `refs` would displace all others.
         if !self.refs.keys().all(|name| is_branch_or_tag(name)) {
             return Err("a ref is neither a branch nor a tag");
         }

@@ -22,6 +22,7 @@ pub(super) mod seeds {
     //! Seeds from the vectors. The seeds for our own formats are written by hand.
 
     use super::super::corpus::{literal, vector_texts};
+    use crate::archive::archive_digest;
 
     pub(in super::super) fn lock_file() -> Vec<Vec<u8>> {
         vector_texts(&["lockfile-load.json", "lockfile-save.json"])
@@ -81,7 +82,7 @@ pub(super) mod seeds {
                 &[&provider, denied].join(","),
             ),
             &catalog("modules/example.com/acme/vpc/aws", &module),
-            &catalog(&format!("git/{DIGEST}"), &repository),
+            &catalog(&format!("git/{}", archive_digest(b"example.com/a")), &repository),
             &catalog(&format!("archives/{DIGEST}"), &archive),
         ]);
 

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 use std::{env, fs};
 
+use provender_test_support::archive::archive_digest;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::fixtures::served_mirror::{assert_has, get_html, mirror_to};
@@ -49,9 +50,10 @@ fn chromium_shows_a_search_a_provider_and_a_hostile_name_as_text() {
     }
 
     let cx = &fixture.cx;
-    let id = format!("git/{}", "0".repeat(64));
-    let refs = json!({ format!("refs/tags/{HOSTILE}"): "1".repeat(40) });
     let source = format!("git.example.test/net{HOSTILE}");
+    let id = format!("git/{}", archive_digest(source.as_bytes()));
+    // Git allows no space in the name of a tag.
+    let refs = json!({ format!("refs/tags/{}", HOSTILE.replace(' ', "/")): "1".repeat(40) });
     let repository = json!({ "source": source, "refs": refs, "bundles": [] });
     write_catalog(cx, &id, &[json!({ "contents": { "repository": repository } })]);
 
