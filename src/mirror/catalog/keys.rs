@@ -17,7 +17,7 @@ use provender_packages::provider::ReleaseChecksums;
 use provender_protocols::signature::{Signer, SigningKey, verify_detached};
 
 use crate::Overwrite;
-use crate::catalog::{Catalog, Entry, EntryContents, ProviderRelease};
+use crate::catalog::{Catalog, Entry, ProviderRelease};
 
 /// A key that has signed the provider, and is therefore pinned for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,23 +126,22 @@ impl Catalog {
         &self.keys
     }
 
-    /// Like [`Self::merge`], and pins those of `signers` that have signed a package of the resulting
+    /// Like [`Self::merge_entry`], and pins those of `signers` that have signed a package of the resulting
     /// entry. The caller must have checked that its trust policy accepts them.
     ///
     /// Also fails with kind `Verification` if a signer would change the record of a pinned key.
     pub(crate) fn merge_signed(
         &mut self,
-        contents: EntryContents,
+        entry: Entry,
         signers: &[VerifiedKey],
         overwrite: Overwrite,
     ) -> Result<(), Diagnostic> {
-        let entry = Entry::new(contents);
         for VerifiedKey { record, .. } in signers {
             self.check_record(record)?;
         }
 
         let id = entry.id();
-        self.merge(entry.contents, overwrite)?;
+        self.merge_entry(entry, overwrite)?;
 
         // The entry may have kept its earlier document, which another key has signed.
         let used = self.get(&id).map(Entry::signing_keys).unwrap_or_default();

@@ -33,15 +33,29 @@ impl Catalog {
         contents: EntryContents,
         overwrite: Overwrite,
     ) -> Result<bool, Diagnostic> {
-        let entry = Entry::new(contents);
-        self.validate(&entry)?;
+        self.merge_entry(Entry::new(contents), overwrite)
+    }
 
-        let Some(unchanged) = self.unchanged_contents(&entry)? else {
-            return self.merge_entry(entry, overwrite);
+    /// Like [`Self::merge`], for the contents of `new`. The version becomes published if `new` is, or
+    /// if it was reserved. No other field of `new` counts, apart from its provenance.
+    pub(super) fn merge_entry(
+        &mut self,
+        new: Entry,
+        overwrite: Overwrite,
+    ) -> Result<bool, Diagnostic> {
+        self.validate(&new)?;
+        let unchanged = self.unchanged_contents(&new)?;
+
+        let id = new.id();
+        let is_published = new.is_published() || unchanged.is_some();
+        let has_changed = match unchanged {
+            Some(contents) => self.merge_contents(contents, Overwrite::Refuse)?,
+            None => self.merge_contents(new.contents, overwrite)?,
         };
 
-        let has_changed = self.merge_entry(Entry::new(unchanged), Overwrite::Refuse)?;
-        self.mark_published(&entry.id(), None);
+        if is_published {
+            self.mark_published(&id, new.provenance);
+        }
         Ok(has_changed)
     }
 
@@ -52,7 +66,12 @@ impl Catalog {
         })
     }
 
-    fn merge_entry(&mut self, mut entry: Entry, overwrite: Overwrite) -> Result<bool, Diagnostic> {
+    fn merge_contents(
+        &mut self,
+        contents: EntryContents,
+        overwrite: Overwrite,
+    ) -> Result<bool, Diagnostic> {
+        let mut entry = Entry::new(contents);
         if let Some(conflict) = self.conflict_with_evicted(&entry) {
             if overwrite == Overwrite::Refuse {
                 return Err(self.replaced_error(&entry, &conflict));

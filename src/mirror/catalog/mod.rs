@@ -442,6 +442,11 @@ impl Entry {
         }
     }
 
+    /// Like [`Self::new`], for a release from `provender publish`.
+    pub(crate) fn published(contents: EntryContents, provenance: Option<Box<Provenance>>) -> Self {
+        Self { origin: EntryOrigin::Published, provenance, ..Self::new(contents) }
+    }
+
     /// A copy with only the entry's contents, which the catalog keeps for an evicted or reserved
     /// version.
     fn to_record(&self) -> Self {

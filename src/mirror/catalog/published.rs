@@ -4,7 +4,7 @@
 //! Not every store can create a large file conditionally. So a publisher first reserves its version
 //! in the catalog, then stores the packages, and then adds the entry. Clients see no reservation.
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 
 use crate::catalog::{
     Catalog, Entry, EntryContents, EntryId, Provenance, ProviderRelease, ReservationState,
@@ -73,8 +73,7 @@ impl Catalog {
         let VersionReservation { state, entry } = reservation;
         let id = entry.id();
 
-        let has_packages = self.get(&id).is_some_and(|stored| !stored.files(&self.id).is_empty());
-        let state = if has_packages { ReservationState::Pending } else { *state };
+        let state = if self.has_packages(&id) { ReservationState::Pending } else { *state };
         let is_new = match state {
             ReservationState::Pending => self.immutable_entry(&id).is_none(),
             ReservationState::Deleted => !self.is_deleted(&id) && !self.is_published(&id),
@@ -86,31 +85,29 @@ impl Catalog {
         is_new
     }
 
-    /// Adds `entry` as published, and pins the key that has signed a provider. Fails, and changes
-    /// nothing, if its version has other content.
+    /// Adds `entry`, which comes from [`Entry::published`], and pins the key that has signed a
+    /// provider. Fails, and changes nothing, if its version has other content or a twin.
     pub(crate) fn add_published(
         &mut self,
         entry: &Entry,
         signers: &[VerifiedKey],
     ) -> Result<(), Diagnostic> {
-        let contents = self.unchanged_contents(entry)?.unwrap_or_else(|| entry.contents.clone());
+        // The merge repeats this check, but its errors lose their hints below.
+        self.unchanged_contents(entry)?;
 
         // Replace the hint of `merge`, because `--replace` does not apply to published versions.
-        self.merge_signed(contents, signers, Overwrite::Refuse).map_err(|error| {
+        self.merge_signed(entry.clone(), signers, Overwrite::Refuse).map_err(|error| {
             ErrorKind::Verification.error(error.to_string()).hint("publish a new version")
-        })?;
-
-        self.mark_published(&entry.id(), entry.provenance.as_deref());
-        Ok(())
+        })
     }
 
     /// Marks an entry as published, and removes its reservation. An existing provenance is not
-    /// overwritten.
-    pub(crate) fn mark_published(&mut self, id: &EntryId, provenance: Option<&Provenance>) {
+    /// overwritten. Only the merge calls this, after [`Self::unchanged_contents`].
+    pub(super) fn mark_published(&mut self, id: &EntryId, provenance: Option<Box<Provenance>>) {
         let Some(entry) = self.get_mut(id) else { return };
 
         if entry.provenance.is_none() {
-            entry.provenance = provenance.cloned().map(Box::new);
+            entry.provenance = provenance;
         }
         entry.origin = EntryOrigin::Published;
         entry.upstream = UpstreamChanges::default();
@@ -131,49 +128,96 @@ impl Catalog {
     /// merge in its place. `None` if that version was never published.
     ///
     /// Fails with kind `Verification` if `new` would change what clients get for a published
-    /// version.
+    /// version, also as its twin.
     pub(super) fn unchanged_contents(
         &self,
         new: &Entry,
     ) -> Result<Option<EntryContents>, Diagnostic> {
         let id = new.id();
-        let refuse = |problem: &str| {
-            ErrorKind::Verification
-                .error(format!("{} {problem}", self.entry_name(new)))
-                .hint("a published version never changes; publish a new version")
-        };
+        let refuse = |problem: &str| self.immutable_error(new, problem);
 
         if self.is_deleted(&id) {
             return Err(refuse("was deleted, and its number cannot be used again"));
         }
-        if let Some(published) = self.immutable_entry(&id) {
-            let contents = same_contents(&published.contents, &new.contents);
-            if self.is_published(&id) {
-                return contents
-                    .map(Some)
-                    .ok_or_else(|| refuse("is already published with other content"));
-            }
+        self.check_twins(new)?;
 
-            // A reservation from another mirror is unverified, so only its digests count.
-            return match contents {
-                Some(_) => Ok(Some(new.contents.clone())),
-                None => Err(refuse("is reserved by an unfinished upload of other content")),
-            };
+        let Some(published) = self.immutable_entry(&id) else { return Ok(None) };
+        let contents = same_contents(&published.contents, &new.contents);
+        if self.is_published(&id) {
+            return contents
+                .map(Some)
+                .ok_or_else(|| refuse("is already published with other content"));
         }
 
-        let alias = self.immutable_entries().map(Entry::id).find(|other| is_alias(other, &id));
-        match alias.and_then(|alias| alias.version()) {
-            Some(version) if self.get(&id).is_none_or(|entry| entry.files(&self.id).is_empty()) => {
-                Err(refuse(&format!("would be taken for the published version {version}")))
-            }
-            Some(_) | None => Ok(None),
+        // A reservation from another mirror is unverified, so only its digests count.
+        match contents {
+            Some(_) => Ok(Some(new.contents.clone())),
+            None => Err(refuse("is reserved by an unfinished upload of other content")),
         }
+    }
+
+    /// Fails if a published version would have a twin with files after merging `new`, whichever of
+    /// the two `new` is. Clients would get the twin's files once the published version is denied.
+    ///
+    /// Twins that are merely mirrored stay allowed, because honest registries have them.
+    fn check_twins(&self, new: &Entry) -> Result<(), Diagnostic> {
+        let id = new.id();
+        let is_twin = |other: &&Entry| are_twins(&other.id(), &id);
+
+        if !self.has_packages(&id)
+            && let Some(published) = self.immutable_entries().find(is_twin)
+        {
+            let version = published.id().version().unwrap_or_default();
+            let problem = format!("would be taken for the published version {version}");
+            return Err(self.immutable_error(new, &problem));
+        }
+
+        let becomes_published =
+            !self.is_published(&id) && (new.is_published() || self.reserved.contains_key(&id));
+        if becomes_published
+            && let Some(twin) =
+                self.entries().filter(is_twin).find(|twin| self.has_packages(&twin.id()))
+        {
+            return Err(self.twin_error(new, twin));
+        }
+
+        Ok(())
+    }
+
+    /// Whether the entry `id` exists, and names at least one file.
+    pub(crate) fn has_packages(&self, id: &EntryId) -> bool {
+        self.get(id).is_some_and(|entry| !entry.files(&self.id).is_empty())
+    }
+
+    fn immutable_error(&self, new: &Entry, problem: &str) -> Diagnostic {
+        ErrorKind::Verification
+            .error(format!("{} {problem}", self.entry_name(new)))
+            .hint("a published version never changes; publish a new version")
+    }
+
+    /// The error for a version that cannot become published, because the mirror has its `twin`.
+    fn twin_error(&self, new: &Entry, twin: &Entry) -> Diagnostic {
+        let version = twin.id().version().unwrap_or_default();
+        let release = format!("{}@{version}", self.name());
+        let delete = shell::literal("provender mirror delete")
+            .value(&release)
+            .literal("--config FILE --mirror MIRROR");
+
+        ErrorKind::Verification
+            .error(format!(
+                "the mirror has version {version}, which would be taken for the published {}",
+                self.entry_name(new)
+            ))
+            .hint("publish a new version")
+            .hint(format!(
+                "or remove the other one: write `deny \"{release}\" {{}}` to a temporary file, and run {delete}"
+            ))
     }
 }
 
-/// Whether two versions could be confused. The tools ignore build metadata, and some file systems
-/// ignore case.
-fn is_alias(one: &EntryId, other: &EntryId) -> bool {
+/// Whether two different versions could be confused. The tools ignore build metadata, and some file
+/// systems ignore case.
+fn are_twins(one: &EntryId, other: &EntryId) -> bool {
     let has_same_precedence = match (one, other) {
         (EntryId::Provider(one), EntryId::Provider(other)) => one.cmp_precedence(other).is_eq(),
         (EntryId::Module(one), EntryId::Module(other)) => one.cmp_precedence(other).is_eq(),
@@ -181,7 +225,7 @@ fn is_alias(one: &EntryId, other: &EntryId) -> bool {
     };
     let lower_case = |id: &EntryId| id.version().map(|version| version.to_lowercase());
 
-    has_same_precedence || lower_case(one) == lower_case(other)
+    one != other && (has_same_precedence || lower_case(one) == lower_case(other))
 }
 
 /// Returns the contents to store if `new` has the same packages as `published`, and otherwise

@@ -97,7 +97,8 @@ impl PendingPackage {
             release.make_separate();
         }
 
-        catalog.merge_signed(EntryContents::Provider(release), self.key.as_slice(), overwrite)
+        let entry = Entry::new(EntryContents::Provider(release));
+        catalog.merge_signed(entry, self.key.as_slice(), overwrite)
     }
 }
 

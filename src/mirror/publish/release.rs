@@ -109,7 +109,7 @@ impl Release {
 
         let source = self.source.clone().sanitized();
         let provenance = Provenance { date: Timestamp::now(), token: self.token.clone(), source };
-        let entry = Entry { provenance: Some(Box::new(provenance)), ..Entry::new(contents) };
+        let entry = Entry::published(contents, Some(Box::new(provenance)));
         Ok(CheckedRelease { files: self, entry, key })
     }
 }

@@ -396,10 +396,7 @@ impl Importer<'_> {
     }
 
     async fn has_release(&self, stored: &Catalog, entry: &Entry) -> Result<bool, Diagnostic> {
-        if stored
-            .get(&entry.id())
-            .is_some_and(|stored_entry| !stored_entry.files(&stored.id).is_empty())
-        {
+        if stored.has_packages(&entry.id()) {
             return Ok(true);
         }
 

@@ -161,11 +161,14 @@ fn add_packages(
     if let Some(stored) = stored {
         keep_stored_fields(&stored.contents, &mut contents, overwrite);
     }
-    catalog.merge_signed(contents, signers, overwrite)?;
 
-    if entry.is_own_release(&catalog.id) {
-        catalog.mark_published(&id, provenance.as_deref());
-    }
+    let new = if entry.is_own_release(&catalog.id) {
+        Entry::published(contents, provenance.clone())
+    } else {
+        Entry::new(contents)
+    };
+    catalog.merge_signed(new, signers, overwrite)?;
+
     if deprecation.is_some()
         && let Some(added) = catalog.get_mut(&id)
     {
