@@ -311,7 +311,7 @@ pub(super) fn entry_for<'c>(catalog: &'c mut Catalog, id: &PackageId) -> Option<
 
 /// Marks an entry as adopted, and lists it unless it is denied. Unknown clients may depend on the
 /// entry, even if a run has also requested it. A published entry is not changed.
-pub(super) fn mark_adopted(entry: Option<&mut Entry>) {
+pub(crate) fn mark_adopted(entry: Option<&mut Entry>) {
     let Some(entry) = entry.filter(|entry| !entry.is_published()) else { return };
 
     entry.origin = EntryOrigin::Adopted;

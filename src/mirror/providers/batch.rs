@@ -11,14 +11,14 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::signature::Verdict;
 
+use crate::adopt::mark_adopted;
 use crate::catalog::{Checksums, PinnedKeys, ProviderPackage, ProviderRelease, VerifiedKey};
 use crate::index::entry_files;
 use crate::policy::apply_rules;
 use crate::providers::MirrorProviderWriter;
 use crate::trust::check_consistency;
 use crate::{
-    Catalog, CatalogSnapshot, Entry, EntryContents, EntryId, EntryOrigin, MirrorPath, Overwrite,
-    today,
+    Catalog, CatalogSnapshot, Entry, EntryContents, EntryId, MirrorPath, Overwrite, today,
 };
 
 const MIN_BATCH_LEN: usize = 16;
@@ -205,9 +205,7 @@ impl CatalogBatch {
                 apply_rules(catalog, &source.policy().rules);
             }
             for id in adopted {
-                if let Some(entry) = catalog.get_mut(id) {
-                    entry.origin = EntryOrigin::Adopted;
-                }
+                mark_adopted(catalog.get_mut(id));
             }
 
             Ok(results)

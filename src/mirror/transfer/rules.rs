@@ -8,6 +8,7 @@ use jiff::tz::Offset;
 
 use provender_foundation::diagnostic::{Diagnostic, shell};
 
+use crate::adopt::mark_adopted;
 use crate::catalog::{ModuleRelease, ProviderRelease, Repository, VerifiedKey};
 use crate::policy::is_old_enough;
 use crate::transfer::unverified::keep_stored_fields;
@@ -178,12 +179,11 @@ fn add_packages(
 
     // Other teams may use an adopted version, so `mirror prune` has to keep it here, too.
     if *origin == EntryOrigin::Adopted {
-        if let Some(added) = catalog.get_mut(&id)
-            && (added.files(&from.id).len() > stored_files || added.status.is_pruned())
-        {
-            added.origin = EntryOrigin::Adopted;
-            added.status = Status::Listed;
-        }
+        let is_new = |added: &&mut Entry| {
+            added.files(&from.id).len() > stored_files || added.status.is_pruned()
+        };
+        mark_adopted(catalog.get_mut(&id).filter(is_new));
+
         if requested.is_none() {
             return Ok(());
         }
