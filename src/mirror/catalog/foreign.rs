@@ -96,9 +96,11 @@ impl Catalog {
         let mut catalog = self.clone();
         for release in self.releases().filter(|release| release.has_foreign_names()) {
             let Some(release) = catalog.release_mut(release) else { continue };
-            release.packages.values_mut().for_each(|package| package.foreign_name = None);
+            release.remove_foreign_names();
         }
 
+        // Deleting a reserved version deletes the files that its record names.
+        catalog.reserved_releases_mut().for_each(ProviderRelease::remove_foreign_names);
         catalog
     }
 
@@ -115,7 +117,12 @@ impl Catalog {
             }
         }
 
+        catalog.reserved_releases_mut().for_each(|release| release.external.clear());
         catalog
+    }
+
+    fn reserved_releases_mut(&mut self) -> impl Iterator<Item = &mut ProviderRelease> {
+        self.reserved.values_mut().filter_map(|reservation| reservation.entry.release_mut())
     }
 
     /// This catalog's release with the version of `other`.
@@ -146,6 +153,10 @@ impl ProviderRelease {
 
     pub(crate) fn has_foreign_names(&self) -> bool {
         self.packages.values().any(|package| package.foreign_name.is_some())
+    }
+
+    fn remove_foreign_names(&mut self) {
+        self.packages.values_mut().for_each(|package| package.foreign_name = None);
     }
 
     /// Compares the unauthenticated packages with the publisher's SHA256SUMS, which covers all
