@@ -254,12 +254,7 @@ impl ProviderMirrorRun<'_> {
         // The package agrees with the catalog, so a file with other bytes is damaged.
         let is_repair = find_package(&job.provider.catalog, &job.id).is_some();
         let overwrite = if is_repair { Overwrite::Replace } else { options.overwrite };
-        mirror.put(&file, content, overwrite).await.map_err(|error| match job.state {
-            FileState::Stray => {
-                error.hint_first("`provender mirror --replace` overwrites it with that package")
-            }
-            FileState::Missing | FileState::Cataloged => error,
-        })?;
+        mirror.put(&file, content, overwrite).await?;
 
         Ok(PendingPackage { written: Some(file.path), ..addition })
     }

@@ -284,6 +284,9 @@ impl Mirror {
     }
 
     /// Stores a package from `content`, a verified temporary file beside its staging path.
+    ///
+    /// Fails with kind `Verification` if the package exists with other bytes, under any status, and
+    /// `overwrite` refuses that. Also fails if the quota is exceeded, or the storage fails.
     pub(crate) async fn put(
         &self,
         file: &PackageFile,
@@ -301,19 +304,24 @@ impl Mirror {
             return self.backend.replace(file, content).await;
         }
 
-        if self.backend.size(file).await?.is_some() {
+        // A file at the other path counts, too, because the next update would move it over this one.
+        let existing = if let Some(existing) = self.locate(file).await? {
             content.discard();
+            existing
         } else if self.backend.put(file, content).await? {
             return Ok(());
-        }
+        } else {
+            file.clone()
+        };
 
-        if self.digest(file).await? == file.sha256 {
+        if self.digest(&existing).await? == file.sha256 {
             return Ok(());
         }
 
-        let path = self.backend.display_path(&file.path);
+        let path = self.backend.display_path(&existing.path);
         Err(ErrorKind::Verification
             .error(format!("`{path}` exists, and differs from the package of its origin"))
+            .hint("to overwrite it with that package, add `--replace` to the command that fills the mirror")
             .hint(self.repair_hint()))
     }
 
