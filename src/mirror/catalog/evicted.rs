@@ -70,6 +70,9 @@ impl Catalog {
             return old.displacing_tag(new).map(|tag| format!("its tag `{tag}` has moved"));
         }
 
-        evicted.clone().add(new.contents.clone(), Overwrite::Refuse)
+        // The two must also be valid together, as if the evicted packages were still stored.
+        let mut merged = evicted.clone();
+        let conflict = merged.add(new.contents.clone(), Overwrite::Refuse);
+        conflict.or_else(|| merged.validate(&self.id).err().map(str::to_owned))
     }
 }

@@ -540,6 +540,7 @@ impl EntryContents {
         let (version, rest) = match (catalog, self) {
             (CatalogId::Provider(addr), Self::Provider(release)) => {
                 release.validate_documents()?;
+                release.validate_platforms()?;
                 let platforms = release.packages.keys().map(|platform| platform.to_string().len());
                 (release.version.to_string(), addr.ty().len() + platforms.max().unwrap_or(0))
             }

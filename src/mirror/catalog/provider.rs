@@ -111,6 +111,18 @@ impl ProviderRelease {
         self.packages.keys().chain(self.external.keys()).cloned()
     }
 
+    /// Fails if two platforms differ only in case. In a filesystem mirror, the tools lower-case the
+    /// names of archives, and would take one for the other (facts/providers 6.4).
+    pub(super) fn validate_platforms(&self) -> Result<(), &'static str> {
+        let lower_case = |platform: &Platform| platform.to_string().to_ascii_lowercase();
+        let distinct: BTreeSet<_> = self.packages.keys().map(lower_case).collect();
+
+        if distinct.len() < self.packages.len() {
+            return Err("two of its platforms differ only in case");
+        }
+        Ok(())
+    }
+
     /// The SHA256SUMS documents of the version: none, one, or one for each package.
     pub(crate) fn all_checksums(&self) -> impl Iterator<Item = &Checksums> {
         let separate = self.packages.values().filter_map(|package| package.checksums.as_deref());
