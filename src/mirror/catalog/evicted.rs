@@ -33,6 +33,26 @@ impl Catalog {
         self.evicted.insert(id.clone(), Arc::new(record));
     }
 
+    /// Lets [`Self::merge`] accept other bytes for an evicted module, if `new` was packed from the
+    /// same commit or archive. A later version of this program may pack them differently.
+    ///
+    /// The caller must have downloaded `new` from its registry. Another mirror merely states the
+    /// commit or archive, and could state the recorded one for any files.
+    pub(crate) fn allow_repacking(&mut self, new: &EntryContents) {
+        let EntryContents::Module(ModuleRelease { version, package: Some(new), .. }) = new else {
+            return;
+        };
+
+        let id = EntryId::Module(version.normalized());
+        if let Some(EntryContents::Module(evicted)) = self.evicted(&id)
+            && let Some(old) = &evicted.package
+            && old.identity() == new.identity()
+            && old.subdir == new.subdir
+        {
+            self.evicted.remove(&id);
+        }
+    }
+
     /// Drops all evicted entries, for an export.
     pub(crate) fn forget_evicted(&mut self) {
         self.evicted.clear();
@@ -52,15 +72,6 @@ impl Catalog {
     /// Describes how `new` contradicts the evicted entry of its version, if it does.
     pub(super) fn conflict_with_evicted(&self, new: &Entry) -> Option<String> {
         let evicted = self.evicted(&new.id())?;
-
-        // A later version of this program may pack the same commit or archive into other bytes.
-        if let EntryContents::Module(ModuleRelease { package: Some(old), .. }) = evicted
-            && let EntryContents::Module(ModuleRelease { package: Some(new), .. }) = &new.contents
-            && old.identity() == new.identity()
-            && old.subdir == new.subdir
-        {
-            return None;
-        }
 
         // A merge skips a tag that looks outdated. But `new` may be stored without a merge, so its
         // tags are compared directly.

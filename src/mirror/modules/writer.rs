@@ -155,7 +155,7 @@ impl<'w> MirrorModuleWriter<'w> {
         };
         expected.check(&files, &prefix).await?;
 
-        let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
+        let is_new = self.merge(&mut catalog.clone(), &contents)?;
         let is_kept = match stored_package(catalog, entry) {
             Some((_, stored)) if !is_new => self.mirror.locate(&stored).await?.is_some(),
             Some(_) | None => false,
@@ -166,6 +166,17 @@ impl<'w> MirrorModuleWriter<'w> {
 
         let action = if is_kept { Action::Kept } else { Action::Mirrored };
         Ok(Some(StoredPackage { files, prefix, action, entries: Vec::new() }))
+    }
+
+    /// Adds a downloaded package to `catalog`. Returns whether the catalog has changed.
+    fn merge(&self, catalog: &mut Catalog, contents: &EntryContents) -> Result<bool, Diagnostic> {
+        if let CatalogId::Module(addr) = &catalog.id
+            && self.origins.registry_mirror(addr).is_none()
+        {
+            catalog.allow_repacking(contents);
+        }
+
+        catalog.merge(contents.clone(), self.options.overwrite)
     }
 
     /// Unpacks the file of an entry, if the mirror has it.
@@ -304,7 +315,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
         let update = |catalog: &mut Catalog| {
             for contents in &change.added {
-                catalog.merge(contents.clone(), self.options.overwrite)?;
+                self.merge(catalog, contents)?;
             }
             for (entry, required_by) in &change.requests {
                 catalog.request(entry, today, required_by);

@@ -159,6 +159,12 @@ fn add_packages(
     let stored_files = stored.map_or(0, |stored| stored.files(&catalog.id).len());
 
     let mut contents = contents.clone();
+
+    // An evicted module keeps its commit and archive, too. A stored package comes second, so that it
+    // takes precedence.
+    if let Some(evicted @ EntryContents::Module(_)) = catalog.evicted(&id) {
+        keep_stored_fields(evicted, &mut contents, overwrite);
+    }
     if let Some(stored) = stored {
         keep_stored_fields(&stored.contents, &mut contents, overwrite);
     }

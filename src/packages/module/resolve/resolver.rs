@@ -125,7 +125,7 @@ impl ModuleResolver {
     }
 
     /// The mirror that replaces the registry of `addr`.
-    pub(crate) fn registry_mirror(&self, addr: &ModuleAddr) -> Option<&dyn ModuleMirror> {
+    pub fn registry_mirror(&self, addr: &ModuleAddr) -> Option<&dyn ModuleMirror> {
         if self.direct.has_module(addr) { None } else { self.mirror.as_deref() }
     }
 
