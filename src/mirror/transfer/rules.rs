@@ -215,10 +215,19 @@ fn add_status(catalog: &mut Catalog, entry: &Entry) {
         Status::Listed | Status::Pruned { .. } => false,
     };
 
-    if takes_status {
-        let status = entry.status.clone();
-        catalog.insert(Entry { status, ..stored.unwrap_or(entry).clone() });
+    if !takes_status {
+        return;
     }
+
+    let mut changed = Entry { status: entry.status.clone(), ..stored.unwrap_or(entry).clone() };
+
+    // The denial of an archive states a digest, which `mirror delete` would write over the kept one.
+    if stored.is_none()
+        && let Some(evicted @ EntryContents::Archive(_)) = catalog.evicted(&entry.id())
+    {
+        changed.contents = evicted.clone();
+    }
+    catalog.insert(changed);
 }
 
 /// Says how to delete a version at `destination` that its source has deleted. A transfer deletes
