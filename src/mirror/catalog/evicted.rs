@@ -5,7 +5,9 @@
 use std::sync::Arc;
 
 use crate::Overwrite;
-use crate::catalog::{Catalog, Entry, EntryContents, EntryId, ModuleRelease};
+use crate::catalog::{
+    Catalog, Entry, EntryContents, EntryId, ModuleRelease, ProviderPackage, ProviderRelease,
+};
 
 impl Catalog {
     /// The evicted entries. Some of their packages may be in the mirror again.
@@ -28,6 +30,12 @@ impl Catalog {
             repository.bundles.clear();
         }
         contents.add(entry.contents.clone(), Overwrite::Refuse);
+
+        if let EntryContents::Provider(release) = &mut contents
+            && let Some(EntryContents::Provider(earlier)) = self.evicted(id)
+        {
+            restore_packages(release, earlier);
+        }
 
         let record = Entry { contents, ..entry.to_record() };
         self.evicted.insert(id.clone(), Arc::new(record));
@@ -85,5 +93,20 @@ impl Catalog {
         let mut merged = evicted.clone();
         let conflict = merged.add(new.contents.clone(), Overwrite::Refuse);
         conflict.or_else(|| merged.validate(&self.id).err().map(str::to_owned))
+    }
+}
+
+/// Adds the packages of an `earlier` record that `release` has lost, because its newer SHA256SUMS
+/// does not list them.
+fn restore_packages(release: &mut ProviderRelease, earlier: &ProviderRelease) {
+    for (platform, package) in &earlier.packages {
+        let restored = || ProviderPackage { checksums: None, ..package.clone() };
+        release.packages.entry(platform.clone()).or_insert_with(restored);
+    }
+
+    // The documents stay if they can, because the record also says which index files to delete. But
+    // a catalog with an invalid record could not be read again.
+    if release.validate_documents().is_err() {
+        release.remove_checksums();
     }
 }
