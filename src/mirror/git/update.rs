@@ -440,18 +440,17 @@ pub(crate) async fn repair_repository(
     snapshot: &mut CatalogSnapshot,
 ) -> Result<(), Diagnostic> {
     let urls = stored_repository(&snapshot.catalog).into_iter().flat_map(|stored| &stored.urls);
-    let source = urls.into_iter().find_map(|url| GitSource::parse(url).ok());
+    let source =
+        urls.filter_map(|url| GitSource::parse(url).ok()).find(|source| !source.is_local());
     let mut source = source.ok_or_else(|| {
         ErrorKind::NotFound
             .error(format!("the mirror does not know the URL of `{}`", snapshot.catalog.name()))
             .hint("delete the damaged bundle, and mirror the module again")
     })?;
 
-    if !source.is_local() {
-        // A third party may have chosen this URL. Fetching it with the user's logins could copy a
-        // private repository into the mirror (promise 6).
-        source.specified_by = SpecifiedBy::ThirdParty;
-    }
+    // A third party may have chosen the recorded URLs. Fetching one from this machine's disk, or with
+    // the user's logins, could copy a private repository into the mirror (promise 6).
+    source.specified_by = SpecifiedBy::ThirdParty;
 
     rewrite_bundles(git, mirror, snapshot, &source).await
 }
