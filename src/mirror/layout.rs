@@ -13,6 +13,7 @@ use std::fmt;
 use std::path::Path;
 
 use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
@@ -118,6 +119,23 @@ impl CatalogId {
         let mut dirs = vec![self.package_dir(), self.index_dir()];
         dirs.dedup();
         dirs
+    }
+
+    /// Fails with kind `Verification` for a provider whose host is named like the directory of the
+    /// catalogs. Its index files would be taken for catalogs.
+    pub(crate) fn check_dirs(&self) -> Result<(), Diagnostic> {
+        // Windows ignores the dots at the end of a file name.
+        if let Self::Provider(addr) = self
+            && addr.hostname().for_comparison().trim_end_matches('.') == CATALOGS_DIR
+        {
+            return Err(ErrorKind::Verification
+                .error(format!(
+                    "cannot mirror `{addr}`: its host is named like the mirror's directory `{CATALOGS_DIR}`"
+                ))
+                .hint("give the provider an address on another host"));
+        }
+
+        Ok(())
     }
 
     fn dir(&self, host: fn(&Hostname) -> &str) -> MirrorPath {

@@ -91,11 +91,13 @@ impl Mirror {
     }
 
     /// Reads a catalog that the caller will change. Fails before any package is stored or deleted
-    /// if [`Self::update`] would refuse it.
+    /// if [`Self::update`] would refuse it, or its files would lie among the catalogs.
     pub(crate) async fn read_for_update(
         &self,
         id: &CatalogId,
     ) -> Result<CatalogSnapshot, Diagnostic> {
+        id.check_dirs()?;
+
         let snapshot = self.read(id).await?;
         snapshot.catalog.check_understood()?;
         Ok(snapshot)
