@@ -320,6 +320,15 @@ impl Catalog {
         self.entries().all(|entry| entry.status.is_denied() && entry.files(&self.id).is_empty())
     }
 
+    /// Whether the catalog has more than denials, or shows that it once had: by a pinned key, an
+    /// evicted entry or a reservation.
+    pub fn has_history(&self) -> bool {
+        !self.has_only_denials()
+            || !self.keys.is_empty()
+            || !self.evicted.is_empty()
+            || self.has_own_releases()
+    }
+
     /// Looks up an entry of any status; `None` if it is unknown or evicted.
     pub fn get(&self, id: &EntryId) -> Option<&Entry> {
         self.entries.get(id).map(Arc::as_ref)

@@ -55,7 +55,7 @@ pub(crate) async fn get(
     urls: &Urls<'_>,
     request: &Parts,
 ) -> Result<Reply, RequestError> {
-    for host in own_hosts(state, request) {
+    for host in hosts_by_precedence(state, route, request).await? {
         if is_own(state, &host, route).await? {
             return get_from(state, route.on_host(host.for_comparison()), urls, request).await;
         }
@@ -143,6 +143,27 @@ pub(super) fn own_hosts(state: &ServerState, request: &Parts) -> Vec<Hostname> {
     let mut hosts: Vec<_> = urls.filter_map(|url| parse_host(url.as_url().authority())).collect();
     hosts.dedup();
     hosts
+}
+
+/// The server's own names, in the order in which `route` is looked up under them.
+///
+/// A proxy may send its inner address as `Host`. A catalog under that name must not hide the public
+/// name's packages and pinned keys (promise 3). Mere denials under the public name hide nothing.
+async fn hosts_by_precedence(
+    state: &ServerState,
+    route: &UnqualifiedRoute,
+    request: &Parts,
+) -> Result<Vec<Hostname>, RequestError> {
+    let mut hosts = own_hosts(state, request);
+
+    if let [_, public] = hosts.as_slice()
+        && let Some(id) = catalog_id(route, public.for_comparison())
+        && find_catalog(state, &id).await?.catalog.has_history()
+    {
+        hosts.reverse();
+    }
+
+    Ok(hosts)
 }
 
 /// Whether `route` must be resolved under the server's own name `host`, without falling back to a
