@@ -3,7 +3,6 @@
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::hash::PackageHash;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::report::{Action, PackageOutcome, WriteMode};
 use provender_protocols::signature::Verdict;
@@ -57,10 +56,9 @@ impl ProviderMirrorRun<'_> {
     /// The outcome for a package that is already stored. A dry run reports it as a change if its
     /// version is currently unlisted.
     pub(super) fn kept(&self, provider: &ProviderState, id: PackageId) -> PackageOutcome {
-        let package = find_package(&provider.catalog, &id).map(|(_, package)| package);
-        if let Some(package) = package {
-            let hashes = [PackageHash::zh(package.sha256), package.h1.clone()];
-            self.locked.compare(&id, &hashes);
+        let stored = find_package(&provider.catalog, &id);
+        if let Some((release, package)) = stored {
+            self.locked.compare(&id, &package.hashes(), release.checksums_for(&id.platform));
         }
 
         let entry = EntryId::Provider(id.version.clone());
@@ -69,7 +67,7 @@ impl ProviderMirrorRun<'_> {
         let action = if would_list { Action::WouldFetch } else { Action::Kept };
 
         let (verdict, size) =
-            package.map(|package| (package.verdict.clone(), package.size)).unzip();
+            stored.map(|(_, package)| (package.verdict.clone(), package.size)).unzip();
         PackageOutcome::new(id, action, verdict, size)
     }
 
@@ -91,7 +89,7 @@ impl ProviderMirrorRun<'_> {
         let Some(found) = all.iter().find(|package| package.id == job.id) else { return Ok(None) };
 
         let package = Box::pin(mirror.read_unindexed(found, unindexed.temp_dir)).await?;
-        self.locked.compare(&job.id, &package.hashes());
+        self.locked.compare(&job.id, &package.hashes(), None);
         unindexed.kept.lock().insert(job.id.clone());
 
         let verdict = Some(package.verdict);

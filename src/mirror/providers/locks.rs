@@ -15,6 +15,8 @@ use provender_packages::provider::{
 };
 use provender_project::{HashOwners, LockCoverage, PackageHasher};
 
+use crate::catalog::Checksums;
+
 /// A mirror keeps a refused package, so later runs fail even after its source has recovered.
 const REPLACE_HINT: &str = "after finding the cause, run `provender mirror --replace` with the same arguments to download the package again";
 
@@ -22,11 +24,17 @@ const REPLACE_HINT: &str = "after finding the cause, run `provender mirror --rep
 #[derive(Default)]
 pub(super) struct HashesByVersion<'a> {
     locked: BTreeMap<(&'a ProviderAddr, Version), Vec<&'a [PackageHash]>>,
-    /// The hashes of the mirrored packages of these versions.
-    mirrored: Mutex<BTreeMap<PackageId, Vec<PackageHash>>>,
+    /// The mirrored packages of these versions.
+    mirrored: Mutex<BTreeMap<PackageId, MirroredPackage>>,
     /// Downloads other platforms' packages to find out which platform a locked `h1:` hash belongs
     /// to; `None` in a dry run.
     hasher: Option<PackageHasher<'a>>,
+}
+
+struct MirroredPackage {
+    hashes: Vec<PackageHash>,
+    /// Whether its release has the publisher's SHA256SUMS, which gives each archive's platform.
+    has_checksums: bool,
 }
 
 impl<'a> HashesByVersion<'a> {
@@ -62,10 +70,18 @@ impl<'a> HashesByVersion<'a> {
         self.locks(id).iter().any(|locked| !locked.contains(&PackageHash::zh(digest)))
     }
 
-    /// Records the `hashes` of a mirrored package, if a lock file has its version.
-    pub(super) fn compare(&self, id: &PackageId, hashes: &[PackageHash]) {
+    /// Records the `hashes` of a mirrored package, if a lock file has its version. `checksums` is the
+    /// SHA256SUMS that lists the package.
+    pub(super) fn compare(
+        &self,
+        id: &PackageId,
+        hashes: &[PackageHash],
+        checksums: Option<&Checksums>,
+    ) {
         if !self.locks(id).is_empty() {
-            self.mirrored.lock().insert(id.clone(), hashes.to_vec());
+            let package =
+                MirroredPackage { hashes: hashes.to_vec(), has_checksums: checksums.is_some() };
+            self.mirrored.lock().insert(id.clone(), package);
         }
     }
 
@@ -79,16 +95,16 @@ impl<'a> HashesByVersion<'a> {
         let mirrored = std::mem::take(&mut *self.mirrored.lock());
 
         let mut releases = BTreeMap::new();
-        for (id, hashes) in &mirrored {
+        for (id, package) in &mirrored {
             let new = || HashOwners::new(&id.addr, &id.version, [id.platform.clone()]);
             let owners = releases.entry((&id.addr, &id.version)).or_insert_with(new);
-            owners.add_package(&id.platform, hashes.clone());
+            owners.add_package(&id.platform, package.hashes.clone());
         }
 
         let mut errors = Vec::new();
-        for (id, hashes) in &mirrored {
+        for (id, package) in &mirrored {
             let mut locks = self.locks(id).to_vec();
-            locks.retain(|locked| !locked.iter().any(|hash| hashes.contains(hash)));
+            locks.retain(|locked| !locked.iter().any(|hash| package.hashes.contains(hash)));
             if locks.is_empty() {
                 continue;
             }
@@ -97,7 +113,7 @@ impl<'a> HashesByVersion<'a> {
             let mut is_replaced = false;
             for locked in locks {
                 is_replaced = is_replaced
-                    || Box::pin(self.is_replaced(source, owners, id, hashes, locked)).await;
+                    || Box::pin(self.is_replaced(source, owners, id, package, locked)).await;
             }
 
             let problem = format!("none of the hashes in the lock file matches {id}");
@@ -111,7 +127,10 @@ impl<'a> HashesByVersion<'a> {
                 errors.push(ErrorKind::Verification.error(message).hint(check).hint(REPLACE_HINT));
             } else {
                 let init = shell::literal(tool.name()).literal("init");
-                tracing::warn!("{problem}; {init} with that lock file will reject the package");
+                let lock = shell::literal("provender lock").option("--platform", &id.platform);
+                tracing::warn!(
+                    "{problem}; {init} with that lock file will reject the package; to add the platform, run {lock} in its root module"
+                );
             }
         }
 
@@ -126,17 +145,32 @@ impl<'a> HashesByVersion<'a> {
         source: CachedProviderFetcher<'_>,
         owners: &mut HashOwners,
         id: &PackageId,
-        hashes: &[PackageHash],
+        package: &MirroredPackage,
         locked: &[PackageHash],
     ) -> bool {
+        let MirroredPackage { hashes, has_checksums } = package;
+        let is_archive_hash = |hash: &PackageHash| hash.scheme() == HashScheme::Zh;
+
         owners.read_checksums(source, locked).await;
 
-        let has_archive_hash = locked.iter().any(|hash| hash.scheme() == HashScheme::Zh);
+        // If the publisher gives each locked archive to another file, the lock file does not cover
+        // this platform, however many hashes it has. The catalog knows that without a request.
+        let are_other_archives =
+            *has_checksums && !owners.unowned(locked).into_iter().any(is_archive_hash);
+
+        let has_archive_hash = locked.iter().any(is_archive_hash);
         match owners.compare(&id.platform, hashes, locked) {
             LockCoverage::Locked | LockCoverage::PlatformNotLocked => return false,
             LockCoverage::Mismatch if has_archive_hash => return true,
-            LockCoverage::Unknown if owners.covers_all_platforms(locked) => return true,
+            LockCoverage::Unknown if owners.covers_all_platforms(locked) && !are_other_archives => {
+                return true;
+            }
             LockCoverage::Mismatch | LockCoverage::Unknown => {}
+        }
+
+        // A search can only show that a locked hash belongs to no published package.
+        if owners.unowned(locked).is_empty() {
+            return false;
         }
 
         let Some(hasher) = self.hasher else { return false };

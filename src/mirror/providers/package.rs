@@ -297,7 +297,7 @@ impl ProviderMirrorRun<'_> {
         let package = &addition.package;
         let hashes = [PackageHash::zh(package.sha256), package.h1.clone(), h1_directory];
         source.policy().check_package(meta, &hashes)?;
-        self.locked.compare(&job.id, &hashes);
+        self.locked.compare(&job.id, &hashes, addition.checksums.as_deref());
 
         addition.package.foreign_name = foreign_name(job).cloned();
         if self.stays_unsigned(job, meta)? {
