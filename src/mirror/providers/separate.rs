@@ -14,15 +14,36 @@ use provender_project::COMMON_PLATFORMS;
 /// How many platforms are requested at once.
 const MAX_REQUESTS: usize = 8;
 
+/// The platforms of a release that have their own SHA256SUMS.
+#[derive(Default)]
+pub(crate) struct SeparatePlatforms {
+    /// All platforms of the release, or none if it has one document.
+    pub(crate) all: BTreeSet<Platform>,
+    /// The platforms whose requests have failed, if nothing else shows that the documents are
+    /// separate.
+    unconfirmed: BTreeSet<Platform>,
+}
+
 /// Returns `meta` with the `separate_platforms` of its document. Makes requests only for a
-/// registry's signed document that lists one file.
+/// registry's signed document that lists one file, and warns if their failure leaves that open.
 ///
 /// Fails if the registry's versions cannot be listed.
 pub(super) async fn with_separate_platforms(
     source: &dyn PackageSource,
     mut meta: PackageMeta,
 ) -> Result<PackageMeta, SourceError> {
-    let platforms = separate_platforms(source, &meta).await?;
+    let SeparatePlatforms { all: platforms, unconfirmed } =
+        separate_platforms(source, &meta).await?;
+
+    // A lock file may have the hash of any platform whose document the mirror lacks.
+    if !unconfirmed.is_empty() {
+        let PackageId { addr, version, .. } = &meta.id;
+        let names: Vec<_> = unconfirmed.iter().map(|platform| format!("`{platform}`")).collect();
+        tracing::warn!(
+            "cannot find out whether `{addr}` {version} is published for {}, so `mirror verify` will not find a forged hash of that release; when the registry responds again, repeat the `mirror` command with `--replace`",
+            names.join(", ")
+        );
+    }
 
     if let ExpectedChecksums::Registry { shasums, .. } = &mut meta.checksums
         && shasums.separate_platforms != platforms
@@ -32,16 +53,19 @@ pub(super) async fn with_separate_platforms(
     Ok(meta)
 }
 
-/// All platforms of the release of `meta`, if each has its own SHA256SUMS; otherwise empty.
+/// Finds out whether each platform of the release of `meta` has its own SHA256SUMS.
 ///
 /// Fails like [`with_separate_platforms`].
 pub(crate) async fn separate_platforms(
     source: &dyn PackageSource,
     meta: &PackageMeta,
-) -> Result<BTreeSet<Platform>, SourceError> {
-    let Some(sums) = meta.shasums() else { return Ok(BTreeSet::new()) };
+) -> Result<SeparatePlatforms, SourceError> {
+    let Some(sums) = meta.shasums() else { return Ok(SeparatePlatforms::default()) };
     if !meta.is_from_registry() || !sums.may_be_separate() {
-        return Ok(sums.separate_platforms.clone());
+        return Ok(SeparatePlatforms {
+            all: sums.separate_platforms.clone(),
+            unconfirmed: BTreeSet::new(),
+        });
     }
 
     let request = |platform| async move {
@@ -53,7 +77,8 @@ pub(crate) async fn separate_platforms(
     let requests: Vec<_> = others.into_iter().map(request).collect();
     let mut responses = stream::iter(requests).buffer_unordered(MAX_REQUESTS);
 
-    let mut platforms = BTreeSet::from([meta.id.platform.clone()]);
+    let mut all = BTreeSet::from([meta.id.platform.clone()]);
+    let mut unconfirmed = BTreeSet::new();
     let mut has_other_document = false;
     while let Some((platform, response)) = responses.next().await {
         // Some registries list platforms that they do not have. One in a bucket then responds with
@@ -66,13 +91,25 @@ pub(crate) async fn separate_platforms(
         }
 
         // A platform whose request fails otherwise may exist, so the mirror must not call it unpublished.
-        let other = response.as_ref().ok().and_then(PackageMeta::shasums);
-        has_other_document |=
-            other.is_none_or(|other| other.verified.document() != sums.verified.document());
-        platforms.insert(platform);
+        all.insert(platform.clone());
+        match response {
+            Ok(other) => {
+                let document = other.shasums().map(|other| other.verified.document());
+                has_other_document |= document != Some(sums.verified.document());
+            }
+            Err(error) => {
+                tracing::info!("cannot get the metadata for `{platform}`: {error}");
+                unconfirmed.insert(platform);
+            }
+        }
     }
 
-    Ok(if has_other_document { platforms } else { BTreeSet::new() })
+    if has_other_document {
+        unconfirmed.clear();
+    } else if unconfirmed.is_empty() {
+        all.clear();
+    }
+    Ok(SeparatePlatforms { all, unconfirmed })
 }
 
 /// The other platforms that the registry lists for the version of `id`, or the common ones if it
