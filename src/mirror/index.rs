@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use serde_json::json;
 use url::Url;
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_protocols::registry::{
     ArchiveEntry, Deprecation, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex,
     PackageResponse, SigningKeys, VersionDocument, VersionsResponse,
@@ -69,15 +69,19 @@ pub(crate) fn is_download_response(catalog: &Catalog, path: &MirrorPath) -> bool
 }
 
 /// Whether `path` is a joint or separate SHA256SUMS, or its signature, of a version for which
-/// `catalog` has either kind.
+/// `catalog` has either kind. A name that only resembles ours is an operator's own file.
 pub(crate) fn is_checksums_file(catalog: &Catalog, path: &MirrorPath) -> bool {
     let CatalogId::Provider(addr) = &catalog.id else { return false };
     let dir = format!("{}/", catalog.id.package_dir());
     let name = path.as_str().strip_prefix(&dir).unwrap_or_default();
-    let Some((version, ..)) = parse_checksums_name(addr, name) else { return false };
+    let Some((version, platform, part)) = parse_checksums_name(addr, name) else { return false };
+
+    // Any two words parse as a platform, and a version has several spellings.
+    let is_our_name = platform.as_ref().is_none_or(Platform::has_go_names)
+        && checksums_path(addr, &version, platform.as_ref(), part) == *path;
 
     let release = catalog.get(&EntryId::Provider(version)).and_then(Entry::release);
-    release.is_some_and(ProviderRelease::has_checksums)
+    is_our_name && release.is_some_and(ProviderRelease::has_checksums)
 }
 
 /// Whether `path` is an index file that the tools have written under the Unicode form of a host,
