@@ -56,7 +56,7 @@ fn keep_provider_release(
         protocols,
         packages,
         // The transfer verifies a document that differs from the stored one.
-        checksums: _,
+        checksums,
         // The merge takes further platforms only with a further package.
         separate_platforms: _,
         // A transfer has no external archives.
@@ -71,20 +71,36 @@ fn keep_provider_release(
     }
 
     for (platform, package) in packages {
-        if let Some(stored) = stored.packages.get(platform) {
-            keep_provider_package(stored, package);
+        let Some(stored_package) = stored.packages.get(platform) else { continue };
+        if package.sha256 != stored_package.sha256 {
+            continue;
+        }
+        keep_provider_package(stored_package, package);
+
+        // The transfer verifies who has signed, but not whether the key had expired at an earlier
+        // check. A renewed key has the same id and another record, so its verdict is taken.
+        let key = package.checksums.as_deref().or(checksums.as_ref()).and_then(|sums| sums.key);
+        let stored_key = stored.checksums_for(platform).and_then(|sums| sums.key);
+        if let (Verdict::Signed { key_id: old, .. }, Verdict::Signed { key_id: new, .. }) =
+            (&stored_package.verdict, &package.verdict)
+            && old == new
+            && key == stored_key
+        {
+            package.verdict.clone_from(&stored_package.verdict);
         }
     }
 }
 
+/// Keeps what follows from the bytes of a package. Both must have the same digest.
 fn keep_provider_package(stored: &ProviderPackage, new: &mut ProviderPackage) {
     let ProviderPackage {
-        sha256,
+        sha256: _,
         size,
         h1,
         h1_reported,
         from_directory,
-        verdict,
+        // The caller keeps the verdict, because that depends on the release's key.
+        verdict: _,
         // The merge keeps this name.
         foreign_name: _,
         // The merge takes this name only with a SHA256SUMS, which has to list it.
@@ -92,22 +108,11 @@ fn keep_provider_package(stored: &ProviderPackage, new: &mut ProviderPackage) {
         // The transfer verifies a document that differs from the stored one.
         checksums: _,
     } = new;
-    if *sha256 != stored.sha256 {
-        return;
-    }
 
     *size = stored.size;
     h1.clone_from(&stored.h1);
     *h1_reported = stored.h1_reported;
     *from_directory = stored.from_directory;
-
-    // The transfer verifies who has signed, but not whether the key had expired at an earlier check.
-    if let (Verdict::Signed { key_id: old, .. }, Verdict::Signed { key_id: new, .. }) =
-        (&stored.verdict, &*verdict)
-        && old == new
-    {
-        verdict.clone_from(&stored.verdict);
-    }
 }
 
 fn keep_module_package(stored: &ModulePackage, new: &mut ModulePackage, overwrite: Overwrite) {
