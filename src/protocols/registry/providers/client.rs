@@ -134,12 +134,19 @@ impl ProviderRegistryClient {
         );
 
         let response = self.get(&id.addr, path, description, MAX_PACKAGE_RESPONSE_SIZE).await?;
-        if response.is_not_found() {
+        let parsed = PackageResponse::parse(&response.response.body);
+
+        // For a platform that they lack, Terrakube sends nulls, a bucket 403, and others 400. These
+        // responses have other causes, too, so the list of versions has to agree.
+        let may_be_absent = match response.response.status {
+            200 => parsed.as_ref().is_ok_and(|parsed| parsed.download_url.is_empty()),
+            status => matches!(status, 400 | 403),
+        };
+        if response.is_not_found() || (may_be_absent && self.is_unlisted_platform(id).await) {
             return Err(self.not_found_error(id).await);
         }
         response.expect_status(&[200])?;
 
-        let parsed = PackageResponse::parse(&response.response.body);
         let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
         self.check_protocols(id, &parsed.protocols).await?;
         Ok(validate_package(id, parsed, &response.response.final_url)?)
@@ -261,8 +268,19 @@ impl ProviderRegistryClient {
         Err(ProviderRegistryError::Unsupported(ErrorKind::NotFound.error(message).hint(hint)))
     }
 
-    /// Explains a 404 for a package. The list of versions shows whether the provider, the version
-    /// or only the platform is missing.
+    /// Whether the registry lists platforms for the version of `id`, but not that of `id`. `false` if
+    /// the list is unavailable, so that the caller reports its own response.
+    async fn is_unlisted_platform(&self, id: &PackageId) -> bool {
+        let Ok(versions) = self.available_versions(&id.addr).await else { return false };
+        let Some(AvailableVersion { platforms, .. }) = versions.get(&id.version) else {
+            return false;
+        };
+
+        !platforms.is_empty() && !platforms.contains(&id.platform)
+    }
+
+    /// Explains why the registry lacks a package. The list of versions shows whether the provider,
+    /// the version or only the platform is missing.
     async fn not_found_error(&self, id: &PackageId) -> ProviderRegistryError {
         let versions = match self.available_versions(&id.addr).await {
             Ok(response) => response,
