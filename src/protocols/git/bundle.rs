@@ -147,20 +147,30 @@ impl GitRepository {
         let name = path.unchecked().to_string_lossy();
 
         let input = lines("^", known);
-        // With one thread, writers that start from the same state usually make the same file.
-        let arguments = [
-            "-c",
-            "pack.threads=1",
-            "bundle",
-            "create",
-            "--quiet",
-            &name,
-            "--branches",
-            "--tags",
-            "--stdin",
-        ];
+        let create = async |[branches, tags]: [&str; 2]| {
+            // With one thread, writers that start from the same state usually make the same file.
+            let arguments = [
+                "-c",
+                "pack.threads=1",
+                "bundle",
+                "create",
+                "--quiet",
+                &name,
+                branches,
+                tags,
+                "--stdin",
+            ];
+            self.run(&arguments, input.clone()).await
+        };
 
-        self.run(&arguments, input).await?;
+        // Git omits a ref with an ambiguous name from the header, and fails if none is left. The
+        // first options give it short names, which a branch and a tag may share. The second give it
+        // full names, which a branch `refs/heads/main` makes ambiguous. The pack is the same.
+        if let Err(error) = create(["--branches", "--tags"]).await {
+            tracing::debug!("trying again with the full names of refs: {error}");
+            create(["--glob=refs/heads/*", "--glob=refs/tags/*"]).await?;
+        }
+
         Ok(path.clone())
     }
 
