@@ -76,6 +76,24 @@ impl Rule {
         (!matches!(self.releases, ReleasePattern::Path(_))).then_some(versions)
     }
 
+    /// Whether the label names one provider or module without a host, and so names it on the public
+    /// registries.
+    fn names_public_package(&self) -> bool {
+        let address = self.address();
+        let parts_without_host = match self.releases {
+            ReleasePattern::Provider(..) => 2,
+            ReleasePattern::Module(..) => 3,
+            ReleasePattern::Path(_) => return false,
+        };
+
+        address.split('/').count() == parts_without_host && !address.contains('*')
+    }
+
+    /// The label without its constraint.
+    fn address(&self) -> &str {
+        self.label.split_once('@').map_or(&self.label, |(address, _)| address)
+    }
+
     /// The one release that the label names for `tool`; `None` for a range or a pattern.
     fn exact_release(&self, tool: Tool) -> Option<ReleaseName> {
         let (address, _) = self.label.split_once('@')?;
@@ -198,7 +216,12 @@ impl ReleaseRules {
         let real = addr.resolve_alias(self.backend_host());
 
         self.check(name, |releases| releases.matches_provider(&real, version))?;
-        self.check(name, self.provider_matcher(addr, version))
+        self.check(name, self.provider_matcher(addr, version))?;
+
+        self.warn_about_missing_host(real.hostname(), |releases, host| {
+            releases.matches_provider(&addr.with_hostname(host), version)
+        });
+        Ok(())
     }
 
     /// Applies the rules to one version of a registry module.
@@ -212,7 +235,43 @@ impl ReleaseRules {
         let name = || ReleaseName::module(addr, version);
 
         self.check(name, |releases| releases.matches_module(addr, version))?;
-        self.check(name, self.module_matcher(addr, version))
+        self.check(name, self.module_matcher(addr, version))?;
+
+        self.warn_about_missing_host(addr.hostname(), |releases, host| {
+            releases.matches_module(&addr.with_hostname(host), version)
+        });
+        Ok(())
+    }
+
+    /// Warns about a `deny` block that would deny an allowed release of `host`, if its address had
+    /// that host. `is_match` says whether a pattern matches the release under a given host.
+    ///
+    /// The block stays valid, because it may be meant for a public package of the same name.
+    fn warn_about_missing_host(
+        &self,
+        host: &Hostname,
+        is_match: impl Fn(&ReleasePattern, &Hostname) -> bool,
+    ) {
+        if !self.can_deny() {
+            return;
+        }
+
+        let [terraform, tofu] = [Tool::Terraform, Tool::Tofu].map(Tool::default_host);
+        let public: Hostname = terraform.parse().expect("the default host is valid");
+        let would_decide = |rule: &&Rule| {
+            let named_host = if rule.names_public_package() { &public } else { host };
+            rule.action != RuleAction::Deprecate && is_match(&rule.releases, named_host)
+        };
+
+        for Self { file, rules, .. } in self.files() {
+            if let Some(Rule { action: RuleAction::Deny, label, line, .. }) =
+                rules.iter().rfind(would_decide)
+            {
+                tracing::warn!(
+                    "{file}:{line}: `{label}` has no host, so it denies nothing on `{host}`; to deny that package, write `deny \"{host}/{label}\" {{}}`; if you mean the public one, write its host: `{terraform}` or `{tofu}`"
+                );
+            }
+        }
     }
 
     /// Whether the rules deny every possible version of an address. `is_match` says whether a
@@ -262,14 +321,14 @@ impl ReleaseRules {
     /// block stays valid, because a registry may have the same host as a git server.
     fn warn_about_ineffective_denials(&self, package: &str) {
         for Self { file, rules, .. } in self.files() {
-            for Rule { action, releases, label, line, .. } in rules {
+            for rule @ Rule { action, releases, label, line, .. } in rules {
                 let kind = match releases {
                     ReleasePattern::Provider(..) => "provider",
                     ReleasePattern::Module(..) => "registry module",
                     ReleasePattern::Path(_) => continue,
                 };
 
-                let address = label.split_once('@').map_or(label.as_str(), |(address, _)| address);
+                let address = rule.address();
                 if *action == RuleAction::Deny && PathPattern::is_name_of(address, package) {
                     tracing::warn!(
                         "{file}:{line}: `{label}` names a {kind}, so it does not deny the repository of that name; to deny all its tags, write `deny \"{address}/**\" {{}}`"
