@@ -201,6 +201,11 @@ impl Classify for BlockedRelease {
                     Suggestion::Upgrade(Some(addr.to_string())),
                     " to raise them"
                 ),
+                hint!(
+                    "if there is no newer version, run ",
+                    Suggestion::Upgrade(Some(format!("{addr}@VERSION"))),
+                    " with an older one"
+                ),
                 hint!("to use it anyway, add ").item(allow).text(" to the end of the project file"),
             ],
             BlockReason::Deleted => vec![hint!(

@@ -340,6 +340,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
 
     hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version if the lock file has this one
     hint: if the constraints allow no other version, run `provender upgrade registry.example.test/acme/net` to raise them
+    hint: if there is no newer version, run `provender upgrade registry.example.test/acme/net@VERSION` with an older one
     hint: to use it anyway, add `allow "registry.example.test/acme/net@2.1.0" {}` to the end of the project file
     "#);
 
