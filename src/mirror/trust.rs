@@ -99,6 +99,8 @@ impl TrustError {
 impl Classify for TrustError {
     fn classify(&self) -> Classification {
         ErrorKind::Verification.hint(match self {
+            // An unusual name is no sign of damage. The operator may have allowed it, and the client can.
+            Self::Unlisted(error @ ShasumsError::FilenameMismatch { .. }) => return error.classify(),
             Self::Unsigned => {
                 "use a source that passes the signature on; if the registry itself no longer has one, ask the publisher why"
             }
