@@ -10,7 +10,7 @@ use provender_foundation::version::Version;
 use crate::adopt::{MirrorInventory, MirrorScan};
 use crate::backend::DirListing;
 use crate::catalog::ProviderRelease;
-use crate::layout::archive_name;
+use crate::layout::{archive_name, provider_archive};
 use crate::providers::find_package;
 use crate::{Entry, EntryId, Mirror, MirrorPath};
 
@@ -90,6 +90,11 @@ impl Mirror {
     fn select_unindexed(&self, scan: &mut MirrorScan, mut found: Vec<UnindexedPackage>) {
         let mut seen: BTreeSet<_> = scan.packages().cloned().collect();
         found.sort_by_key(|package| (package.layout, package.link.is_some()));
+
+        // The name of an archive is read in lower case. So that of a known platform with capitals,
+        // such as `Darwin_arm64`, would count as a second package.
+        let known = scan.known_archives();
+        found.retain(|package| !known.contains(&package.path));
 
         for package in found {
             let id = &package.id;
@@ -192,6 +197,18 @@ impl MirrorScan {
 
         listing.dirs.iter().filter_map(|name| name.parse().ok()).any(is_searched)
             || listing.others.iter().any(is_unknown_archive)
+    }
+
+    /// The standard paths of the archives that the catalog or an index has.
+    fn known_archives(&self) -> BTreeSet<MirrorPath> {
+        let mut paths: BTreeSet<_> = self.packages().map(provider_archive).collect();
+        for release in self.snapshot.catalog.releases() {
+            let ids =
+                release.packages.keys().map(|platform| release.package_id(&self.addr, platform));
+            paths.extend(ids.map(|id| provider_archive(&id)));
+        }
+
+        paths
     }
 
     /// Whether the catalog has the package, or keeps its version from clients.
