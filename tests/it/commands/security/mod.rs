@@ -5,6 +5,8 @@ mod addresses;
 #[cfg(unix)]
 mod commands;
 #[cfg(unix)]
+mod guards;
+#[cfg(unix)]
 mod interruptions;
 #[cfg(unix)]
 mod limits;
