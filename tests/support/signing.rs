@@ -73,6 +73,15 @@ impl Signer {
         &self.armor
     }
 
+    /// The public key after its owner has removed its date of expiry, ASCII-armored.
+    pub fn renewed_armor(&self) -> String {
+        let mut secret = self.secret.clone();
+        backdate_self_signature(&mut secret, None);
+
+        let public = SignedPublicKey::from(secret);
+        public.to_armored_string(ArmorOptions::default()).expect("a key can be armored")
+    }
+
     /// The public key with a self-signed revocation, ASCII-armored.
     pub fn revoked_armor(&self) -> String {
         let key = &self.secret.primary_key;

@@ -4,6 +4,7 @@ use insta::assert_snapshot;
 
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture, required_providers};
+use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
@@ -180,5 +181,44 @@ fn address_that_is_the_name_of_a_repository_gets_a_warning_with_a_pattern() {
     ] {
         let printed = install("git::https://gitlab.com/acme/lib.git", rule);
         assert!(!printed.contains("warning"), "{rule}: {printed}");
+    }
+}
+
+/// The warnings of `lock` under these `rules`, for `acme/app/any` 1.0.0 and `acme/net` 1.0.0 of a
+/// private host.
+fn warnings_for_private_host(rules: &str) -> Vec<String> {
+    let fixture = registry_with_app_module();
+    fixture.cx.write("main.tf", call("app", &app_address()));
+    fixture.cx.write("provender.hcl", rules);
+
+    let outcome = fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    let warnings = outcome.stderr.lines().filter(|line| line.starts_with("warning"));
+    warnings.map(str::to_owned).collect()
+}
+
+#[test]
+fn deny_block_that_only_lacks_the_host_gets_a_warning() {
+    let rules = allow("registry.example.test/**") + "deny \"acme/net@1.0.0\" {}\n";
+    assert_snapshot!(warnings_for_private_host(&rules).join("\n"), @r#"warning: provender.hcl:2: `acme/net@1.0.0` has no host, so it denies nothing on `registry.example.test`; to deny that package, write `deny "registry.example.test/acme/net@1.0.0" {}`; if you mean the public one, write its host: `registry.terraform.io` or `registry.opentofu.org`"#);
+
+    for label in ["acme/net", "Acme/Net@>= 1.0", "acme/app/any@1.0.0", "acme/base/any"] {
+        let warnings = warnings_for_private_host(&format!("deny \"{label}\" {{}}\n"));
+
+        let remedy = format!("deny \"{HOST}/{label}\"");
+        assert!(matches!(&warnings[..], [only] if only.contains(&remedy)), "{warnings:?}");
+    }
+}
+
+#[test]
+fn deny_block_that_would_not_apply_with_the_host_gets_no_warning() {
+    for rules in [
+        "deny \"acme/net@9.0.0\" {}\n".to_owned(),
+        "deny \"acme/other\" {}\n".to_owned(),
+        "deny \"acme/*\" {}\n".to_owned(),
+        "deny \"registry.terraform.io/acme/net\" {}\n".to_owned(),
+        "deny \"registry.terraform.io/acme/app/any\" {}\n".to_owned(),
+        "deny \"acme/net\" {}\n".to_owned() + &allow("registry.example.test/acme/net"),
+    ] {
+        assert_eq!(warnings_for_private_host(&rules), [""; 0], "{rules}");
     }
 }

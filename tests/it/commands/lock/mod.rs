@@ -15,4 +15,5 @@ mod query_values;
 mod replaced;
 mod stacks;
 mod tool_change;
+mod unpublished;
 mod unused;

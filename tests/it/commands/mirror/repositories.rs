@@ -33,6 +33,32 @@ fn add_spelling(fixture: &Fixture, prefix: &str, dir: &str) {
 }
 
 #[test]
+fn repository_grows_by_a_ref_whose_name_is_ambiguous() {
+    // The first ref gets a new commit. The second shares its short name, or has its full name.
+    for (moved, namesake) in [
+        ("refs/heads/v2", "refs/tags/v2"),
+        ("refs/tags/v2", "refs/heads/v2"),
+        ("refs/heads/next", "refs/heads/refs/heads/next"),
+        ("refs/tags/v2", "refs/tags/refs/tags/v2"),
+    ] {
+        let fixture = registry_with_app_module();
+        let url = tagged_repository(&fixture, "net", &[("main.tf", "# one")]);
+        let dir = fixture.cx.path("net");
+        git(&dir, &["update-ref", namesake, "HEAD"]);
+        mirror_source(&fixture, &format!("{url}?ref=main"), &[]).expect_code(0);
+
+        git(&dir, &["checkout", "--quiet", "--detach"]);
+        let commit = change(&fixture, "# two");
+        git(&dir, &["update-ref", moved, &commit]);
+        git(&dir, &["checkout", "--quiet", "main"]);
+        mirror_source(&fixture, &format!("{url}?ref=main"), &[]).expect_code(0);
+
+        let source = format!("{url}?ref={commit}");
+        assert_eq!(mirrored_file(&fixture, &source, "main.tf"), "# two", "{moved}");
+    }
+}
+
+#[test]
 fn a_repository_grows_by_bundles_that_git_accepts() {
     let fixture = registry_with_app_module();
     let url = tagged_repository(&fixture, "net", &[("main.tf", "# one")]);

@@ -12,7 +12,7 @@ use provender_test_support::fixtures::served_mirror::get_json;
 use provender_test_support::registry::paths;
 use provender_test_support::signing::Signer;
 use provender_test_support::{
-    Dialect, Outcome, ProviderSpec, Reply, Signing, TestRegistry, archive, exit_code,
+    Dialect, Fault, Outcome, ProviderSpec, Reply, Signing, TestRegistry, archive, exit_code,
 };
 use serde_json::{Value, json};
 
@@ -154,6 +154,101 @@ fn platform_that_the_lock_file_lacks_is_not_called_replaced() {
 
     fixture.registry.publish(&separate().payload_size(99));
     run_line(&fixture, &format!("{line} --to other")).expect_code(exit_code::VERIFICATION);
+}
+
+/// A root module that is locked for two of the three platforms of `net`.
+fn locked_without_arm(net: ProviderSpec) -> Fixture {
+    let fixture = Fixture::with_providers([net]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX, "--platform", MACOS]).expect_code(0);
+    fixture
+}
+
+#[test]
+fn all_platforms_are_mirrored_for_a_lock_file_that_lacks_one() {
+    let fixture = locked_without_arm(separate());
+    let line = "mirror --root . --to mirror --platform all --no-cache";
+    let remedy = "lock --platform linux_arm64";
+
+    let first = run_line(&fixture, line).expect_code(0);
+    assert!(first.stderr.contains(&format!("run `provender {remedy}`")), "{first}");
+
+    // The catalog knows the platform of each locked hash, so the registry may be down.
+    fixture.registry.clear_requests();
+    let second = run_line(&fixture, "mirror --root . --to mirror --no-cache").expect_code(0);
+    assert!(second.stderr.contains("warning: none of the hashes"), "{second}");
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
+    run_line(&fixture, remedy).expect_code(0);
+    let third = run_line(&fixture, line).expect_code(0);
+    assert!(!third.stderr.contains("warning"), "{third}");
+}
+
+#[test]
+fn replaced_package_still_fails_beside_a_platform_that_is_not_locked() {
+    let fixture = locked_without_arm(separate());
+    let other = archive::zip(&archive::release_entries("net", "1.0.0", "5", 16));
+    fixture.registry.publish(&separate().archive(LINUX, other));
+
+    let failure = run_line(&fixture, "mirror --root . --to mirror --platform all --no-cache")
+        .expect_code(exit_code::VERIFICATION);
+
+    assert!(failure.stderr.contains("`linux_amd64`, so it cannot be installed"), "{failure}");
+}
+
+#[test]
+fn platform_that_joint_checksums_gain_after_locking_is_only_a_warning() {
+    let fixture = locked_without_arm(joint().platforms([LINUX, MACOS]));
+    fixture.registry.publish(&joint());
+
+    let mirrored = run_line(&fixture, "mirror --root . --to mirror --platform all --no-cache");
+
+    assert!(mirrored.code == 0 && mirrored.stderr.contains("lock --platform"), "{mirrored}");
+}
+
+#[test]
+fn failed_request_for_another_platform_warns_and_replace_restores_the_check() {
+    let fixture = locked(joint().platforms([LINUX, MACOS]).unpublished(MACOS));
+    forge_locked_hash(&fixture);
+    fixture.registry.fault(&paths::download("acme/net", "1.0.0", MACOS), Fault::status(500));
+
+    let warned = fill(&fixture, "--platform linux_amd64").expect_code(0);
+    for words in ["is published for `darwin_arm64`", "forged hash", "`--replace`"] {
+        assert!(warned.stderr.contains(words), "{warned}");
+    }
+
+    fixture.registry.clear_faults();
+    let replaced = fill(&fixture, "--platform linux_amd64 --replace").expect_code(0);
+    assert!(!replaced.stderr.contains("warning"), "{replaced}");
+
+    let refused = run_line(&fixture, "mirror verify mirror --root .");
+    assert!(refused.code != 0 && refused.to_string().contains("unpublished-hash"), "{refused}");
+}
+
+#[test]
+fn failed_request_is_no_warning_if_another_platform_has_its_own_document() {
+    let fixture = Fixture::with_providers([separate()]);
+    fixture.registry.fault(&paths::download("acme/net", "1.0.0", MACOS), Fault::status(500));
+
+    let mirrored = fill(&fixture, "--platform linux_amd64").expect_code(0);
+
+    assert!(!mirrored.stderr.contains("forged hash"), "{mirrored}");
+}
+
+#[test]
+fn only_documents_with_our_own_names_are_deleted() {
+    let fixture = Fixture::with_providers([joint()]);
+    fill(&fixture, "--platform linux_amd64").expect_code(0);
+    let write = |subject: &str| {
+        fixture.cx.write(&format!("mirror/{NET}/terraform-provider-net_{subject}_SHA256SUMS"), "")
+    };
+    let foreign = ["1.0.0_security_review", "1.0.0_linux_reviewed", "1.0", "01.0.0"].map(write);
+    let obsolete = write("1.0.0_darwin_arm64");
+
+    fill(&fixture, "--platform linux_amd64").expect_code(0);
+
+    assert_eq!(foreign.map(|path| path.exists()), [true; 4]);
+    assert!(!obsolete.exists());
 }
 
 #[test]

@@ -423,6 +423,28 @@ fn mirror_adds_the_signature_to_a_package_that_came_without_one() {
 }
 
 #[test]
+fn copy_takes_the_verdict_of_a_renewed_key() {
+    let with_key = |armor: &str| {
+        let key = json!([{ "ascii_armor": armor }]);
+        ProviderSpec::new("acme/net").version("1.0.0").signing(Signing::Expired).edit_download(
+            move |document| document["signing_keys"]["gpg_public_keys"] = key.clone(),
+        )
+    };
+    let fixture = Fixture::with_providers([with_key(Signer::expired().armor())]);
+    let is_expired_in_copy = || {
+        fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
+        fixture.run(["mirror", "list", "copy"]).expect_code(0).stdout.contains("expired")
+    };
+
+    fixture.mirror([OLD]).expect_code(0);
+    assert!(is_expired_in_copy());
+
+    fixture.registry.publish(&with_key(&Signer::expired().renewed_armor()));
+    fixture.mirror([OLD, "--expired-keys", "reject"]).expect_code(0);
+    assert!(!is_expired_in_copy());
+}
+
+#[test]
 fn expired_keys_are_checked_in_mirrors_as_well() {
     let expired = Signer::expired();
     let key = json!([{ "key_id": expired.key_id(), "ascii_armor": expired.armor() }]);
@@ -580,6 +602,19 @@ fn other_name_of_an_archive_can_be_allowed() {
 
     fixture.cx.env("PROVENDER_TRUST_FILENAMES", "1");
     fixture.mirror([NET]).expect_code(0);
+}
+
+#[test]
+fn client_of_a_mirror_with_an_allowed_name_is_told_about_the_option() {
+    let fixture = with_replayed_signature("net_latest");
+    fixture.mirror([NET, "--trust-filenames"]).expect_code(0);
+    fixture.root([("acme/net", "")]);
+
+    let refused = fixture.install(["--mirror", "mirror"]).expect_code(exit_code::VERIFICATION);
+    assert!(refused.stderr.contains("`--trust-filenames`"), "{refused}");
+    assert!(!refused.stderr.contains("damaged"), "{refused}");
+
+    fixture.install(["--mirror", "mirror", "--trust-filenames"]).expect_code(0);
 }
 
 #[test]
