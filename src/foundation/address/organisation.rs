@@ -8,6 +8,7 @@
 use url::Url;
 
 use crate::address::module::{Getter, ModuleSource};
+use crate::address::repository_name::RepositoryName;
 use crate::address::source_path::SourcePath;
 
 /// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket
@@ -46,25 +47,18 @@ pub struct Organisation {
 impl Organisation {
     /// The owner of the repository at `url`; `None` on the local disk, and if the path is ambiguous.
     pub fn from_repository(url: &Url) -> Option<Self> {
-        if url.scheme() == "file" {
+        if url.scheme() == "file" || !url.has_host() {
             return None;
         }
-        let host = url.host_str()?.to_ascii_lowercase();
 
-        let path = SourcePath::from_git_url(url)?;
-        let directories = organisation_segments(path.segments());
+        let name = RepositoryName::from_url(url).canonical()?;
+        let directories = organisation_segments(&name.segments);
         let start = directories.iter().rposition(|name| PROTOCOL_PREFIXES.contains(&name.as_str()));
         let start = start.map(|at| at + 1).filter(|start| *start < directories.len());
         let path = directories[start.unwrap_or_default()..].join("/");
 
-        let (host, path) = match host.strip_suffix(".visualstudio.com") {
-            Some("vs-ssh") => ("dev.azure.com", path),
-            Some(name) => ("dev.azure.com", name.to_owned()),
-            None => (host.strip_prefix("ssh.").unwrap_or(&host), path),
-        };
-
         let scheme = if url.scheme().contains("ssh") { "ssh" } else { url.scheme() };
-        Some(Self { host: host.to_owned(), path, scheme: scheme.to_owned(), port: url.port() })
+        Some(Self { host: name.host, path, scheme: scheme.to_owned(), port: url.port() })
     }
 
     /// The owner of a repository or registry module. Other sources have no owner in their path.
@@ -124,6 +118,8 @@ mod tests {
             ("https://h/acme/app.git", "ssh://git@h:2222/acme/net", true),
             ("ssh://git@h/acme/app.git", "https://h/acme/net", true),
             ("http://h/acme/app.git", "https://h/acme/net", true),
+            ("https://gitlab.com/acme/app.git", "ssh://altssh.gitlab.com:443/acme/net", true),
+            ("https://git.test/acme/app.git", "ssh://ssh.git.test/acme/net", true),
             ("https://h/app.git", "https://h/net.git", true),
             ("https://h/app.git", "https://h/private/net.git", false),
             ("https://h/app.git", "https://h/private%2Fnet.git", false),

@@ -1,31 +1,16 @@
 //! Patterns that select packages of any kind by their host and path.
 //!
 //! An untrusted source may be written to look like an allowed one. So patterns are matched against
-//! the host and the [`SourcePath`] that would be requested. A source that URL parsers or servers
+//! the [`RepositoryName`] of what would be requested. A source that URL parsers or servers
 //! read in different ways is ambiguous: only `**` and a pattern for its whole host are certain to
 //! match it.
 
-use percent_encoding::percent_decode_str;
 use regex::bytes::Regex;
-use url::{Host, Url};
 
 use crate::address::glob::compile_glob;
-use crate::address::go_url::split_query;
-use crate::address::module::{Getter, short_repository, split_forced_getter};
-use crate::address::organisation::organisation_segments;
-use crate::address::source_path::SourcePath;
+use crate::address::module::short_repository;
+use crate::address::repository_name::RepositoryName;
 use crate::secret::redact_url;
-
-/// Aliases of git hosts. Each row has the alias, the main host, and a leading path segment that
-/// only the alias uses.
-const HOST_ALIASES: [(&str, &str, &str); 6] = [
-    ("www.github.com", "github.com", ""),
-    ("ssh.github.com", "github.com", ""),
-    ("altssh.gitlab.com", "gitlab.com", ""),
-    ("altssh.bitbucket.org", "bitbucket.org", ""),
-    ("www.bitbucket.org", "bitbucket.org", ""),
-    ("ssh.dev.azure.com", "dev.azure.com", "v3"),
-];
 
 /// The hosts that the tools take for git repositories, even without a scheme.
 const SHORTHAND_HOSTS: [&str; 2] = ["github.com/", "bitbucket.org/"];
@@ -34,7 +19,7 @@ const SHORTHAND_HOSTS: [&str; 2] = ["github.com/", "bitbucket.org/"];
 /// parts.
 #[derive(Debug, Clone)]
 pub struct PathPattern {
-    /// The text of the glob, in the form of [`package_name`].
+    /// The text of the glob, as a canonical name.
     glob: String,
     matcher: Regex,
 }
@@ -67,7 +52,7 @@ impl PathPattern {
             return Err("only the address of a provider or module can have a version".into());
         }
 
-        let name = package_name(text).ok_or("expected `HOST/PATH`, or a URL")?;
+        let name = names(text).into_iter().next().ok_or("expected `HOST/PATH`, or a URL")?;
         let glob = if name.ends_with("**") { name } else { name + "/" };
 
         Ok(Self { matcher: compile_glob(&glob)?, glob })
@@ -75,38 +60,34 @@ impl PathPattern {
 
     /// Whether `name`, as `HOST/PATH`, is a spelling of `package`. A `*` in it is no wildcard.
     pub fn is_name_of(name: &str, package: &str) -> bool {
-        package_name(name).is_some_and(|name| Some(name) == package_name(package))
+        names(name).first().is_some_and(|name| Some(name) == names(package).first())
     }
 
     /// Whether the pattern matches `package`: a source without its subdirectory, or an address with
     /// its host.
     pub fn matches(&self, package: &str) -> bool {
-        if let Some(name) = package_name(package) {
-            return self.matcher.is_match((name + "/").as_bytes());
+        let is_match = |name: String| self.matcher.is_match((name + "/").as_bytes());
+
+        let names = names(package);
+        if !names.is_empty() {
+            return names.into_iter().any(is_match);
         }
 
-        // Whatever an ambiguous path leads to, it is on that host.
-        match package_host(package) {
-            Some(host) if self.covers_whole_hosts() => {
-                self.matcher.is_match((host + "/").as_bytes())
-            }
-            Some(_) | None => self.matches_everything(),
-        }
+        // Whatever an ambiguous path leads to, it is on that server.
+        self.matches_everything()
+            || (self.glob.ends_with("/**") && server_names(package).into_iter().any(is_match))
     }
 
     /// Like [`Self::matches`], but a source with an ambiguous path counts as a match unless its
     /// host rules that out.
     pub fn may_match(&self, package: &str) -> bool {
-        if package_name(package).is_some() {
+        if !Self::is_ambiguous(package) {
             return self.matches(package);
         }
 
-        let hosts = self.glob.split('/').next().unwrap_or_default();
-
-        match (package_host(package), compile_glob(hosts)) {
-            (Some(host), Ok(hosts)) => hosts.is_match(host.as_bytes()),
-            (None, _) | (_, Err(_)) => true,
-        }
+        let Ok(hosts) = compile_glob(first_part(&self.glob)) else { return true };
+        let servers = server_names(package);
+        servers.is_empty() || servers.iter().any(|name| hosts.is_match(first_part(name).as_bytes()))
     }
 
     /// Whether the pattern is `**`.
@@ -114,21 +95,16 @@ impl PathPattern {
         self.glob == "**"
     }
 
-    /// Whether the pattern is `HOST/**`, with or without wildcards in the host.
-    fn covers_whole_hosts(&self) -> bool {
-        self.glob.split_once('/').is_some_and(|(_, path)| path == "**")
-    }
-
     /// Whether programs may read the address of `package` in different ways.
     pub fn is_ambiguous(package: &str) -> bool {
-        package_name(package).is_none()
+        names(package).is_empty()
     }
 
     /// The text of a pattern that matches `package`, for a hint: its own name if a pattern can spell
     /// that, or else its whole host. `None` if only `**` matches it.
     pub fn suggest(package: &str) -> Option<String> {
         let redacted = redact_url(package).to_string();
-        let names = [Some(short_repository(&redacted)), package_host(&redacted)];
+        let names = [Some(short_repository(&redacted)), server_names(&redacted).into_iter().next()];
 
         let mut patterns = names.into_iter().flatten().map(|name| format!("{name}/**"));
         patterns.find(|text| Self::parse(text).is_ok_and(|pattern| pattern.matches(package)))
@@ -143,110 +119,16 @@ impl PartialEq for PathPattern {
 
 impl Eq for PathPattern {}
 
-/// `HOST/PATH` in lower case, which all spellings of a package share. It has no getter, scheme,
-/// login, port or query, and only for a bucket a final `.git`. `None` if the package's address is
-/// ambiguous.
-fn package_name(package: &str) -> Option<String> {
-    let url = to_url(package)?;
-    let (address, _) = split_query(package);
-    let decoded = percent_decode_str(address).decode_utf8_lossy();
-
-    // A local path has no server that could resolve `..` in another way. But an escaped slash makes
-    // two directories out of what a URL parser removes as one.
-    let has_escaped_slash = decoded.matches('/').count() != address.matches('/').count();
-    let is_plain_local_path = url.scheme() == "file" && !has_escaped_slash;
-
-    // URL parsers read a backslash as a slash, and resolve `..`. Git, the tools and Terragrunt send
-    // both as they are written.
-    if address.contains('\\') || (decoded.contains("/..") && !is_plain_local_path) {
-        return None;
-    }
-
-    let path = match Getter::from_name(split_forced_getter(package).0.unwrap_or(url.scheme())) {
-        Getter::Git => SourcePath::from_git_url(&url)?,
-        Getter::S3 | Getter::Gcs => SourcePath::from_bucket_url(&url)?,
-        Getter::Http
-        | Getter::Https
-        | Getter::Hg
-        | Getter::Oci
-        | Getter::File
-        | Getter::Unknown(_) => SourcePath::from_url(&url)?,
-    };
-    let mut parts = path.segments().to_vec();
-
-    let host = host_name(&url)?;
-    if let Some((_, _, prefix)) = HOST_ALIASES.iter().find(|(alias, ..)| *alias == host) {
-        parts.drain(..usize::from(parts.first().is_some_and(|first| first == prefix)));
-    }
-    remove_azure_segment(&mut parts);
-
-    parts.insert(0, main_host(host));
-    Some(parts.join("/"))
+fn names(package: &str) -> Vec<String> {
+    RepositoryName::parse(package).map(|name| name.names()).unwrap_or_default()
 }
 
-/// The host in [`package_name`], which is often known even if the path is ambiguous.
-fn package_host(package: &str) -> Option<String> {
-    // The first two parts are the scheme, and the login with the host. A URL parser ends the host
-    // at any of these characters, but git reads on. Over ssh, it takes the host from after any `@[`.
-    let mut start = package.split('/').filter(|part| !part.is_empty()).take(2);
-    let has_second_host = percent_decode_str(package).decode_utf8_lossy().contains("@[");
-    if start.any(|part| part.contains(['\\', '?', '#'])) || has_second_host {
-        return None;
-    }
-
-    host_name(&to_url(package)?).map(main_host)
+fn server_names(package: &str) -> Vec<String> {
+    RepositoryName::parse(package).map(|name| name.server_names()).unwrap_or_default()
 }
 
-/// The decoded host in lower case, without a final dot. A path on this machine has the host
-/// `localhost`.
-fn host_name(url: &Url) -> Option<String> {
-    // For a scheme such as `ssh`, the URL keeps its host as it was written, but git decodes it.
-    let host = Host::parse(url.host_str().unwrap_or("localhost")).ok()?;
-    Some(host.to_string().trim_end_matches('.').to_owned())
-}
-
-/// The host for which `host` is an alias, or else `host`.
-fn main_host(host: String) -> String {
-    let alias = HOST_ALIASES.iter().find(|(alias, ..)| *alias == host);
-    alias.map_or(host, |(_, main, _)| (*main).to_owned())
-}
-
-/// Removes the `_git` that Azure DevOps has before a repository's name, but only in its https URLs.
-/// In any other position, `_git` is the name of an owner or of a directory.
-fn remove_azure_segment(parts: &mut Vec<String>) {
-    let Some(index) = parts.iter().position(|part| part == "_git") else { return };
-
-    // A pattern may have `**` after the name.
-    let precedes_name = match &parts[index + 1..] {
-        [_] => true,
-        [_, rest] => rest == "**",
-        _ => false,
-    };
-    if precedes_name && index >= organisation_segments(parts).len() {
-        parts.remove(index);
-    }
-}
-
-/// Removes the getter, and gives `USER@HOST:PATH` and `HOST/PATH` a scheme.
-fn to_url(package: &str) -> Option<Url> {
-    // URL parsers drop tabs and line breaks, which other programs keep.
-    if package.contains(char::is_control) {
-        return None;
-    }
-
-    // A request also goes to the host of `https:/HOST`. But `HOST:PORT/PATH` only seems to have a
-    // scheme, and then lacks a host.
-    let (_, address) = split_forced_getter(package);
-    let url = Url::parse(address).ok();
-    if url.as_ref().is_some_and(Url::has_authority) {
-        return url;
-    }
-
-    match address.split_once(':') {
-        Some((_, rest)) if rest.starts_with("//") => None,
-        Some((host, path)) if host.contains('@') => format!("ssh://{host}/{path}").parse().ok(),
-        Some(_) | None => format!("https://{address}").parse().ok(),
-    }
+fn first_part(path: &str) -> &str {
+    path.split('/').next().unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -294,6 +176,11 @@ mod tests {
             ("dev.azure.com/o/p/r/**", "git::https://o@dev.azure.com/o/p/_git/r", true),
             ("dev.azure.com/o/p/_git/r/**", "git::ssh://git@ssh.dev.azure.com/v3/o/p/r", true),
             ("dev.azure.com/o/r/**", "git::https://dev.azure.com/o/_git/r", true),
+            ("dev.azure.com/o/**", "git::https://o.visualstudio.com/p/_git/r", true),
+            ("dev.azure.com/o/**", "git::https://other.visualstudio.com/o/_git/r", false),
+            ("o.visualstudio.com/**", "git::https://dev.azure.com/o/p/_git/r", true),
+            ("o.visualstudio.com/**", "git::https://dev.azure.com/other/p/_git/r", false),
+            ("*.visualstudio.com/**", "git::https://o.visualstudio.com/p/_git/r", true),
             ("example.com/a/b/**", "git::https://example.com/a/_git/b/c", false),
             ("example.com/scm/a/**", "git::https://example.com/scm/_git/a", false),
             ("example.com/**", "https:/example.com/a.zip", true),
@@ -377,6 +264,8 @@ mod tests {
             ("https://H.test:8443/**", "https://h.test/a;b/m.zip", true),
             ("*.test/**", "git::ssh://git@h.test/a/../b", true),
             ("dev.azure.com/**", "git::ssh://git@ssh.dev.azure.com/v3/o/B%25C3%25BCro/r", true),
+            ("o.visualstudio.com/**", "git::https://o.visualstudio.com/a;b/_git/r", true),
+            ("o.visualstudio.com/**", "git::https://dev.azure.com/o/..;/other/r", false),
             ("h.test/*/**", "https://h.test/a;b/m.zip", false),
             ("https://h.test/*", "https://h.test/a;b.zip", false),
             ("other.test/**", "https://h.test/a;b/m.zip", false),

@@ -5,9 +5,8 @@
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use url::Url;
 
-use provender_foundation::address::short_repository;
+use provender_foundation::address::RepositoryName;
 use provender_foundation::hash::CommitId;
 
 const MAX_NAME_LEN: usize = 300;
@@ -46,20 +45,13 @@ impl ReleaseSource {
     /// Reduces a git URL to `HOST[:PORT]/PATH`, so that its credentials are not written to the
     /// mirror (promise 5). `None` for a local path.
     pub(crate) fn repository_name(url: &str) -> Option<String> {
-        // Without `://`, git expects `[USER@]HOST:PATH`. A one-letter host is a Windows drive, and
-        // `NAME::` names a remote helper.
-        let url = match url.split_once(':')? {
-            (_, rest) if rest.starts_with("//") => Url::parse(url).ok()?,
-            (host, path) if host.len() == 1 || host.contains('/') || path.starts_with(':') => {
-                return None;
-            }
-            (host, path) => {
-                Url::parse(&format!("ssh://{host}/{}", path.trim_start_matches('/'))).ok()?
-            }
-        };
+        // A one-letter host is a Windows drive.
+        if url.find(':') == Some(1) {
+            return None;
+        }
 
-        let name = short_repository(url.as_str());
-        (url.has_host() && is_plain(&name)).then_some(name)
+        let name = RepositoryName::from_git_address(url)?;
+        name.short().filter(|name| is_plain(name))
     }
 
     /// Removes credentials, and drops names that are too long or have unusual characters, because

@@ -1,34 +1,15 @@
-//! The name that all spellings of a repository's URL share.
+//! Finds the catalog for every spelling of a repository's URL.
 
-use url::Url;
-
-use provender_foundation::address::unescape;
+use provender_foundation::address::RepositoryName;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::git::{GitSource, source_errors};
 
 use crate::CatalogId;
 
-/// `HOST[:PORT]/PATH`, without the scheme, the user, a default port and `.git`. `url` may also be
-/// `USER@HOST:PATH`. The host of a repository on the local disk is `localhost`.
-pub(crate) fn repository_name(url: &str) -> Option<String> {
-    let url = match url.split_once(':')? {
-        (_, rest) if rest.starts_with("//") => Url::parse(url).ok()?,
-        (host, path) => Url::parse(&format!("ssh://{host}/{path}")).ok()?,
-    };
-
-    let mut name = url.host_str().unwrap_or("localhost").to_ascii_lowercase();
-    let default_port = if url.scheme() == "git" { 9418 } else { 22 };
-    if let Some(port) = url.port().filter(|port| *port != default_port) {
-        name = format!("{name}:{port}");
-    }
-
-    let path = String::from_utf8(unescape(url.path())?).ok()?;
-    let parts: Vec<&str> = path.split('/').filter(|part| !matches!(*part, "" | ".git")).collect();
-    let path = parts.join("/");
-    let path = path.strip_suffix(".git").unwrap_or(&path);
-
-    (!path.contains(char::is_control)).then(|| format!("{name}/{path}"))
+/// See [`RepositoryName::stored`]. `url` may also be `USER@HOST:PATH`.
+fn repository_name(url: &str) -> Option<String> {
+    RepositoryName::from_git_address(url)?.stored()
 }
 
 /// The catalog of the repository at `url`.

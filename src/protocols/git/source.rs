@@ -15,7 +15,9 @@ use std::net::Ipv6Addr;
 
 use url::Url;
 
-use provender_foundation::address::{Organisation, encode_pairs, query_pairs, unescape};
+use provender_foundation::address::{
+    Organisation, RepositoryName, encode_pairs, query_pairs, unescape,
+};
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::{Secret, may_have_secrets};
 
@@ -288,11 +290,8 @@ impl GitSource {
         } else if url.contains("://") {
             Self::parse(url)?
         } else {
-            let (host, path) = url.split_once(':').ok_or_else(invalid_url)?;
-            if host.starts_with('-') || host.contains('/') || path.starts_with(':') {
-                return Err(invalid_url());
-            }
-            let full = format!("ssh://{host}/{}", path.trim_start_matches('/'));
+            let full = RepositoryName::scp_url(url).filter(|_| !url.starts_with('-'));
+            let full = full.ok_or_else(invalid_url)?;
             Self { fetch_address: Some(url.to_owned()), ..Self::parse(&full)? }
         };
 

@@ -27,7 +27,7 @@ use std::str::FromStr;
 use parking_lot::Mutex;
 use url::Url;
 
-use provender_foundation::address::{SourceAuthor, SourcePath};
+use provender_foundation::address::{CanonicalName, RepositoryName, SourceAuthor, SourcePath};
 
 /// The networks and credentials that a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,6 +82,8 @@ pub struct AllowedHost {
     port: Option<u16>,
     /// The allowed path prefix; empty if the whole server is allowed.
     path: SourcePath,
+    /// The host and the path as they are compared with the aliases of a git host.
+    repositories: CanonicalName,
 }
 
 impl FromStr for AllowedHost {
@@ -106,18 +108,36 @@ impl AllowedHost {
         // A URL drops the default port of its scheme, so port 443 only shows with http.
         let port = url.port().or(with_scheme("http")?.port());
 
-        Some(Self { host: url.host_str()?.to_owned(), port, path: SourcePath::from_url(&url)? })
+        Some(Self {
+            host: url.host_str()?.to_owned(),
+            port,
+            path: SourcePath::from_url(&url)?,
+            repositories: RepositoryName::from_url(&url).canonical()?,
+        })
     }
 
     /// Whether this entry covers the server of `url`, and `path` on it. An ambiguous path is
     /// `None`, and needs an entry for the whole server.
     fn contains(&self, url: &Url, path: Option<&SourcePath>) -> bool {
-        let port = url.port_or_known_default().or(url.scheme().contains("ssh").then_some(22));
         let segments = path.map(SourcePath::segments).unwrap_or_default();
 
         url.host_str().is_some_and(|host| host.eq_ignore_ascii_case(&self.host))
-            && self.port.is_none_or(|allowed_port| Some(allowed_port) == port)
+            && self.has_port(url)
             && segments.starts_with(self.path.segments())
+    }
+
+    /// Whether this entry covers the repository at `url`, under any of its names.
+    fn contains_repository(&self, url: &Url) -> bool {
+        let repository = RepositoryName::from_url(url);
+        let name = repository.canonical().filter(|_| !repository.is_local());
+
+        self.contains(url, SourcePath::from_git_url(url).as_ref())
+            || (self.has_port(url) && name.is_some_and(|name| self.repositories.contains(&name)))
+    }
+
+    fn has_port(&self, url: &Url) -> bool {
+        let port = url.port_or_known_default().or(url.scheme().contains("ssh").then_some(22));
+        self.port.is_none_or(|allowed_port| Some(allowed_port) == port)
     }
 }
 
@@ -149,7 +169,7 @@ impl AllowedHosts {
 
     /// Like [`Self::contains`], for a URL that git will read.
     fn contains_repository(&self, url: &Url) -> bool {
-        self.0.iter().any(|allowed| allowed.contains(url, SourcePath::from_git_url(url).as_ref()))
+        self.0.iter().any(|allowed| allowed.contains_repository(url))
     }
 }
 
@@ -327,6 +347,22 @@ mod tests {
 
     fn allowed(text: &str) -> AllowedHost {
         text.parse().unwrap()
+    }
+
+    #[test]
+    fn allowed_repository_has_all_names_of_its_host() {
+        for (entry, url, expected) in [
+            ("dev.azure.com/acme", "https://acme.visualstudio.com/infra/_git/vpc", true),
+            ("acme.visualstudio.com", "ssh://git@ssh.dev.azure.com/v3/acme/infra/vpc", true),
+            ("acme.visualstudio.com", "https://dev.azure.com/other/infra/_git/vpc", false),
+            ("dev.azure.com/acme", "https://other.visualstudio.com/acme/_git/vpc", false),
+            ("github.com/acme", "ssh://git@ssh.github.com:443/acme/vpc", true),
+            ("github.com:22/acme", "ssh://git@ssh.github.com:443/acme/vpc", false),
+            ("localhost", "file:///srv/vpc", false),
+        ] {
+            let is_allowed = allowed(entry).contains_repository(&url.parse().unwrap());
+            assert_eq!(is_allowed, expected, "{entry} {url}");
+        }
     }
 
     #[test]

@@ -8,6 +8,7 @@ use url::Url;
 
 use crate::address::go_url::split_query;
 use crate::address::module::{split_forced_getter, subdir};
+use crate::address::repository_name::{RepositoryName, without_git_suffix};
 
 const GIT_PREFIX: &str = "git::";
 
@@ -26,12 +27,7 @@ pub fn short_repository(source: &str) -> String {
     let Some(url) = Url::parse(address).ok().filter(|url| !url.cannot_be_a_base()) else {
         return without_git_suffix(address).to_owned();
     };
-    let Some(host) = url.host_str() else {
-        return address.to_owned();
-    };
-
-    let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
-    format!("{}{port}{}", host.to_lowercase(), without_git_suffix(url.path()))
+    RepositoryName::from_url(&url).short().unwrap_or_else(|| address.to_owned())
 }
 
 /// A redacted module source with its repository as in [`short_repository`], e.g.
@@ -51,11 +47,6 @@ pub fn short_source(source: &str) -> String {
         short.extend(["?", query]);
     }
     short
-}
-
-fn without_git_suffix(path: &str) -> &str {
-    let path = path.trim_end_matches('/');
-    path.strip_suffix(".git").unwrap_or(path)
 }
 
 #[cfg(test)]
