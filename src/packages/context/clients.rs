@@ -222,9 +222,7 @@ impl RunContext<'_> {
             self.remove_checkout_host_blocks(&mut config);
         }
 
-        for warning in &config.warnings {
-            tracing::warn!("{warning}");
-        }
+        config.report_problems(None)?;
         for setting in &config.unsupported {
             if self.is_online() && kind.uses_setting(setting.setting) {
                 tracing::warn!("{setting} is not supported yet");

@@ -3,7 +3,7 @@
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::credentials::{Credentials, CredentialsPaths};
 use provender_protocols::login::AuthSession;
-use provender_settings::CliConfig;
+use provender_settings::{CliConfig, credentials_file, home_dir};
 
 use crate::context::run_context::RunContext;
 
@@ -16,12 +16,12 @@ impl RunContext<'_> {
 
     /// Reads the CLI configuration and prints its warnings.
     ///
-    /// Fails if the HTTP client cannot be built.
+    /// Fails if that configuration is not understood, or the HTTP client cannot be built.
     pub fn auth_session(&self) -> Result<AuthSession, Diagnostic> {
         let config = self.cli_config();
-        for warning in &config.warnings {
-            tracing::warn!("{warning}");
-        }
+        let home = home_dir(self.environment);
+        let edited = credentials_file(self.tool, self.environment, home.as_deref());
+        config.report_problems(edited.as_deref())?;
 
         let http = self.http_client()?;
         let discovery = self.discovery(self.tool, &http, &config, Credentials::default());

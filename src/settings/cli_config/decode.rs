@@ -4,18 +4,28 @@ use provender_foundation::diagnostic::Position;
 
 use crate::hcl1::{Body, Item, Key, Value, ValueKind};
 
-/// A value of the wrong type. It makes the tools ignore the whole file.
+/// A value of the wrong type, or a block of the wrong shape.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct TypeError {
     pub(super) position: Position,
     pub(super) message: String,
+    /// Whether the tools ignore the whole file for it. Otherwise they read the file, or crash.
+    pub(super) is_refused_by_tools: bool,
 }
 
 pub(super) fn type_error<T>(
     position: Position,
     message: impl Into<String>,
 ) -> Result<T, TypeError> {
-    Err(TypeError { position, message: message.into() })
+    Err(TypeError { position, message: message.into(), is_refused_by_tools: true })
+}
+
+/// Like [`type_error`], for a shape that the tools do not check (facts/login 6.4).
+pub(super) fn shape_error<T>(
+    position: Position,
+    message: impl Into<String>,
+) -> Result<T, TypeError> {
+    Err(TypeError { position, message: message.into(), is_refused_by_tools: false })
 }
 
 /// A block with a single label, in any of its notations.
@@ -54,7 +64,7 @@ fn collect_blocks<'b>(
     blocks: &mut Vec<LabelledBlock<'b>>,
 ) -> Result<(), TypeError> {
     let [label] = labels else {
-        return type_error(item.position(), format!("`{name}` must have exactly one label"));
+        return shape_error(item.position(), format!("`{name}` must have exactly one label"));
     };
 
     for body in objects(&item.value, &format!("`{name}` with its label"))? {

@@ -8,8 +8,8 @@ use provender_foundation::diagnostic::Position;
 use provender_foundation::secret::Secret;
 
 use crate::cli_config::decode::{
-    LabelledBlock, TypeError, as_string, labelled_blocks, objects, read_bool, type_error,
-    type_mismatch_message,
+    LabelledBlock, TypeError, as_string, labelled_blocks, objects, read_bool, shape_error,
+    type_error, type_mismatch_message,
 };
 use crate::cli_config::installation::ProviderInstallation;
 use crate::cli_config::oci_reader::OciBlock;
@@ -137,8 +137,8 @@ impl Reader<'_> {
     }
 
     fn read_plugin_cache_dir(&mut self, item: &Item) -> Result<(), TypeError> {
-        if item.keys.len() > 1 {
-            return type_error(item.position(), "`plugin_cache_dir` must not be a block");
+        if item.keys.len() > 1 || item.value.kind.as_object().is_some() {
+            return shape_error(item.position(), "`plugin_cache_dir` must not be a block");
         }
         if item.value.kind == ValueKind::Null {
             return Ok(());
@@ -252,7 +252,7 @@ fn read_token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
     let mut token = Member::Absent;
     for item in &body.items {
         if item.keys.len() > 1 || contains_object(&item.value) {
-            return type_error(
+            return shape_error(
                 item.value.position,
                 "a member of `credentials` must not be an object",
             );
@@ -285,10 +285,11 @@ fn read_helper_args(body: &Body) -> Result<Vec<String>, TypeError> {
     let mut arguments = Vec::new();
     for item in body.items.iter().filter(|item| item.keys[0].text.eq_ignore_ascii_case("args")) {
         let ValueKind::List(values) = &item.value.kind else {
-            return type_error(
-                item.value.position,
-                type_mismatch_message("args", "a list of strings", &item.value),
-            );
+            let message = type_mismatch_message("args", "a list of strings", &item.value);
+            if item.value.kind.as_object().is_some() {
+                return shape_error(item.value.position, message);
+            }
+            return type_error(item.value.position, message);
         };
 
         arguments = values

@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::diagnostic::{Position, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Position, UserDisplay};
 use provender_foundation::fs;
 
 use crate::cli_config::env_expansion::expand;
@@ -25,8 +25,8 @@ use crate::{environment, hcl1};
 /// The CLI configuration of one tool, merged from all files and variables.
 ///
 /// [`Self::load`] reads it from `.terraformrc` and the related files. Loading never fails. A
-/// mistake drops the block or the file that contains it, and adds a warning for the caller to
-/// print. Warnings never contain tokens.
+/// mistake drops the block or the file that contains it, and adds a warning for
+/// [`Self::report_problems`]. Warnings never contain tokens.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct CliConfig {
     /// `host` blocks. Each replaces service discovery for its host.
@@ -95,6 +95,28 @@ impl CliConfig {
         Self { ignored_token_files: hosts.collect(), ..config }
     }
 
+    /// Prints the warnings.
+    ///
+    /// Fails if the tool may use a file that could not be read, since its mirrors and tokens would
+    /// be off only here. `edited` is exempt: the caller reads that file by itself, to change it.
+    pub fn report_problems(&self, edited: Option<&Path>) -> Result<(), Diagnostic> {
+        let is_fatal = |warning: &&CliConfigWarning| {
+            matches!(warning.problem, CliConfigProblem::NotUnderstood { .. })
+                && Some(&*warning.file) != edited
+        };
+        if let Some(problem) = self.warnings.iter().find(is_fatal) {
+            return Err(ErrorKind::Local
+                .error(problem.to_string())
+                .context("cannot read the CLI configuration")
+                .hint("correct the file; `terraform` and `tofu` may use its settings as it is"));
+        }
+
+        for warning in &self.warnings {
+            tracing::warn!("{warning}");
+        }
+        Ok(())
+    }
+
     /// The configuration without the files that `serve` generated for clients. Their `host` blocks
     /// would point a server at itself, and their tokens would replace its upstream tokens
     /// (promise 5).
@@ -149,6 +171,16 @@ impl<'e> ConfigLoader<'e> {
                 }
                 return;
             }
+            // The tools have no size limit, and also read from a named pipe.
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::FileTooLarge | io::ErrorKind::InvalidInput
+                ) =>
+            {
+                let problem = CliConfigProblem::NotUnderstood { message: error.to_string() };
+                return self.warn(path, None, problem);
+            }
             Err(error) => {
                 return self.warn(
                     path,
@@ -162,7 +194,11 @@ impl<'e> ConfigLoader<'e> {
         let body = match hcl1::parse(&bytes) {
             Ok(body) => body,
             Err(error) => {
-                let problem = CliConfigProblem::Syntax { message: error.message };
+                let problem = if error.is_tolerated_by_tools {
+                    CliConfigProblem::NotUnderstood { message: error.message }
+                } else {
+                    CliConfigProblem::Syntax { message: error.message }
+                };
                 return self.warn(path, Some(error.position), problem);
             }
         };
@@ -176,7 +212,11 @@ impl<'e> ConfigLoader<'e> {
         match decode_settings(path, self.tool, self.environment, syntax, &body) {
             Ok(settings) => self.merge(path, settings),
             Err(error) => {
-                let problem = CliConfigProblem::Type { message: error.message };
+                let problem = if error.is_refused_by_tools {
+                    CliConfigProblem::Type { message: error.message }
+                } else {
+                    CliConfigProblem::NotUnderstood { message: error.message }
+                };
                 self.warn(path, Some(error.position), problem);
             }
         }

@@ -1,4 +1,4 @@
-//! Problems in the CLI configuration. They cause warnings and never stop a command.
+//! Problems in the CLI configuration. Only those that the tools overlook stop a command.
 
 use std::path::PathBuf;
 
@@ -27,7 +27,8 @@ impl std::fmt::Display for CliConfigWarning {
     }
 }
 
-/// A mistake in the CLI configuration. `Syntax` and `Type` make the whole file count as empty.
+/// A mistake in the CLI configuration. `Syntax` and `Type` make the whole file count as empty, as
+/// it does for the tools.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CliConfigProblem {
     #[error("the CLI configuration file set in the environment does not exist")]
@@ -38,6 +39,9 @@ pub enum CliConfigProblem {
     Syntax { message: String },
     #[error("{message}; all settings in this file are ignored")]
     Type { message: String },
+    /// The tools may use the settings of a file that cannot be read here.
+    #[error("{message}")]
+    NotUnderstood { message: String },
     #[error("`{label}` is not a valid host name ({reason}); this `{block}` block is ignored")]
     InvalidHostname {
         /// The name of the block.

@@ -1,28 +1,34 @@
-//! Escapes in quoted strings: Go's in the native syntax, JSON's in the other.
+//! Escapes in quoted strings. Both syntaxes have those of Go, and JSON also has surrogate pairs.
 
 use crate::hcl1::lexer::Dialect;
 
+/// Why a string cannot be decoded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum EscapeError {
+    /// An escape that does not exist, or that has too few digits.
+    Unknown,
+    /// The escapes are well-formed, but do not give UTF-8 text.
+    NotText,
+}
+
 /// Replaces the escapes in `raw`, the text between the quotes. In native syntax, `${…}` is copied
 /// unchanged.
-pub(super) fn unescape(raw: &str, dialect: Dialect) -> Result<String, String> {
-    let mut text = String::with_capacity(raw.len());
+pub(super) fn unescape(raw: &str, dialect: Dialect) -> Result<String, EscapeError> {
+    let mut bytes = Vec::with_capacity(raw.len());
     let mut rest = raw;
     while let Some(first) = rest.chars().next() {
-        if dialect == Dialect::Native && rest.starts_with("${") {
-            let end = interpolation_end(rest);
-            text.push_str(&rest[..end]);
-            rest = &rest[end..];
-        } else if first == '\\' {
-            let (character, after) = parse_escape(&rest[1..], dialect)?;
-            text.push(character);
-            rest = after;
-        } else {
-            text.push(first);
-            rest = &rest[first.len_utf8()..];
+        if first == '\\' {
+            rest = push_escape(&rest[1..], dialect, &mut bytes)?;
+            continue;
         }
+
+        let is_interpolation = dialect == Dialect::Native && rest.starts_with("${");
+        let end = if is_interpolation { interpolation_end(rest) } else { first.len_utf8() };
+        bytes.extend_from_slice(&rest.as_bytes()[..end]);
+        rest = &rest[end..];
     }
 
-    Ok(text)
+    String::from_utf8(bytes).map_err(|_| EscapeError::NotText)
 }
 
 /// The end of the `${…}` at the start of `text`, or the end of the text if it is not closed.
@@ -39,65 +45,61 @@ fn interpolation_end(text: &str) -> usize {
     text.len()
 }
 
-fn parse_escape(after: &str, dialect: Dialect) -> Result<(char, &str), String> {
-    let unknown = || Err("the string has an unknown escape".to_owned());
-    let Some(kind) = after.chars().next() else {
-        return unknown();
+/// Decodes the escape whose backslash precedes `text`, and returns the text after it.
+fn push_escape<'t>(
+    text: &'t str,
+    dialect: Dialect,
+    bytes: &mut Vec<u8>,
+) -> Result<&'t str, EscapeError> {
+    let kind = text.chars().next().ok_or(EscapeError::Unknown)?;
+    let after = &text[kind.len_utf8()..];
+
+    let (code, rest) = match kind {
+        '"' | '\\' => (u32::from(kind), after),
+        'a' => (0x07, after),
+        'b' => (0x08, after),
+        't' => (0x09, after),
+        'n' => (0x0a, after),
+        'v' => (0x0b, after),
+        'f' => (0x0c, after),
+        'r' => (0x0d, after),
+        '0'..='7' => parse_digits(text, 8, 3)?,
+        'x' => parse_digits(after, 16, 2)?,
+        'u' if dialect == Dialect::Json => parse_utf16_escape(after)?,
+        'u' => parse_digits(after, 16, 4)?,
+        'U' => parse_digits(after, 16, 8)?,
+        // The tools refuse `\/` although it is valid JSON (facts/login 4.3).
+        _ => return Err(EscapeError::Unknown),
     };
 
-    let rest = &after[kind.len_utf8()..];
-    let plain = |character| Ok((character, rest));
-    match (kind, dialect) {
-        ('"' | '\\', _) => plain(kind),
-        ('b', _) => plain('\u{8}'),
-        ('f', _) => plain('\u{c}'),
-        ('n', _) => plain('\n'),
-        ('r', _) => plain('\r'),
-        ('t', _) => plain('\t'),
-        ('u', Dialect::Json) => parse_utf16_escape(rest),
-        ('a', Dialect::Native) => plain('\u{7}'),
-        ('v', Dialect::Native) => plain('\u{b}'),
-        ('u', Dialect::Native) => parse_hex_escape(rest, 4),
-        ('U', Dialect::Native) => parse_hex_escape(rest, 8),
-        // The tools refuse `\/` although it is valid JSON (facts/login 4.3).
-        _ => unknown(),
+    if matches!(kind, 'u' | 'U') {
+        let character = char::from_u32(code).ok_or(EscapeError::NotText)?;
+        bytes.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
+    } else {
+        bytes.push(u8::try_from(code).map_err(|_| EscapeError::NotText)?);
     }
+    Ok(rest)
 }
 
-/// A code point of exactly `digits` hexadecimal digits.
-fn parse_hex_escape(text: &str, digits: usize) -> Result<(char, &str), String> {
-    let code = text
-        .get(..digits)
-        .filter(|code| code.chars().all(|digit| digit.is_ascii_hexdigit()))
-        .and_then(|code| u32::from_str_radix(code, 16).ok())
-        .and_then(char::from_u32);
+/// A number of exactly `count` digits, and the text after it.
+fn parse_digits(text: &str, radix: u32, count: usize) -> Result<(u32, &str), EscapeError> {
+    let digits = text.get(..count).filter(|digits| digits.chars().all(|c| c.is_digit(radix)));
+    let code = digits.and_then(|digits| u32::from_str_radix(digits, radix).ok());
 
-    match code {
-        Some(character) => Ok((character, &text[digits..])),
-        None => Err("the string has an escape with an invalid code".to_owned()),
-    }
+    Ok((code.ok_or(EscapeError::Unknown)?, &text[count..]))
 }
 
 /// JSON's `\uXXXX`, which appears twice for characters beyond the basic multilingual plane.
-fn parse_utf16_escape(text: &str) -> Result<(char, &str), String> {
-    let invalid = || "the string has an escape with an invalid code".to_owned();
-    let unit = |text: &str| {
-        text.get(..4)
-            .filter(|code| code.bytes().all(|digit| digit.is_ascii_hexdigit()))
-            .and_then(|code| u16::from_str_radix(code, 16).ok())
-    };
+fn parse_utf16_escape(text: &str) -> Result<(u32, &str), EscapeError> {
+    let (first, rest) = parse_digits(text, 16, 4)?;
+    let second = rest.strip_prefix("\\u").and_then(|text| parse_digits(text, 16, 4).ok());
 
-    let first = unit(text).ok_or_else(invalid)?;
-    let rest = &text[4..];
-    let second = rest.strip_prefix("\\u").and_then(unit);
-
-    let mut decoded = char::decode_utf16([first].into_iter().chain(second));
-    let character = decoded.next().and_then(Result::ok).ok_or_else(invalid)?;
-
-    // If both units form one character, both are consumed. Otherwise the second one is a separate
-    // escape.
-    let consumed = if character.len_utf16() == 2 { 6 } else { 0 };
-    Ok((character, &rest[consumed..]))
+    Ok(match (first, second) {
+        (0xD800..0xDC00, Some((second @ 0xDC00..0xE000, rest))) => {
+            (0x1_0000 + ((first - 0xD800) << 10) + (second - 0xDC00), rest)
+        }
+        (_, _) => (first, rest),
+    })
 }
 
 #[cfg(test)]
@@ -112,9 +114,11 @@ mod tests {
             (r"${a\nb}\n", Some("${a\\nb}\n")),
             (r"$HOME", Some("$HOME")),
             (r"\q", None),
-            (r"\x41", None),
+            (r"\x41\101\303\251", Some("AAé")),
+            (r"\x4", None),
+            (r"\xff", None),
+            (r"\400", None),
             (r"\uD800", None),
-            (r"\101", None),
             ("\\", None),
         ] {
             assert_eq!(unescape(raw, Dialect::Native).ok().as_deref(), expected, "{raw}");
@@ -129,7 +133,7 @@ mod tests {
             (r"\ud83d", None),
             (r"\ud83dx", None),
             (r"\/", None),
-            (r"\x41", None),
+            (r"\x41", Some("A")),
             (r"a${b\n", Some("a${b\n")),
         ] {
             assert_eq!(unescape(raw, Dialect::Json).ok().as_deref(), expected, "{raw}");

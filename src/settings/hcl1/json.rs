@@ -1,6 +1,9 @@
 //! Reads the JSON syntax as leniently as the tools do: trailing commas and trailing text are
 //! accepted (facts/login 6.4), comments and bare words are not. Strict JSON parsers would refuse
 //! such files.
+//!
+//! The tools also read what comes before a missing comma or the end of a truncated file. That is an
+//! error here, because the rest of the file is lost.
 
 use crate::hcl1::lexer::{Dialect, Token};
 use crate::hcl1::parser::Parser;
@@ -39,22 +42,39 @@ fn object(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
     while parser.token != Token::CloseBrace {
         let position = parser.position;
         let Token::String(text) = parser.token.clone() else {
-            return parser.expected("a key in quotes");
+            return expected_in_object(parser, "a key in quotes");
         };
         parser.advance()?;
 
         if parser.token != Token::Colon {
-            return parser.expected("`:`");
+            return expected_in_object(parser, "`:`");
         }
         parser.advance()?;
+        if parser.token == Token::End {
+            return expected_in_object(parser, "a value");
+        }
 
         let value = value(parser)?;
         body.items.push(Item { keys: vec![Key { text, position }], value, assigned: true });
-        separator(parser, &Token::CloseBrace)?;
+
+        if parser.token == Token::Comma {
+            parser.advance()?;
+        } else if parser.token != Token::CloseBrace {
+            return parser.expected("`,` or `}`").map_err(SyntaxError::tolerated_by_tools);
+        }
     }
 
     close(parser)?;
     Ok(ValueKind::Object(body))
+}
+
+/// The error for an unexpected token in an object. The tools accept the end of the file there, and
+/// a second key.
+fn expected_in_object<T>(parser: &Parser<'_>, what: &str) -> Result<T, SyntaxError> {
+    let is_tolerated = matches!(parser.token, Token::End | Token::String(_));
+    parser
+        .expected(what)
+        .map_err(|error| if is_tolerated { error.tolerated_by_tools() } else { error })
 }
 
 fn list(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
@@ -62,21 +82,16 @@ fn list(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
     parser.advance()?;
 
     while parser.token != Token::CloseBracket {
-        values.push(value(parser)?);
-        separator(parser, &Token::CloseBracket)?;
+        // The tools neither need nor count the commas of a list.
+        if parser.token == Token::Comma {
+            parser.advance()?;
+        } else {
+            values.push(value(parser)?);
+        }
     }
 
     close(parser)?;
     Ok(ValueKind::List(values))
-}
-
-fn separator(parser: &mut Parser<'_>, closing: &Token) -> Result<(), SyntaxError> {
-    if parser.token == Token::Comma {
-        parser.advance()?;
-    } else if parser.token != *closing {
-        return parser.expected(&format!("`,` or {}", closing.name()));
-    }
-    Ok(())
 }
 
 /// Consumes the closing bracket. The text after the outermost one does not have to be JSON, so it

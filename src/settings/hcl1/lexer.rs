@@ -2,7 +2,8 @@
 
 use provender_foundation::diagnostic::{Position, SourceText};
 
-use crate::hcl1::escape::unescape;
+use crate::hcl1::escape::{EscapeError, unescape};
+use crate::hcl1::heredoc;
 use crate::hcl1::syntax_error::SyntaxError;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -10,6 +11,7 @@ pub(super) enum Token {
     End,
     Identifier(String),
     String(String),
+    Heredoc(String),
     Number(String),
     Bool(bool),
     Null,
@@ -29,7 +31,7 @@ impl Token {
         match self {
             Self::End => "the end of the file",
             Self::Identifier(_) => "a word",
-            Self::String(_) => "a string",
+            Self::String(_) | Self::Heredoc(_) => "a string",
             Self::Number(_) => "a number",
             Self::Bool(_) => "a boolean",
             Self::Null => "`null`",
@@ -73,6 +75,7 @@ impl<'t> Lexer<'t> {
 
         let token = match first {
             '"' => self.quoted()?,
+            '<' if self.dialect == Dialect::Native => self.heredoc()?,
             '=' if self.dialect == Dialect::Native => self.single(Token::Assign),
             ':' if self.dialect == Dialect::Json => self.single(Token::Colon),
             ',' => self.single(Token::Comma),
@@ -154,27 +157,24 @@ impl<'t> Lexer<'t> {
 
     fn number(&mut self) -> Result<Token, SyntaxError> {
         let start = self.position();
-        let mut previous = '\0';
-        let end = self
-            .rest
-            .find(|c: char| {
-                let sign = matches!(c, '+' | '-');
-                let belongs = if sign {
-                    matches!(previous, '\0' | 'e' | 'E')
-                } else {
-                    c == '.' || c.is_ascii_alphanumeric()
-                };
-                previous = c;
-                !belongs
-            })
-            .unwrap_or(self.rest.len());
-        let text = self.take(end);
+        let text = self.take(number_length(self.rest));
 
         if is_number(text, self.dialect) {
-            Ok(Token::Number(text.to_owned()))
-        } else {
-            Err(SyntaxError::new(start, "this is not a valid number"))
+            return Ok(Token::Number(text.to_owned()));
         }
+
+        // The tools convert a number only if a setting needs its value.
+        let error = SyntaxError::new(start, "this is not a valid number");
+        let has_digit = text.contains(|c: char| c.is_ascii_digit());
+        Err(if has_digit { error.tolerated_by_tools() } else { error })
+    }
+
+    fn heredoc(&mut self) -> Result<Token, SyntaxError> {
+        let heredoc = heredoc::parse(self.rest)
+            .map_err(|message| SyntaxError::new(self.position(), message))?;
+
+        self.take(heredoc.length);
+        Ok(Token::Heredoc(heredoc.value))
     }
 
     fn quoted(&mut self) -> Result<Token, SyntaxError> {
@@ -184,9 +184,15 @@ impl<'t> Lexer<'t> {
         };
 
         let raw = self.take(length);
-        unescape(&raw[1..length - 1], self.dialect)
-            .map(Token::String)
-            .map_err(|message| SyntaxError::new(start, message))
+        unescape(&raw[1..length - 1], self.dialect).map(Token::String).map_err(
+            |error| match error {
+                EscapeError::Unknown => SyntaxError::new(start, "the string has an unknown escape"),
+                EscapeError::NotText => {
+                    SyntaxError::new(start, "the string has an escape with an invalid code")
+                        .tolerated_by_tools()
+                }
+            },
+        )
     }
 }
 
@@ -194,7 +200,6 @@ fn unexpected_char_message(character: char) -> String {
     match character {
         '\u{feff}' => "a byte order mark is not allowed".to_owned(),
         '\'' => "strings must be in double quotes".to_owned(),
-        '<' => "heredocs are not supported; write the string in double quotes".to_owned(),
         control if control.is_control() => {
             format!("the control character U+{:04X} is not allowed", u32::from(control))
         }
@@ -229,6 +234,33 @@ fn quoted_length(text: &str, dialect: Dialect) -> Option<usize> {
     None
 }
 
+/// The length of the number that `text` starts with. A word may follow it without a space.
+fn number_length(text: &str) -> usize {
+    fn after_digits(text: &str) -> &str {
+        text.trim_start_matches(|c: char| c.is_ascii_digit())
+    }
+
+    let unsigned = text.strip_prefix('-').unwrap_or(text);
+    if let Some(digits) = hex_digits(unsigned) {
+        return text.len() - digits.trim_start_matches(|c: char| c.is_ascii_hexdigit()).len();
+    }
+
+    let mut rest = after_digits(unsigned);
+    if let Some(fraction) = rest.strip_prefix('.') {
+        rest = after_digits(fraction);
+    }
+    if let Some(exponent) = rest.strip_prefix(['e', 'E']) {
+        rest = after_digits(exponent.strip_prefix(['+', '-']).unwrap_or(exponent));
+    }
+    text.len() - rest.len()
+}
+
+/// The text after `0x`, if it starts with a hexadecimal digit.
+fn hex_digits(text: &str) -> Option<&str> {
+    let digits = text.strip_prefix('0')?.strip_prefix(['x', 'X'])?;
+    digits.starts_with(|c: char| c.is_ascii_hexdigit()).then_some(digits)
+}
+
 fn is_number(text: &str, dialect: Dialect) -> bool {
     let unsigned = text.strip_prefix('-').unwrap_or(text);
     if dialect == Dialect::Json {
@@ -238,8 +270,7 @@ fn is_number(text: &str, dialect: Dialect) -> bool {
         return if integer { text.parse::<i64>().is_ok() } else { text.parse::<f64>().is_ok() };
     }
 
-    unsigned.starts_with(|c: char| c.is_ascii_digit() || c == '.')
-        && unsigned.parse::<f64>().is_ok()
+    hex_digits(unsigned).is_some() || unsigned.parse::<f64>().is_ok()
 }
 
 #[cfg(test)]
@@ -266,7 +297,7 @@ mod tests {
 
         for (input, expected) in [
             ("a-b.c é", vec![word("a-b.c"), word("é")]),
-            ("1 -2.5 1e-3 .5", ["1", "-2.5", "1e-3", ".5"].map(number).to_vec()),
+            ("1 -2.5 1e-3 .5 0x1F", ["1", "-2.5", "1e-3", ".5", "0x1F"].map(number).to_vec()),
             ("\"${\"a\"}\" true", vec![text("${\"a\"}"), Token::Bool(true)]),
             ("# c\n// d\n/* e\n */ {}", vec![Token::OpenBrace, Token::CloseBrace]),
         ] {
@@ -282,8 +313,8 @@ mod tests {
             ("é \0", 1, 3),
             ("\"abc\n\"", 1, 1),
             ("/* x", 1, 1),
-            ("0x1F", 1, 1),
-            ("a <<EOT\nb\nEOT\n", 1, 3),
+            ("1e", 1, 1),
+            ("a <<EOT\nb\n", 1, 3),
             ("\"a\\qb\"", 1, 1),
         ] {
             let error = tokens(input, Dialect::Native).unwrap_err();

@@ -3,7 +3,8 @@
 //! HCL 2 parsers refuse it because of its rules for keys, its lists without commas and its Go
 //! escapes. This is a small parser that turns bytes into a tree with positions, without
 //! interpreting it. Both syntaxes give the same tree. Nothing is expanded: `${…}` stays text. It
-//! does not write files, and refuses heredocs and octal and hexadecimal forms.
+//! does not write files. The tools overlook some mistakes, so an error says whether it is one of
+//! these.
 //!
 //! Attacks and their defences:
 //! - *Nesting deep enough to exhaust the stack*: more than `MAX_DEPTH` levels are an error.
@@ -16,6 +17,7 @@
 //!   the tools.
 
 mod escape;
+mod heredoc;
 mod json;
 mod lexer;
 mod parser;
@@ -43,12 +45,22 @@ pub(crate) const MAX_BYTES: u64 = 4 << 20;
 pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
     let start = Position { line: 1, column: 1 };
     if bytes.len() as u64 > MAX_BYTES {
-        return Err(SyntaxError::new(start, format!("the file has more than {MAX_BYTES} bytes")));
+        let message = format!("the file has more than {MAX_BYTES} bytes");
+        return Err(SyntaxError::new(start, message).tolerated_by_tools());
     }
 
     let text = match std::str::from_utf8(bytes) {
         Ok(text) => text,
         Err(error) => {
+            let valid = String::from_utf8_lossy(&bytes[..error.valid_up_to()]);
+
+            // Nothing after the end of a JSON document is read.
+            if valid.trim_start().starts_with('{')
+                && let Ok(body) = json::parse(&valid)
+            {
+                return Ok(body);
+            }
+
             let position =
                 SourceText::new(String::from_utf8_lossy(bytes)).position(error.valid_up_to());
             return Err(SyntaxError::new(position, "the file is not UTF-8 text"));

@@ -43,7 +43,7 @@ impl<'t> Parser<'t> {
     ) -> Result<T, SyntaxError> {
         if self.depth == MAX_DEPTH {
             let message = format!("more than {MAX_DEPTH} levels of nesting");
-            return Err(SyntaxError::new(self.position, message));
+            return Err(SyntaxError::new(self.position, message).tolerated_by_tools());
         }
 
         self.depth += 1;
@@ -92,8 +92,28 @@ impl<'t> Parser<'t> {
             return self.expected("`=` or `{`");
         }
 
-        let value = self.value()?;
+        let value = self.value().map_err(|error| self.classify(error))?;
         Ok(Some(Item { keys, value, assigned }))
+    }
+
+    /// The tools skip a `}` that cuts a value short. So they read the file if that brace is one too
+    /// many, and the others close all objects.
+    fn classify(&mut self, error: SyntaxError) -> SyntaxError {
+        if self.depth == 0 || self.token != Token::CloseBrace || self.position != error.position {
+            return error;
+        }
+
+        let mut open = self.depth;
+        while self.advance().is_ok() {
+            if self.token == Token::OpenBrace {
+                open += 1;
+            } else if self.token == Token::CloseBrace {
+                open = open.saturating_sub(1);
+            } else if self.token == Token::End {
+                return if open == 0 { error.tolerated_by_tools() } else { error };
+            }
+        }
+        error
     }
 
     fn keys(&mut self) -> Result<Vec<Key>, SyntaxError> {
@@ -105,6 +125,7 @@ impl<'t> Parser<'t> {
                 // `true` and `false` are valid names too.
                 Token::Bool(value) => value.to_string(),
                 Token::End
+                | Token::Heredoc(_)
                 | Token::Number(_)
                 | Token::Null
                 | Token::Assign
@@ -128,7 +149,9 @@ impl<'t> Parser<'t> {
         let kind = match self.token {
             Token::OpenBrace => self.nested(Self::object)?,
             Token::OpenBracket => self.nested(Self::list)?,
-            Token::String(_) | Token::Number(_) | Token::Bool(_) => self.scalar()?,
+            Token::String(_) | Token::Heredoc(_) | Token::Number(_) | Token::Bool(_) => {
+                self.scalar()?
+            }
             Token::End
             | Token::Identifier(_)
             | Token::Null
@@ -145,7 +168,7 @@ impl<'t> Parser<'t> {
     /// Parses a string, number, boolean or null.
     pub(super) fn scalar(&mut self) -> Result<ValueKind, SyntaxError> {
         let kind = match &self.token {
-            Token::String(text) => ValueKind::String(text.clone()),
+            Token::String(text) | Token::Heredoc(text) => ValueKind::String(text.clone()),
             Token::Number(text) => ValueKind::Number(text.clone()),
             Token::Bool(value) => ValueKind::Bool(*value),
             Token::Null => ValueKind::Null,
@@ -180,10 +203,15 @@ impl<'t> Parser<'t> {
 
         let mut values = Vec::new();
         while self.token != Token::CloseBracket {
-            values.push(self.value()?);
             if self.token == Token::Comma {
                 self.advance()?;
-            } else if self.token != Token::CloseBracket {
+                continue;
+            }
+
+            // The tools need no comma after a nested list.
+            let needs_comma = self.token != Token::OpenBracket;
+            values.push(self.value()?);
+            if needs_comma && !matches!(self.token, Token::Comma | Token::CloseBracket) {
                 return self.expected("`,` or `]`");
             }
         }

@@ -34,6 +34,9 @@ fn both_syntaxes_parse_to_the_same_tree() {
         ("a { b = [1, true, \"x\",] }", "a={b=[1 true \"x\"]}"),
         ("\"a\" { \"k.v1\" = \"x\", l = 2 }", "a={k.v1=\"x\" l=2}"),
         ("a = \n", ""),
+        ("a = <<E\nx\nE\nb = 0x1F", "a=\"x\\n\" b=0x1F"),
+        ("a = [,1,,[2] 3]", "a=[1 [2] 3]"),
+        ("{\"a\": [1 2,,3]}", "a=[1 2 3]"),
         ("a = [{b = 1}, [2]]", "a=[{b=1} [2]]"),
         ("{\"a\": {\"b\": null}, \"a\": [1,],}", "a={b=null} a=[1]"),
         ("\n {} x", ""),
@@ -101,5 +104,28 @@ fn rejects_bytes_that_are_not_text() {
 fn refuses_text_that_ends_too_early() {
     for input in ["a = \"x", "a = <<E\nx", "/* a", "a {", "a = [", "{\"a\"", "{\"a\":\"b"] {
         assert!(parse(input.as_bytes()).is_err(), "{input:?}");
+    }
+}
+
+#[test]
+fn errors_say_whether_the_tools_read_the_text() {
+    for (input, is_tolerated) in [
+        ("a = 1e", true),
+        ("a = \"\\400\"", true),
+        ("a { b = } }", true),
+        ("a { b = [1 } }", true),
+        ("{\"a\": 1 \"b\": 2}", true),
+        ("{\"a\": {\"b\": 1", true),
+        ("{\"a\":", true),
+        ("a = b", false),
+        ("a = \"\\q\"", false),
+        ("a { b = }", false),
+        ("a { b { c = } }", false),
+        ("a { b = 1", false),
+        ("{\"a\": [1", false),
+        ("{\"a\": 1,, \"b\": 2}", false),
+    ] {
+        let error = parse(input.as_bytes()).unwrap_err();
+        assert_eq!(error.is_tolerated_by_tools, is_tolerated, "{input}");
     }
 }

@@ -85,6 +85,7 @@ fn error_kind(warning: &CliConfigWarning) -> &'static str {
         CliConfigProblem::Unreadable { .. } => "unreadable",
         CliConfigProblem::Syntax { .. } => "syntax",
         CliConfigProblem::Type { .. } => "type",
+        CliConfigProblem::NotUnderstood { .. } => "not_understood",
         CliConfigProblem::InvalidHostname { .. } => "invalid_hostname",
         CliConfigProblem::CacheDirectoryMissing { .. } => "cache_dir_unusable",
         CliConfigProblem::SeveralHelpers => "helper_multiple",
@@ -123,10 +124,10 @@ fn error_kinds(config: &CliConfig) -> Vec<&'static str> {
 }
 
 fn compare(case: &Value, kinds: &[String], config: &CliConfig) -> Result<(), String> {
-    // Where the tools crash, an ordinary type error is right.
+    // Where the tools crash, the command fails.
     let expected: Vec<&str> = kinds
         .iter()
-        .map(|kind| if kind == "peer_crash" { "type" } else { kind.as_str() })
+        .map(|kind| if kind == "peer_crash" { "not_understood" } else { kind.as_str() })
         .collect();
     check_eq(&error_kinds(config), &expected)?;
 
@@ -339,8 +340,10 @@ fn the_credentials_file_is_read_as_the_tools_do() {
         let host: Hostname = text_at(case, "host").parse().unwrap();
         let found = Credentials::new(&home.environment(), &config).configured_token(&host);
         let token = found.as_ref().map(|found| found.token.expose());
-        let dropped =
-            config.warnings.iter().any(|warning| matches!(error_kind(warning), "syntax" | "type"));
+        let dropped = config
+            .warnings
+            .iter()
+            .any(|warning| matches!(error_kind(warning), "syntax" | "type" | "not_understood"));
 
         // An empty token counts as no token, so that no empty header is sent.
         let expected = case["token"].as_str().filter(|token| !token.is_empty());

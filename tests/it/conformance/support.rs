@@ -7,8 +7,6 @@ use serde_json::Value;
 
 /// The cases in which `provender` differs from the tools on purpose: file, case and reason.
 const DELIBERATE: &[(&str, &str, &str)] = &[
-    ("cli-config.json", "cache dir heredoc keeps the newline", NOT_WRITTEN),
-    ("cli-config.json, multi", "string escapes", NOT_WRITTEN),
     ("config-scan.json", "experiments", NO_PACKAGE),
     ("config-scan.json", "provider-each", NO_PACKAGE),
     ("config-scan.json", "required_version-bad-syntax", NO_PACKAGE),
@@ -32,7 +30,6 @@ const DELIBERATE: &[(&str, &str, &str)] = &[
 const ONLY_ADDED: &str = "while the version stays, hashes are only added";
 const NOT_SEMVER: &str =
     "semantic versioning forbids this prerelease, and no known release has one";
-const NOT_WRITTEN: &str = "no real CLI configuration has heredocs, or octal or hexadecimal forms";
 const NO_PACKAGE: &str = "the problem decides no package, so it is left to the tools";
 
 /// The outcome of one vector file. [`Report::finish`] prints and asserts it.

@@ -4,6 +4,7 @@ mod agreement;
 mod aws_container;
 mod aws_profiles;
 mod buckets;
+mod cli_config_syntax;
 mod expired_urls;
 #[cfg(target_os = "linux")]
 mod git_logins;
