@@ -13,11 +13,10 @@ use sha1::{Digest as _, Sha1};
 use provender_foundation::address::{ModuleSource, sort_query, split_query, split_subdir};
 use provender_foundation::fs::{self, WalkLimits};
 use provender_settings::find_repository_root;
+pub(crate) use provender_settings::terragrunt_names::DOWNLOAD_DIR;
 
 use crate::terragrunt::{UnitDownload, unit_file};
 
-/// The directory in a unit below which Terragrunt makes working copies by default.
-pub(crate) const DOWNLOAD_DIR: &str = ".terragrunt-cache";
 /// The file in which Terragrunt stores the hash of the source's query after each download.
 pub const SOURCE_VERSION_FILE: &str = ".terragrunt-source-version";
 /// Lists the files that Terragrunt has copied from the unit into a directory.

@@ -121,6 +121,12 @@ pub fn is_linked_worktree(dir: &Path) -> bool {
     git_dir.join("commondir").exists() || (is_in_worktrees && !git_dir.exists())
 }
 
+/// Whether git may have left files out of the work tree at `root` (git-sparse-checkout(1)).
+pub(crate) fn may_be_sparse(root: &Path) -> bool {
+    let git_dir = linked_git_dir(root).unwrap_or_else(|| root.join(".git"));
+    git_dir.join("info/sparse-checkout").exists()
+}
+
 /// The directory that the file `.git` in `root` names.
 fn linked_git_dir(root: &Path) -> Option<PathBuf> {
     let file =
@@ -129,19 +135,9 @@ fn linked_git_dir(root: &Path) -> Option<PathBuf> {
     Some(normalize_path(&root.join(text.strip_prefix("gitdir:")?.trim())))
 }
 
-/// Whether `dir` is outside of `start`, but may belong to the same copy of a repository without
-/// `.git`. Both paths are canonical.
-pub(crate) fn is_beside_non_git_dir(dir: &Path, start: &Path, home: Option<&Path>) -> bool {
-    let home = home.and_then(|home| provender_foundation::fs::canonicalize(home).ok());
-
-    !dir.starts_with(start)
-        && nearest_repository_root(start, home.as_deref()).is_none()
-        && non_git_root(start, home.as_deref()).is_some_and(|root| dir.starts_with(root))
-}
-
 /// The topmost directory that may have been unpacked together with `dir`. The result never contains
 /// the user's home, and is a system directory such as `/usr` only if the command works there.
-fn non_git_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
+pub(crate) fn non_git_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
     let has_home = |dir: &Path| home.is_some_and(|home| home.starts_with(dir));
     let ancestors = dir.ancestors().take_while(|ancestor| {
         !has_home(ancestor) && (*ancestor == dir || !is_system_dir(ancestor))

@@ -6,6 +6,7 @@
 //! - `netrc` reads `.netrc`.
 //! - `user_dirs` and `implied_mirrors` know the default directories.
 //! - `checkout` decides whether a path is inside an untrusted checkout.
+//! - `terragrunt_names` has the names of the directories that Terragrunt fills.
 //!
 //! Start reading at [`Environment`], then [`CliConfig::load`] for the tools' settings and
 //! [`ProjectFiles`] for our own.
@@ -21,6 +22,7 @@ mod implied_mirrors;
 mod netrc;
 mod project_file;
 mod retry;
+pub mod terragrunt_names;
 mod user_dirs;
 
 pub use checkout::{

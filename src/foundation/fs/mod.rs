@@ -66,7 +66,7 @@ pub use system::executable::{create_new_file, is_executable, make_executable};
 pub use system::link_program::link_program;
 pub use system::private_dir::{create_private_dir_all, is_world_writable};
 pub use system::space::{is_disk_full, is_mount_point};
-pub use system::{available_space, canonicalize, read_cached};
+pub use system::{available_space, canonicalize, has_same_owner, read_cached};
 pub(crate) use system::{is_owner_executable, name_to_bytes, read_at};
 pub use tree::copy::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
 pub use tree::digest::{TreeDigest, hash_tree};

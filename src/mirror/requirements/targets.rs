@@ -10,13 +10,13 @@ use provender_configuration::{DiscoveredRootModule, ToolChoice};
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{normalize_path, real_path};
-use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::context::{MirrorLocation, RunContext, discover_project_files};
 use provender_packages::provider::PlatformChoice;
 use provender_project::{
     FoundRoots, LockFileLocation, NamedRoot, SymlinkMode, add_root_dirs, find_readable_roots,
     locate_lock_files, named_lock_files, warn_about_unknown_parts,
 };
-use provender_settings::{LoadedProjectFile, ProjectFiles, home_dir};
+use provender_settings::{LoadedProjectFile, RunStart};
 
 /// The options that say which packages a mirror should have. Without an address, a root module or a
 /// lock file, the project file and all root modules are the targets. Paths are relative to
@@ -339,8 +339,8 @@ fn nested_context<'a>(context: &RunContext<'a>, dir: &Path) -> Result<RunContext
     // Load the project file in `dir` explicitly if the run has skipped it, as it does outside its
     // repository or with `--config`.
     if nested.project.path().and_then(Path::parent).map(resolve) != Some(resolve(dir)) {
-        let home = home_dir(context.environment);
-        nested.project = ProjectFiles::discover(dir, home.as_deref())?.for_run().clone();
+        let files = discover_project_files(&RunStart::new(dir), dir, context.environment)?;
+        nested.project = files.for_run().clone();
     }
 
     let tool = context.settings.default_tool.with_project(&nested.project).for_root_module(dir);

@@ -7,6 +7,7 @@
 //!
 //! `http`, `credentials`, `signing` and `cache` build the parts that clients share. `mirror_choice`
 //! finds the mirror of a command, and `temp_dir` the directory for large temporary files.
+//! `project_search` finds the project files.
 //!
 //! Higher layers supply two things: a [`Console`] for notes and progress, and a
 //! [`MirrorSourceFactory`] that reads mirrors.
@@ -22,6 +23,7 @@ mod mirror_location;
 mod options;
 mod overrides;
 mod package_sources;
+mod project_search;
 mod remote_access;
 mod run_context;
 mod settings;
@@ -37,6 +39,7 @@ pub use options::{Recursion, RunOptions, SourceArg, not_a_directory};
 pub use overrides::DevOverride;
 pub(crate) use package_sources::is_same_dir;
 pub use package_sources::{MirrorSourceFactory, PackageSources, Sources};
+pub use project_search::discover_project_files;
 pub use remote_access::RemoteAccess;
 pub use run_context::RunContext;
 pub use settings::{NetworkMode, parse_platforms};

@@ -19,6 +19,7 @@ use provender_settings::{
 
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::{Recursion, RunOptions, SourceArg};
+use crate::context::project_search::discover_project_files;
 
 const DEFAULT_JOBS: usize = 24;
 /// The upper limit for `--jobs`. More jobs would only exhaust the limit on open files.
@@ -266,7 +267,7 @@ fn project_files(
     match (options.config, environment.non_empty(environment::PROVENDER_CONFIG)) {
         (Some(path), _) => ProjectFiles::named(dir.join(path), home.as_deref()),
         (None, Some(path)) => ProjectFiles::named(working_dir.join(path), home.as_deref()),
-        (None, None) => ProjectFiles::discover_from(&options.start, dir, home.as_deref()),
+        (None, None) => discover_project_files(&options.start, dir, environment),
     }
 }
 

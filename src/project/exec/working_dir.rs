@@ -19,7 +19,7 @@ pub struct WorkingDir {
     pub(super) downloaded: Option<DownloadedSource>,
     /// Where `provender exec` has started its command.
     pub(super) exec_dir: Option<PathBuf>,
-    /// Where the search for the project file starts. It is never in a unit's downloaded source.
+    /// Where the search for the project file starts. For a working copy, that is its unit.
     pub project_dir: PathBuf,
 }
 
@@ -48,8 +48,7 @@ impl WorkingDir {
             None => has_unit_file(&path).then(|| path.clone()),
         };
 
-        let outside = unit.as_deref().or(exec_dir.as_deref()).or(path.ancestors().last());
-        let project_dir = outside.filter(|_| is_copy).unwrap_or(&path).to_owned();
+        let project_dir = unit.as_deref().filter(|_| is_copy).unwrap_or(&path).to_owned();
         Ok(Self { path, unit, downloaded, exec_dir, project_dir })
     }
 }

@@ -73,6 +73,22 @@ impl GitClient {
 
         Ok(files.into_iter().map(|file| file.path).collect())
     }
+
+    /// The absolute paths of the files called `name` that a sparse checkout leaves out of
+    /// `work_tree`.
+    ///
+    /// Fails if git cannot run, or cannot read the checkout's index.
+    pub async fn left_out_files(
+        &self,
+        work_tree: &Path,
+        name: &str,
+    ) -> Result<Vec<PathBuf>, GitError> {
+        let checkout = WorkTree::new(self.create_empty_workspace().await?, work_tree)?;
+        let files = checkout.list_index(work_tree, &[name, &format!("*/{name}")]).await?;
+
+        let skipped = files.into_iter().filter(|file| file.is_skipped);
+        Ok(skipped.map(|file| work_tree.join(file.path)).collect())
+    }
 }
 
 /// Converts `path` to a git pathspec. The prefix `./` keeps git from reading a leading colon as

@@ -75,7 +75,17 @@ impl WorkTree {
     ///
     /// Fails if git cannot run or cannot read the checkout's index.
     pub async fn tracked_files(&self, dir: &Path) -> Result<Vec<TrackedFile>, GitError> {
-        let output = self.git(dir, &["ls-files", "-z", "-t", "--stage"], GitInput::Nothing).await?;
+        self.list_index(dir, &[]).await
+    }
+
+    /// The tracked files below the absolute path `dir` that match one of `pathspecs`, if any.
+    pub(super) async fn list_index(
+        &self,
+        dir: &Path,
+        pathspecs: &[&str],
+    ) -> Result<Vec<TrackedFile>, GitError> {
+        let arguments = [&["ls-files", "-z", "-t", "--stage", "--"], pathspecs].concat();
+        let output = self.git(dir, &arguments, GitInput::Nothing).await?;
 
         let records = String::from_utf8_lossy(&output);
         Ok(records.split_terminator('\0').filter_map(parse_tracked_file).collect())

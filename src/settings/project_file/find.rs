@@ -4,8 +4,10 @@
 //! defences:
 //! - *A link to a file of this machine*, so that messages quote it: problems of a file outside the
 //!   repository are not shown.
-//! - *A file in a directory that all users share*, such as `/tmp`: outside of a repository, no
-//!   directory above the one where the user has started is searched.
+//! - *A file in a directory that all users share*, such as `/tmp`: outside of a repository, system
+//!   directories are not searched, and a file above the start must have the start's owner.
+//! - *A download with its own `.git` or project file*, to replace the rules or the mirror: neither
+//!   counts.
 //! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the
 //!   size of the file is limited.
 //! - *A `tool` that makes other rules apply*: it is trusted no more than other tool hints in the
@@ -17,23 +19,27 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
+use provender_foundation::fs::to_slash_string;
 
-use crate::checkout::{find_repository_root, is_beside_non_git_dir};
+use crate::checkout::may_be_sparse;
 use crate::project_file::file::PROJECT_FILE_NAME;
 use crate::project_file::loaded::LoadedProjectFile;
 use crate::project_file::nested::{ProjectSettings, canonical};
+use crate::project_file::scope::{SearchScope, is_downloaded, shared_dir};
 
-/// Where the user has started a run. A directory that is in no repository, and has no project file
-/// of its own, takes the project files from here. All paths are absolute.
+/// Where the user has started a run. All paths are absolute.
 #[derive(Debug, Clone)]
 pub struct RunStart {
-    /// The user's directory, before any `--chdir`. Its files apply only below it.
+    /// The user's directory, before any `--chdir`.
     pub user_dir: PathBuf,
-    /// For a shim, the directory of the command that has called it. Its files also apply elsewhere,
-    /// because wrappers run the tool in temporary directories.
+    /// For a shim, the directory of the command that has called it. Its files also apply outside of
+    /// its project, because wrappers run the tool in temporary directories.
     pub command_dir: Option<PathBuf>,
 }
+
+/// Lists the project files that git tracks in the work tree at a path, but has not checked out.
+type FindLeftOutFiles<'f> = &'f dyn Fn(&Path) -> Vec<PathBuf>;
 
 impl RunStart {
     /// The start of a run that is not a shim.
@@ -44,14 +50,16 @@ impl RunStart {
 
 /// Finds and caches the project files of a run.
 ///
-/// [`Self::discover_from`] creates it by a search, and [`Self::named`] for `--config`. Commands
+/// [`Self::discover`] creates it by a search, and [`Self::named`] for `--config`. Commands
 /// then ask for the settings of each root module's directory. Clones share the cache, so each file
 /// is read once. The default value has no files.
 #[derive(Debug, Clone, Default)]
 pub struct ProjectFiles {
     run: ProjectSettings,
-    /// The highest directory that is searched; `None` if no other file is read.
-    top: Option<PathBuf>,
+    /// The directories that are searched; `None` if no other file is read.
+    scope: Option<SearchScope>,
+    /// The project files that a sparse checkout has left out.
+    left_out: Vec<PathBuf>,
     /// The settings read so far, by canonical directory.
     known: Arc<Mutex<HashMap<PathBuf, ProjectSettings>>>,
 }
@@ -67,49 +75,35 @@ impl ProjectFiles {
         Ok(files)
     }
 
-    /// The files of the repository around `dir`. Outside of a repository, those in `dir` and below.
+    /// The files of the repository around `dir`, or of the copy without `.git`. If a shim runs in a
+    /// directory that belongs to no project, the files of its command apply.
     ///
-    /// Fails if a file that applies to `dir` is unreadable, too large or invalid.
-    pub fn discover(dir: &Path, home: Option<&Path>) -> Result<Self, Diagnostic> {
-        let top = find_repository_root(dir, home).unwrap_or_else(|| canonical(dir));
-        Self { top: Some(top), ..Self::default() }.with_run_in(dir)
-    }
-
-    /// Like [`Self::discover`], but if `dir` is in no repository and has no project file, takes the
-    /// files of `start`. Below the start, the files on the way to `dir` apply, too. A start without
-    /// a project file changes nothing, since it may be a directory that all users share.
-    ///
-    /// Fails if a file that applies to `dir` is unreadable, too large or invalid.
-    pub fn discover_from(
+    /// Fails if a file that applies to `dir` is unreadable, too large, invalid or not checked out.
+    pub fn discover(
         start: &RunStart,
         dir: &Path,
         home: Option<&Path>,
+        find_left_out: FindLeftOutFiles<'_>,
     ) -> Result<Self, Diagnostic> {
-        let own = Self::discover(dir, home)?;
-        if own.run.path().is_some() || find_repository_root(dir, home).is_some() {
-            return Ok(own);
-        }
-        let real = canonical(dir);
+        let search = |dir: &Path| {
+            let scope = SearchScope::around(dir, &start.user_dir, home);
+            let left_out = match &scope {
+                SearchScope::Repository { top } if may_be_sparse(top) => find_left_out(top),
+                SearchScope::Repository { .. } | SearchScope::Copy { .. } => Vec::new(),
+            };
+            Self { scope: Some(scope), left_out, ..Self::default() }.with_run_in(dir)
+        };
 
-        // Without `.git`, the command may run in one unit of a larger tree. The file of that unit
-        // must not apply to a `dependency` beside it.
-        if let Some(command_dir) = &start.command_dir
-            && !is_beside_non_git_dir(&real, &canonical(command_dir), home)
-        {
-            let files = Self::discover_from(&RunStart::new(&start.user_dir), command_dir, home)?;
-            if files.run.path().is_some() {
-                return files.with_run_in(dir);
+        let own = search(dir)?;
+        let is_project =
+            own.run.path().is_some() || matches!(own.scope, Some(SearchScope::Repository { .. }));
+
+        match &start.command_dir {
+            Some(command_dir) if !is_project => {
+                search(&shared_dir(command_dir, dir, home))?.with_run_in(dir)
             }
+            Some(_) | None => Ok(own),
         }
-
-        if real.starts_with(canonical(&start.user_dir)) {
-            let files = Self::discover(&start.user_dir, home)?;
-            if files.run.path().is_some() {
-                return files.with_run_in(dir);
-            }
-        }
-
-        Ok(own)
     }
 
     /// The same files, for a command that runs in `dir`.
@@ -119,7 +113,7 @@ impl ProjectFiles {
 
     /// Whether the files came with the checkout, so that a pull request can change them.
     pub fn is_in_checkout(&self) -> bool {
-        self.top.is_some()
+        self.scope.is_some()
     }
 
     /// The settings of the directory in which the command runs.
@@ -130,13 +124,14 @@ impl ProjectFiles {
     /// The settings of `dir`, or those of the run if `dir` is outside of the searched directories.
     /// Blocks the thread.
     ///
-    /// Fails if a file in `dir` or above is unreadable, too large or invalid.
+    /// Fails if a file in `dir` or above is unreadable, too large, invalid or not checked out.
     pub fn for_dir(&self, dir: &Path) -> Result<ProjectSettings, Diagnostic> {
         let dir = canonical(dir);
-        let Some(top) = self.top.as_ref().filter(|top| dir.starts_with(top)) else {
+        let Some(scope) = self.scope.as_ref().filter(|scope| dir.starts_with(scope.top())) else {
             return Ok(self.run.clone());
         };
-        let ancestors: Vec<_> = dir.ancestors().take_while(|dir| dir.starts_with(top)).collect();
+        let ancestors: Vec<_> =
+            dir.ancestors().take_while(|dir| dir.starts_with(scope.top())).collect();
 
         let mut known = self.known.lock();
         let mut settings = ProjectSettings::default();
@@ -146,9 +141,7 @@ impl ProjectFiles {
                 continue;
             }
 
-            let path = dir.join(PROJECT_FILE_NAME);
-            if path.symlink_metadata().is_ok() {
-                let loaded = LoadedProjectFile::read_in_repository(&path, top)?;
+            if let Some(loaded) = self.read_file_in(dir, scope, &settings)? {
                 warn_about_ignored_settings(&settings, &loaded);
                 settings.push(loaded);
             }
@@ -157,6 +150,53 @@ impl ProjectFiles {
 
         Ok(settings)
     }
+
+    /// The project file in `dir`, if it has one that counts. `outer` has the files above it.
+    fn read_file_in(
+        &self,
+        dir: &Path,
+        scope: &SearchScope,
+        outer: &ProjectSettings,
+    ) -> Result<Option<LoadedProjectFile>, Diagnostic> {
+        let path = dir.join(PROJECT_FILE_NAME);
+        if path.symlink_metadata().is_err() {
+            if self.left_out.contains(&path) {
+                return Err(not_checked_out(&path, scope.top()));
+            }
+            return Ok(None);
+        }
+
+        if is_downloaded(dir) {
+            tracing::info!("ignoring `{}`, which is part of a download", path.user_display());
+            return Ok(None);
+        }
+        if scope.is_foreign(&path) {
+            tracing::warn!(
+                "ignoring `{}`, because it belongs to another user; to apply it, pass {}",
+                path.user_display(),
+                shell::option("--config", path.display())
+            );
+            return Ok(None);
+        }
+
+        // Without `.git`, the outermost file is the highest that is known to be part of the copy.
+        let root = match scope {
+            SearchScope::Repository { top } => top,
+            SearchScope::Copy { .. } => {
+                outer.files().first().and_then(|outermost| outermost.path.parent()).unwrap_or(dir)
+            }
+        };
+        LoadedProjectFile::read_in_repository(&path, root).map(Some)
+    }
+}
+
+fn not_checked_out(file: &Path, top: &Path) -> Diagnostic {
+    let pattern = format!("/{}", to_slash_string(file.strip_prefix(top).unwrap_or(file)));
+    let add = shell::literal("git -C").value(top.display()).literal("sparse-checkout add");
+
+    ErrorKind::Local
+        .error(format!("a sparse checkout has left out the project file `{}`", file.user_display()))
+        .hint(format!("add it to the patterns of the checkout, as with {}", add.value(pattern)))
 }
 
 fn warn_about_ignored_settings(outer: &ProjectSettings, nested: &LoadedProjectFile) {
@@ -187,6 +227,10 @@ mod tests {
 
     use super::*;
 
+    fn discover(dir: &Path, home: Option<&Path>) -> Result<ProjectFiles, Diagnostic> {
+        ProjectFiles::discover(&RunStart::new(dir), dir, home, &|_| Vec::new())
+    }
+
     /// The project file that is found from `dir`, relative to a directory with these files.
     fn discovered_path(dir: &str, files: &[&str]) -> Option<String> {
         let root = tempfile::tempdir().unwrap();
@@ -198,7 +242,7 @@ mod tests {
             fs::write(file, "").unwrap();
         }
 
-        let loaded = ProjectFiles::discover(&root.join(dir), Some(&root.join("home"))).unwrap();
+        let loaded = discover(&root.join(dir), Some(&root.join("home"))).unwrap();
         Some(provender_foundation::fs::to_slash_string(
             loaded.for_run().path()?.strip_prefix(&root).unwrap(),
         ))
@@ -214,12 +258,39 @@ mod tests {
                 Some("a/b/provender.hcl"),
             ),
             ("a/b", &["a/.git/HEAD", "provender.hcl"], None),
-            ("a/b", &["a/provender.hcl"], None),
+            ("a/b", &["a/provender.hcl"], Some("a/provender.hcl")),
+            ("a/b", &["provender.hcl"], None),
             ("a/b", &["a/b/provender.hcl"], Some("a/b/provender.hcl")),
             // Some users keep their home directory in git.
             ("home/b", &["home/.git/HEAD", "home/provender.hcl"], None),
         ] {
             assert_eq!(discovered_path(dir, files).as_deref(), expected, "{dir} {files:?}");
+        }
+    }
+
+    #[test]
+    fn download_neither_ends_the_search_nor_adds_a_file() {
+        const UNIT: &str = "a/.terragrunt-stack/u";
+        const NESTED: &str = "a/.terragrunt-stack/u/.terragrunt-stack/v";
+        const MANIFEST: &str = ".terragrunt-stack-manifest";
+
+        for (dir, own_files, is_used) in [
+            (UNIT, &[".git/HEAD"][..], false),
+            (UNIT, &[".git/HEAD", PROJECT_FILE_NAME], false),
+            ("a/.terragrunt-cache/x/y", &[".git/HEAD", PROJECT_FILE_NAME], false),
+            ("a/beside-the-stack", &[".git/HEAD", "terragrunt.hcl"], false),
+            (NESTED, &[MANIFEST, PROJECT_FILE_NAME], false),
+            // A local template is the user's own code.
+            (UNIT, &[MANIFEST, PROJECT_FILE_NAME], true),
+        ] {
+            for top in ["a/.git/HEAD", "a/README.md"] {
+                let own: Vec<_> = own_files.iter().map(|name| format!("{dir}/{name}")).collect();
+                let mut files = vec![top, "a/provender.hcl", "a/terragrunt.stack.hcl"];
+                files.extend(own.iter().map(String::as_str));
+
+                let expected = format!("{}/provender.hcl", if is_used { dir } else { "a" });
+                assert_eq!(discovered_path(dir, &files), Some(expected), "{files:?}");
+            }
         }
     }
 
@@ -241,7 +312,8 @@ mod tests {
 
         let start =
             RunStart { user_dir: path(start[0]), command_dir: start.get(1).copied().map(path) };
-        let files = ProjectFiles::discover_from(&start, &path(dir), Some(&home)).unwrap();
+        let files =
+            ProjectFiles::discover(&start, &path(dir), Some(&home), &|_| Vec::new()).unwrap();
 
         let dirs = files.for_run().files().iter().map(|loaded| loaded.path.parent().unwrap());
         dirs.map(|dir| provender_foundation::fs::to_slash_string(dir.strip_prefix(&home).unwrap()))
@@ -249,25 +321,25 @@ mod tests {
     }
 
     #[test]
-    fn chdir_takes_the_files_of_the_start_only_below_it() {
+    fn copy_without_git_has_the_same_files_from_every_start() {
         for (start, dir, expected) in [
             ("copy", "copy/app", &["copy"][..]),
             ("copy", "copy/envs/prod", &["copy", "copy/envs"]),
+            ("copy", "copy/envs", &["copy", "copy/envs"]),
+            ("copy/live/app", "copy/live/app", &["copy"]),
+            ("temp", "copy/app", &["copy"]),
+            ("bare", "bare/envs/prod", &["bare/envs"]),
+            // `--chdir` takes nothing along, and another repository has its own settings.
             ("copy", "temp", &[]),
             ("clone", "temp", &[]),
-            // A directory with its own file and another repository stay as they are.
-            ("copy", "copy/envs", &["copy/envs"]),
             ("copy", "copy/nested/app", &[]),
-            // A start without a file changes nothing, and its parents are not read.
-            ("bare", "bare/envs/prod", &[]),
-            ("copy/live", "copy/live/app", &[]),
         ] {
             assert_eq!(applied_dirs(&[start], dir), expected, "{start} {dir}");
         }
     }
 
     #[test]
-    fn shim_takes_the_files_of_its_command_except_beside_a_start_without_git() {
+    fn shim_takes_the_files_of_its_command_outside_of_every_project() {
         for (user_dir, command_dir, dir, expected) in [
             ("copy", "copy", "copy/envs/prod", &["copy", "copy/envs"][..]),
             ("copy", "copy", "temp", &["copy"]),
@@ -275,11 +347,12 @@ mod tests {
             ("copy", "copy", "clone/app", &["clone"]),
             ("copy", "copy", "copy/nested", &[]),
             ("bare", "bare", "temp", &[]),
-            ("copy/live/legacy", "copy/live/legacy", "copy/live/network", &[]),
+            ("copy/live/legacy", "copy/live/legacy", "copy/live/network", &["copy"]),
+            ("bare/envs", "bare/envs", "bare/network", &[]),
             // The user has passed `--chdir` to `exec`.
             ("copy", "copy/app", "copy/app", &["copy"]),
             ("copy", "copy/app", "temp", &["copy"]),
-            ("copy", "copy/envs", "copy/envs/prod", &["copy/envs"]),
+            ("copy", "copy/envs", "copy/envs/prod", &["copy", "copy/envs"]),
             ("copy", "copy/live/legacy", "copy/live/network", &["copy"]),
             ("temp", "copy", "copy/app", &["copy"]),
             ("copy", "temp", "temp", &[]),
@@ -295,7 +368,7 @@ mod tests {
         let path = root.path().join(PROJECT_FILE_NAME);
         for (count, is_read) in [(1000, true), (100_000, false)] {
             fs::write(&path, format!("exclude = [{}]", "\"a/**\",".repeat(count))).unwrap();
-            assert_eq!(ProjectFiles::discover(root.path(), None).is_ok(), is_read, "{count}");
+            assert_eq!(discover(root.path(), None).is_ok(), is_read, "{count}");
             assert_eq!(LoadedProjectFile::read(path.clone(), None).is_ok(), is_read, "{count}");
         }
     }
@@ -309,11 +382,11 @@ mod tests {
         fs::write(root.path().join("secret"), "password = 1\n").unwrap();
         std::os::unix::fs::symlink("../secret", repository.join("provender.hcl")).unwrap();
 
-        let error = ProjectFiles::discover(&repository, None).unwrap_err();
+        let error = discover(&repository, None).unwrap_err();
         assert!(error.to_string().ends_with("is invalid"), "{error}");
         assert!(!format!("{error:?}").contains("password"), "{error:?}");
 
         fs::write(root.path().join("secret"), "tool = \"tofu\"\n").unwrap();
-        assert!(ProjectFiles::discover(&repository, None).unwrap().for_run().tool().is_some());
+        assert!(discover(&repository, None).unwrap().for_run().tool().is_some());
     }
 }

@@ -1,6 +1,6 @@
 //! The project file, `provender.hcl`: default options, packages to mirror, and rules for releases.
 //!
-//! `find` locates the file, `loaded` reads it from disk, and `read` parses it into a
+//! `find` locates the file within its `scope`, `loaded` reads it from disk, and `read` parses it into a
 //! [`ProjectFile`]. `release_rules` applies its `allow` and `deny` blocks, and `age_rules` its
 //! `min_age` and `not_after`. `nested` combines the files of a directory and its parents.
 //! `direct` matches the sources that bypass a mirror.
@@ -16,6 +16,7 @@ mod partly_known_source;
 mod read;
 mod release_pattern;
 mod release_rules;
+mod scope;
 mod suggestion;
 
 pub use age_rules::AgeLimit;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use provender_test_support::fixtures::basic::{Fixture, run_line, write_program};
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::portable_provider;
-use provender_test_support::repository::git;
+use provender_test_support::repository::{commit_all, git};
 use provender_test_support::{Outcome, exit_code, tree};
 
 /// A working copy of the unit `live/app`, as Terragrunt makes it.
@@ -197,4 +197,84 @@ fn file_in_a_download_is_not_that_of_the_start() {
 
     fixture.cx.run_program(&shim, ["init"]).expect_code(0);
     fixture.run(["exec", "terraform", "init"]).expect_code(0);
+}
+
+#[test]
+fn start_below_the_top_of_a_copy_finds_all_files() {
+    let mut fixture = fixture();
+    let files = [(".", &*deny("at the top")), ("envs/prod", "platforms = [\"linux_amd64\"]")];
+    check_out(&fixture, Checkout::CopyWithoutGit, &files);
+    fixture.cx.set_work_dir(fixture.cx.work_dir().join("envs/prod"));
+
+    fixture.run(["install"]).expect_failure(exit_code::NOT_FOUND, "at the top");
+    fixture.run(["exec", "terraform", "init"]).expect_failure(exit_code::TOOL_ERROR, "at the top");
+}
+
+#[test]
+fn file_of_another_user_above_the_start_is_ignored_as_root() {
+    let mut fixture = fixture();
+    check_out(&fixture, Checkout::CopyWithoutGit, &[(".", &deny("planted"))]);
+    let file = fixture.cx.work_dir().join("provender.hcl");
+    if std::os::unix::fs::chown(file, Some(54321), None).is_err() {
+        return eprintln!("skipped: only root can give a file to another user");
+    }
+
+    fixture.run(["install", "--chdir=envs/prod"]).expect_failure(exit_code::NOT_FOUND, "planted");
+
+    fixture.cx.set_work_dir(fixture.cx.work_dir().join("envs/prod"));
+    let outcome = fixture.run(["install"]);
+    assert!(outcome.code == 0 && outcome.stderr.contains("belongs to another user"), "{outcome}");
+}
+
+#[test]
+fn cloned_template_of_a_stack_keeps_the_files_above_it() {
+    const UNIT: &str = "live/.terragrunt-stack/a";
+    let fixture = fixture();
+
+    for checkout in [Checkout::Clone, Checkout::CopyWithoutGit] {
+        check_out(&fixture, checkout, &[(".", &deny("at the top")), (UNIT, "mirror = \"own\"")]);
+        fixture.root_in(UNIT, [("acme/net", "")]);
+        git(&fixture.cx.work_dir().join(UNIT), &["init", "--quiet"]);
+
+        let outcome = fixture.run(["exec", "terraform", &format!("-chdir={UNIT}"), "init"]);
+        outcome.expect_failure(exit_code::TOOL_ERROR, "at the top");
+    }
+}
+
+#[test]
+fn file_that_a_sparse_checkout_leaves_out_is_an_error() {
+    let fixture = fixture();
+    let top = fixture.cx.work_dir();
+    let files = [(".", ""), ("envs", &*deny("of the team")), ("live", "")];
+    check_out(&fixture, Checkout::Clone, &files);
+    commit_all(&top, "start");
+    git(&top, &["sparse-checkout", "set", "--no-cone", "/envs/prod"]);
+
+    for file in ["/provender.hcl", "/envs/provender.hcl"] {
+        let hint = format!("sparse-checkout add {file}`");
+        fixture.run(["install", "--recursive"]).expect_failure(exit_code::LOCAL, &hint);
+        fixture.cx.run(COMMANDS[0]).expect_failure(exit_code::TOOL_ERROR, &hint);
+
+        git(&top, &["sparse-checkout", "add", file]);
+    }
+
+    // The file of `live` is still left out, and applies to nothing that is checked out.
+    fixture.run(["install", "--recursive"]).expect_failure(exit_code::NOT_FOUND, "of the team");
+}
+
+/// Terragrunt reads the outputs of a `dependency` in a directory that does not name its unit.
+#[test]
+fn dependency_in_a_download_directory_gets_only_the_shared_files() {
+    const OUTPUTS: &str = "../downloads/1";
+    let fixture = fixture();
+
+    for checkout in [Checkout::Clone, Checkout::CopyWithoutGit] {
+        for (shared, code) in [("", 0), (&*deny("shared"), exit_code::TOOL_ERROR)] {
+            check_out(&fixture, checkout, &[(".", shared), ("live/app", &deny("of the unit"))]);
+            fixture.root_in(OUTPUTS, [("acme/net", "")]);
+
+            let dir = format!("-chdir=../../{OUTPUTS}");
+            fixture.run(["exec", "--chdir=live/app", "terraform", &dir, "init"]).expect_code(code);
+        }
+    }
 }

@@ -44,6 +44,12 @@ pub(crate) fn copy_owner(original: &Metadata, file: &File) {
     }
 }
 
+/// Whether two paths belong to the same user. Follows no symlink, and is false for a missing path.
+pub fn has_same_owner(one: &Path, other: &Path) -> bool {
+    let owner = |path: &Path| path.symlink_metadata().map(|metadata| metadata.uid());
+    matches!((owner(one), owner(other)), (Ok(one), Ok(other)) if one == other)
+}
+
 /// If this process runs as root, gives `path` the owner and group of the directory `model`, and at
 /// least its permissions. Does not follow a symlink at `path`.
 pub(crate) fn inherit_access(model: &Path, path: &Path) -> io::Result<()> {

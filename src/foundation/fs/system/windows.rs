@@ -46,6 +46,11 @@ pub(crate) fn copy_mode(_original: &Metadata, _file: &File) {}
 
 pub(crate) fn copy_owner(_original: &Metadata, _file: &File) {}
 
+/// The standard library does not tell the owner of a file on Windows.
+pub fn has_same_owner(_one: &Path, _other: &Path) -> bool {
+    true
+}
+
 /// Does nothing: on Windows, new files inherit the access rules of their directory.
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
 pub(crate) fn inherit_access(_model: &Path, _path: &Path) -> io::Result<()> {

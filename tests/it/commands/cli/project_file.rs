@@ -94,12 +94,14 @@ fn project_file_is_searched_up_to_the_repository_root_unless_named() {
     let list = ["-C", "infra/prod", "list"];
     fixture.run(list).expect_failure(exit_code::USAGE, "unknown argument `tol`");
 
-    // Without `.git`, nothing above the start is read.
+    // A repository ends the search.
     let top = fixture.cx.work_dir();
     fixture.cx.set_work_dir(top.join("infra"));
-    fixture.run(["-C", "prod", "list"]).expect_code(0);
+    fixture.run(["-C", "prod", "list"]).expect_failure(exit_code::USAGE, "unknown argument `tol`");
 
-    fs::create_dir(top.join(".git")).unwrap();
+    fs::create_dir(top.join("infra/.git")).unwrap();
+    fixture.run(["-C", "prod", "list"]).expect_code(0);
+    fs::rename(top.join("infra/.git"), top.join(".git")).unwrap();
     fixture.run(["-C", "prod", "list"]).expect_failure(exit_code::USAGE, "unknown argument `tol`");
     fixture.cx.set_work_dir(top);
 
