@@ -294,7 +294,7 @@ mod tests {
     #[test]
     fn failures_of_a_host_share_a_report_only_for_the_same_server_and_status() {
         let error = |message: &str, server: &str, status| {
-            let failure = RequestFailure { server: server.to_owned(), status };
+            let failure = RequestFailure { server: server.to_owned(), status, is_transient: true };
             let error = ErrorKind::Remote.error(message).with_request_failure(failure);
             error.context("cannot lock").with_reason(ReasonKind::Host("r.test".to_owned()).with([]))
         };

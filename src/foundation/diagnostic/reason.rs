@@ -47,6 +47,8 @@ pub struct RequestFailure {
     pub server: String,
     /// The HTTP status; `None` if no complete response has arrived.
     pub status: Option<u16>,
+    /// Whether the same request may succeed a moment later.
+    pub is_transient: bool,
 }
 
 /// A statement about a package or a file, e.g. `` `acme/net` 1.0.0 does not match `~> 2.0` ``.

@@ -274,6 +274,13 @@ impl Diagnostic {
         self.0.is_permanent || matches!(self.0.kind, ErrorKind::Verification | ErrorKind::NotFound)
     }
 
+    /// Whether the network or a server has failed, and nothing shows that it will fail again.
+    pub fn may_be_transient(&self) -> bool {
+        self.0.kind == ErrorKind::Remote
+            && !self.0.is_permanent
+            && self.request_failure().is_none_or(|failure| failure.is_transient)
+    }
+
     /// Whether [`Self::with_permanence`] has marked the error as permanent, whatever its kind.
     pub(crate) fn is_marked_permanent(&self) -> bool {
         self.0.is_permanent

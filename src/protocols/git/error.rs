@@ -75,9 +75,11 @@ impl Classify for GitError {
                     classification.hints = vec![hint.clone().into()];
                 }
 
-                let failure = self
-                    .http_status()
-                    .map(|status| RequestFailure { server: String::new(), status: Some(status) });
+                let failure = self.http_status().map(|status| RequestFailure {
+                    server: String::new(),
+                    status: Some(status),
+                    is_transient: self.is_transient(),
+                });
                 classification.with_request_failure(failure)
             }
             Self::Disk(error) => error.classify(),

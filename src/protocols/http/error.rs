@@ -174,7 +174,7 @@ impl Classify for HttpError {
             Self::Renewal(error) => error.classify(),
             Self::Transport { url, source, .. } => ErrorKind::Remote
                 .hints(transport_hint(source))
-                .with_request_failure(transport_failure(url)),
+                .with_request_failure(transport_failure(url, source)),
             Self::UnexpectedStatus { details, .. } => classify_status(details),
             Self::WebPage { details, .. } => ErrorKind::Remote.hint(details.web_page_hint()),
             Self::SizeMismatch { .. } => ErrorKind::Verification
@@ -224,9 +224,9 @@ pub(crate) fn allow_host_hint(host: &str) -> String {
     )
 }
 
-fn transport_failure(url: &RedactedUrl) -> Option<RequestFailure> {
+fn transport_failure(url: &RedactedUrl, error: &TransportError) -> Option<RequestFailure> {
     let server = host_and_port(&Url::parse(&url.to_string()).ok()?)?;
-    Some(RequestFailure { server, status: None })
+    Some(RequestFailure { server, status: None, is_transient: error.kind().is_transient() })
 }
 
 fn transport_hint(error: &TransportError) -> Option<String> {

@@ -79,7 +79,11 @@ impl ResponseDetails {
 
     /// The server and the status, by which the errors of several packages are grouped.
     pub fn request_failure(&self) -> RequestFailure {
-        RequestFailure { server: self.host.clone(), status: Some(self.status) }
+        RequestFailure {
+            server: self.host.clone(),
+            status: Some(self.status),
+            is_transient: super::is_transient_status(self.status),
+        }
     }
 
     /// Whether the request for the final URL had a token or a login.
